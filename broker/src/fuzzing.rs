@@ -102,7 +102,7 @@ impl FuzzBroker {
     pub fn find_damage(&self) -> Option<String> {
         let (stats, health) = (self.broker.stats(), self.broker.health());
         let internal = stats.ended.get("internal").copied().unwrap_or(0);
-        let is_healthy = health.is_good() && stats.router_restarts == 0 && stats.router_recovered == 0 && internal == 0;
+        let is_healthy = health.is_good() && stats.router_restarts == 0 && internal == 0;
         (!is_healthy).then(|| format!("{health:?}, {stats:?}"))
     }
 }

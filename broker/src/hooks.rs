@@ -21,7 +21,7 @@ pub struct Credentials {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Principal {
     pub client_id: Arc<str>,
-    /// For example `device:hq/reader-1`, `service:dashboard` or `anonymous`.
+    /// For example `device:hq/reader-1`, `client:dashboard` or `anonymous`.
     pub name: Arc<str>,
 }
 
@@ -73,7 +73,7 @@ pub trait Hooks: Send + Sync + 'static {
     async fn authenticate(&self, credentials: &Credentials) -> Result<Principal, AuthError>;
     fn may_publish(&self, principal: &Principal, topic: &str) -> bool;
     fn may_subscribe(&self, principal: &Principal, filter: &str) -> bool;
-    /// Accepts a message for which `may_publish` returned true.
+    /// Decides on a message for which `may_publish` returned true.
     async fn publish(&self, principal: &Principal, message: &Message) -> Verdict;
     /// `connection_id` is higher for every new connection to this broker.
     async fn client_connected(&self, principal: &Principal, connection_id: u64);

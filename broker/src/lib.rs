@@ -25,7 +25,6 @@ pub mod trusted_hosts;
 mod connection;
 mod dispatcher;
 mod limits;
-mod message_encoding;
 mod packet;
 mod router;
 mod session;

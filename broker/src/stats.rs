@@ -19,8 +19,6 @@ pub struct BrokerStats {
     pub sent: u64,
     /// How often the message router failed or stalled and was restarted. No message is lost by it.
     pub router_restarts: u64,
-    /// Messages that the router skipped and that were delivered from their copy.
-    pub router_recovered: u64,
     /// Connections that were refused, by reason.
     pub refused: BTreeMap<&'static str, u64>,
     /// Connections that were closed, by reason.

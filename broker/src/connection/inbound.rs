@@ -51,8 +51,9 @@ pub(crate) async fn run(
             },
         };
         let Some(publish) = publish else { break };
+        let ack = publish.packet_id.map(|packet_id| (packet_id, publish.message.qos));
         let outcome = {
-            let mut processing = pin!(process(&core, &session, &publish));
+            let mut processing = pin!(process(&core, &session, *publish));
             loop {
                 tokio::select! {
                     outcome = &mut processing => break outcome,
@@ -65,7 +66,7 @@ pub(crate) async fn run(
             }
         };
         match outcome {
-            Ok(outcome) => acks.push(&publish, outcome),
+            Ok(outcome) => acks.push(ack, outcome),
             Err(close) => return connection.close(close),
         }
     }
@@ -85,7 +86,7 @@ enum Outcome {
 }
 
 /// On an error, the connection must be closed, so that the client sends the message again.
-async fn process(core: &Core, session: &Session, publish: &InboundPublish) -> Result<Outcome, CloseReason> {
+async fn process(core: &Core, session: &Session, publish: InboundPublish) -> Result<Outcome, CloseReason> {
     if let Some(refusal) = publish.refusal {
         if refusal.0 == NOT_AUTHORISED {
             core.counters.count_dropped("denied");
@@ -106,7 +107,7 @@ async fn process(core: &Core, session: &Session, publish: &InboundPublish) -> Re
         Verdict::Accept { route: false } => Ok(Outcome::Accepted),
         Verdict::Accept { route: true } => core
             .router
-            .publish(session.origin(), &publish.message)
+            .publish(session.origin(), publish.message)
             .await
             .map(Outcome::Routed)
             .map_err(|_| CloseReason::RetryLater("the message router is not available")),
@@ -143,9 +144,10 @@ impl PendingAcks {
         Self { session, version, durable_commit, waiting: VecDeque::new() }
     }
 
-    fn push(&mut self, publish: &InboundPublish, outcome: Outcome) {
-        let Some(packet_id) = publish.packet_id else { return };
-        let kind = if publish.message.qos == Qos::ExactlyOnce { AckKind::PubRec } else { AckKind::PubAck };
+    /// `ack` is the packet id and QoS of the message; `None` at QoS 0.
+    fn push(&mut self, ack: Option<(u16, Qos)>, outcome: Outcome) {
+        let Some((packet_id, qos)) = ack else { return };
+        let kind = if qos == Qos::ExactlyOnce { AckKind::PubRec } else { AckKind::PubAck };
         let (receipt, refusal) = match outcome {
             Outcome::Routed(receipt) => (Some(receipt), None),
             Outcome::Accepted => (None, None),

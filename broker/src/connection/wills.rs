@@ -74,7 +74,7 @@ async fn publish(core: &Core, session: &Session, will: Will) {
     }
     match tokio::time::timeout(HOOK_TIMEOUT, core.hooks.publish(&session.principal, &message)).await {
         Ok(Verdict::Accept { route }) => {
-            if route && core.router.publish(session.origin(), &message).await.is_err() {
+            if route && core.router.publish(session.origin(), message).await.is_err() {
                 core.counters.count_dropped("will");
             }
         }

@@ -32,10 +32,8 @@ pub(crate) type Receipt = oneshot::Receiver<Option<CommitId>>;
 pub(crate) trait Router: Send + Sync + 'static {
     /// Enqueues a message; waits while the router is at its capacity. `origin` is the publishing session, 0 for the
     /// gateway.
-    async fn publish(&self, origin: u64, message: &Message) -> Result<Receipt, RouterStopped>;
+    async fn publish(&self, origin: u64, message: Message) -> Result<Receipt, RouterStopped>;
     fn health(&self) -> RouterHealth;
-    /// Number of messages that the router skipped and that were delivered from their copy.
-    fn recovered(&self) -> u64;
     /// How often the router was replaced.
     fn restarts(&self) -> u64;
     fn stop(&self);

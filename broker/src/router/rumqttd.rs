@@ -1,20 +1,20 @@
-//! Uses rumqttd's router as an ordered queue: all messages enter through one in-process link and leave through another.
-//! Subscriptions are matched outside it. Decision 0003 explains why there is no link per session.
+//! Uses rumqttd's router as the ordered path from publishers to the dispatcher. Subscriptions are matched outside it. Decision 0003
+//! explains why there is no link per session.
+//!
+//! Messages get a sequence number and wait here; the router carries only these numbers, through one in-process link in and another
+//! one out. A number that arrives stands for all messages up to it, so a burst of messages needs few of them.
 //!
 //! Known defects of that router, and how they are avoided:
 //!
-//! - Its per-topic maps never shrink, and its parser panics on non-ASCII topics: all messages use a single ASCII topic.
+//! - Its per-topic maps never shrink, and its parser panics on non-ASCII topics: all numbers use a single ASCII topic.
 //! - It keeps every client id forever: there is no link per client.
-//! - It skips messages silently when its log is full: at most `CAPACITY_BYTES` are in it, far below the size of the log,
-//!   and sequence numbers reveal a skipped message.
+//! - It skips messages silently when its log is full: at most one number and one probe are in it.
 //! - It stops sending after an `Unschedule` notification: `ready()` is called after each one.
 //! - A panic in its thread does not end the process: a probe every second detects it.
 //!
-//! A reference-counted copy of every message in the router is kept outside. If the thread ends or stalls, a new router is
-//! started and receives these messages in their order; their receipts resolve when it delivers them.
+//! If the thread ends or stalls, a new router is started and receives the latest number.
 
 use crate::message::Message;
-use crate::message_encoding::{self, Content};
 use crate::router::{Receipt, Router, RouterHealth, RouterStopped, Sink};
 use crate::store::CommitId;
 use bytes::Bytes;
@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 use rumqttd::local::{LinkBuilder, LinkError, LinkRx, LinkTx};
 use rumqttd::{Notification, RouterConfig};
 use std::collections::VecDeque;
+use std::panic::catch_unwind;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -29,12 +30,15 @@ use tokio::sync::{Notify, Semaphore, oneshot, watch};
 
 const TOPIC: &str = "spalla/m";
 const FILTER: &str = "spalla/#";
-/// Capacity of the router. A message counts with its payload and `WEIGHT_BASE`.
+/// Limit for all messages that wait. A message counts with its payload and `WEIGHT_BASE`.
 const CAPACITY_BYTES: usize = 16 * 1024 * 1024;
 const WEIGHT_BASE: usize = 512;
-/// Size of the router's log for one topic: a multiple of the capacity.
-const SEGMENT_BYTES: usize = 16 * 1024 * 1024;
-const SEGMENTS: usize = 8;
+/// Messages that are delivered before other tasks of the thread get a turn, and before their capacity is released. A publisher that
+/// waits for capacity can then publish several messages at once.
+const BATCH_LEN: usize = 128;
+/// Size of the router's log for one topic. rumqttd counts 20 bytes for a sequence number.
+const SEGMENT_BYTES: usize = 32 * 1024;
+const SEGMENTS: usize = 2;
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// Unanswered probes after which the router counts as stalled and is replaced.
 const UNANSWERED_PROBES_MAX: u64 = 5;
@@ -46,29 +50,32 @@ pub(crate) struct RumqttdRouter {
 }
 
 struct Shared {
-    input: Mutex<Input>,
+    queue: Mutex<Queue>,
     capacity: Semaphore,
     /// The router's thread has ended, or has not been started yet.
     broken: AtomicBool,
     /// Notified when the router must be replaced.
     restart_requested: Notify,
-    recovered: AtomicU64,
     restarts: AtomicU64,
     unanswered_probes: AtomicU64,
     stop: watch::Sender<bool>,
 }
 
-struct Input {
+struct Queue {
     link: Option<LinkTx>,
-    sequence: u64,
-    /// Messages that the router has not delivered yet, oldest first. Bounded by `CAPACITY_BYTES`, plus one probe.
+    /// Sequence number of the latest message.
+    last_sequence: u64,
+    /// The latest sequence number in the router.
+    announced: Option<u64>,
+    /// Messages that were not delivered yet, oldest first. Bounded by `CAPACITY_BYTES`.
     undelivered: VecDeque<Undelivered>,
 }
 
 struct Undelivered {
     sequence: u64,
-    bytes: Bytes,
-    receipt: Option<oneshot::Sender<Option<CommitId>>>,
+    origin: u64,
+    message: Message,
+    receipt: oneshot::Sender<Option<CommitId>>,
 }
 
 impl RumqttdRouter {
@@ -79,13 +86,12 @@ impl RumqttdRouter {
 
     fn start_with_probe_interval(sink: Sink, probe_interval: Duration) -> Result<Self, RouterStopped> {
         let (stop, stopped) = watch::channel(false);
-        let (input, output) = spawn_router()?;
+        let (link, output) = spawn_router()?;
         let shared = Arc::new(Shared {
-            input: Mutex::new(Input { link: Some(input), sequence: 0, undelivered: VecDeque::new() }),
+            queue: Mutex::new(Queue { link: Some(link), last_sequence: 0, announced: None, undelivered: VecDeque::new() }),
             capacity: Semaphore::new(CAPACITY_BYTES),
             broken: AtomicBool::new(false),
             restart_requested: Notify::new(),
-            recovered: AtomicU64::new(0),
             restarts: AtomicU64::new(0),
             unanswered_probes: AtomicU64::new(0),
             stop,
@@ -114,11 +120,14 @@ fn spawn_router() -> Result<(LinkTx, LinkRx), RouterStopped> {
 
 #[async_trait::async_trait]
 impl Router for RumqttdRouter {
-    async fn publish(&self, origin: u64, message: &Message) -> Result<Receipt, RouterStopped> {
-        let permits = self.shared.capacity.acquire_many(weight(message.payload.len())).await.map_err(|_| RouterStopped)?;
-        let (receipt, receipt_rx) = oneshot::channel();
-        self.shared.enqueue(Some(receipt), |sequence| message_encoding::encode_message(sequence, origin, message));
+    async fn publish(&self, origin: u64, message: Message) -> Result<Receipt, RouterStopped> {
+        let permits = self.shared.capacity.acquire_many(weight(&message)).await.map_err(|_| RouterStopped)?;
         permits.forget();
+        let (receipt, receipt_rx) = oneshot::channel();
+        let is_accepted = self.shared.queue.lock().push(origin, message, receipt);
+        if !is_accepted {
+            self.shared.request_restart();
+        }
         Ok(receipt_rx)
     }
 
@@ -132,10 +141,6 @@ impl Router for RumqttdRouter {
         }
     }
 
-    fn recovered(&self) -> u64 {
-        self.shared.recovered.load(Ordering::Relaxed)
-    }
-
     fn restarts(&self) -> u64 {
         self.shared.restarts.load(Ordering::Relaxed)
     }
@@ -144,34 +149,20 @@ impl Router for RumqttdRouter {
         self.shared.stop.send_replace(true);
         self.shared.capacity.close();
         // Dropping the senders informs everyone who waits for a receipt.
-        self.shared.input.lock().undelivered.clear();
+        self.shared.queue.lock().undelivered.clear();
     }
 
     #[cfg(test)]
     fn kill(&self) {
         // Defect K1 of rumqttd: a topic that starts with a non-ASCII character terminates the thread. The broker never
         // sends one otherwise.
-        if let Some(link) = &mut self.shared.input.lock().link {
+        if let Some(link) = &mut self.shared.queue.lock().link {
             link.try_publish("\u{e9}/x", "x").ok();
         }
     }
 }
 
 impl Shared {
-    /// Assigns the sequence number and publishes under one lock, so that messages leave in the order in which they entered.
-    fn enqueue(&self, receipt: Option<oneshot::Sender<Option<CommitId>>>, encode: impl FnOnce(u64) -> Option<Bytes>) {
-        let mut input = self.input.lock();
-        let sequence = input.sequence;
-        let Some(bytes) = encode(sequence) else { return };
-        input.sequence += 1;
-        let accepted = input.try_publish(bytes.clone());
-        input.undelivered.push_back(Undelivered { sequence, bytes, receipt });
-        drop(input);
-        if !accepted {
-            self.request_restart();
-        }
-    }
-
     fn request_restart(&self) {
         self.mark_broken();
         self.restart_requested.notify_one();
@@ -189,48 +180,56 @@ impl Shared {
 
     fn mark_broken(&self) {
         if !self.broken.swap(true, Ordering::Relaxed) && !*self.stop.borrow() {
-            tracing::error!("message router failed; starting a new one with its undelivered messages");
+            tracing::error!("message router failed; starting a new one, which delivers the waiting messages");
         }
     }
 
-    /// Delivers all messages up to `sequence`. Those that the router skipped are taken from their copy.
-    fn deliver_up_to(&self, sequence: u64, sink: &Sink) {
-        loop {
-            let Some(undelivered) = ({
-                let mut input = self.input.lock();
-                let is_due = input.undelivered.front().is_some_and(|undelivered| undelivered.sequence <= sequence);
-                if is_due { input.undelivered.pop_front() } else { None }
-            }) else {
-                return;
-            };
-            if undelivered.sequence < sequence {
-                self.recovered.fetch_add(1, Ordering::Relaxed);
-                tracing::error!(sequence = undelivered.sequence, "message router skipped a message; delivering its copy");
-            }
-            match message_encoding::decode(&undelivered.bytes) {
-                Some((_, Content::Message { origin, message })) => {
-                    let weight = weight(message.payload.len());
-                    let commit = sink(origin, message);
-                    self.capacity.add_permits(weight as usize);
-                    if let Some(receipt) = undelivered.receipt {
-                        receipt.send(commit).ok();
-                    }
-                }
-                Some((_, Content::Probe)) => self.unanswered_probes.store(0, Ordering::Relaxed),
-                None => {}
-            }
+    /// Delivers messages up to `sequence`. Returns true if it stopped after a batch and must be called again.
+    fn deliver_batch(&self, sequence: u64, sink: &Sink) -> bool {
+        let mut delivered_bytes = 0;
+        let mut delivered = 0;
+        while delivered < BATCH_LEN
+            && let Some(Undelivered { origin, message, receipt, .. }) = self.next_up_to(sequence)
+        {
+            delivered_bytes += weight(&message) as usize;
+            receipt.send(sink(origin, message)).ok();
+            delivered += 1;
         }
+        self.capacity.add_permits(delivered_bytes);
+        self.unanswered_probes.store(0, Ordering::Relaxed);
+        delivered == BATCH_LEN
+    }
+
+    fn next_up_to(&self, sequence: u64) -> Option<Undelivered> {
+        self.queue.lock().undelivered.pop_front_if(|undelivered| undelivered.sequence <= sequence)
     }
 }
 
-impl Input {
-    /// Returns false if the router's thread has ended.
-    fn try_publish(&mut self, bytes: Bytes) -> bool {
+impl Queue {
+    /// Adds a message. Returns false if the router's thread has ended; its successor then delivers the message.
+    fn push(&mut self, origin: u64, message: Message, receipt: oneshot::Sender<Option<CommitId>>) -> bool {
+        self.last_sequence += 1;
+        self.undelivered.push_back(Undelivered { sequence: self.last_sequence, origin, message, receipt });
+        self.announced.is_some() || self.announce()
+    }
+
+    /// Announces the messages that were added since `sequence` was announced. If a later number is on its way, that one will do it. Returns
+    /// false if the router's thread has ended.
+    fn continue_after(&mut self, sequence: u64) -> bool {
+        if self.announced != Some(sequence) {
+            return true;
+        }
+        self.announced = None;
+        self.undelivered.is_empty() || self.announce()
+    }
+
+    /// Sends the latest sequence number through the router. Returns false if the router's thread has ended.
+    fn announce(&mut self) -> bool {
+        self.announced = Some(self.last_sequence);
         let Some(link) = &mut self.link else { return true };
-        match link.try_publish(TOPIC, bytes) {
+        match link.try_publish(TOPIC, Bytes::copy_from_slice(&self.last_sequence.to_be_bytes())) {
             Ok(_) => true,
-            // A full channel is no error: the message is already in the link's buffer, and the router has pending
-            // notifications.
+            // A full channel is no error: the number is already in the link's buffer, and the router has pending notifications.
             Err(LinkError::TrySend(error)) if !error.to_string().contains("closed") => true,
             Err(_) => {
                 self.link = None;
@@ -240,11 +239,11 @@ impl Input {
     }
 }
 
-fn weight(payload_len: usize) -> u32 {
-    u32::try_from((payload_len + WEIGHT_BASE).min(CAPACITY_BYTES)).unwrap_or(u32::MAX)
+fn weight(message: &Message) -> u32 {
+    u32::try_from((message.payload.len() + WEIGHT_BASE).min(CAPACITY_BYTES)).unwrap_or(u32::MAX)
 }
 
-/// Passes the messages of the current router to the sink and replaces it when it fails, until the broker stops.
+/// Delivers the messages with the help of the current router and replaces it when it fails, until the broker stops.
 async fn supervise(shared: Arc<Shared>, mut output: LinkRx, sink: Sink, mut stopped: watch::Receiver<bool>) {
     loop {
         tokio::select! {
@@ -265,31 +264,35 @@ async fn supervise(shared: Arc<Shared>, mut output: LinkRx, sink: Sink, mut stop
     }
 }
 
-/// Starts a new router and publishes all undelivered messages to it.
+/// Starts a new router and announces the waiting messages to it.
 fn restart(shared: &Shared) -> Option<LinkRx> {
-    let (link, output) = spawn_router().ok()?;
-    let mut input = shared.input.lock();
-    input.link = Some(link);
-    let copies: Vec<Bytes> = input.undelivered.iter().map(|undelivered| undelivered.bytes.clone()).collect();
-    let count = copies.len();
-    if !copies.into_iter().all(|bytes| input.try_publish(bytes)) {
+    // rumqttd panics if it cannot create its thread.
+    let (link, output) = catch_unwind(spawn_router).ok()?.ok()?;
+    let mut queue = shared.queue.lock();
+    queue.link = Some(link);
+    if !queue.announce() {
         return None;
     }
+    let undelivered = queue.undelivered.len();
+    drop(queue);
     shared.restarts.fetch_add(1, Ordering::Relaxed);
     shared.unanswered_probes.store(0, Ordering::Relaxed);
     shared.broken.store(false, Ordering::Relaxed);
-    drop(input);
-    tracing::warn!(undelivered = count, "message router restarted");
+    tracing::warn!(undelivered, "message router restarted");
     Some(output)
 }
 
-/// Passes the router's messages to the sink until the router's thread ends.
+/// Delivers the messages whose sequence numbers arrive, until the router's thread ends.
 async fn drain(shared: &Shared, output: &mut LinkRx, sink: &Sink) {
     loop {
         match output.next().await {
             Ok(Some(Notification::Forward(forward))) => {
-                if let Some(sequence) = message_encoding::sequence(&forward.publish.payload) {
-                    shared.deliver_up_to(sequence, sink);
+                let Ok(sequence) = forward.publish.payload.as_ref().try_into().map(u64::from_be_bytes) else { continue };
+                while shared.deliver_batch(sequence, sink) {
+                    tokio::task::yield_now().await;
+                }
+                if !shared.queue.lock().continue_after(sequence) {
+                    return;
                 }
             }
             Ok(Some(Notification::Unschedule)) => {
@@ -313,7 +316,12 @@ async fn run_watchdog(shared: Arc<Shared>, probe_interval: Duration, mut stopped
         }
         // An unanswered probe is sufficient; another one would provide no more information.
         match shared.unanswered_probes.fetch_add(1, Ordering::Relaxed) {
-            0 => shared.enqueue(None, |sequence| message_encoding::encode(sequence, &Content::Probe)),
+            0 => {
+                let is_accepted = shared.queue.lock().announce();
+                if !is_accepted {
+                    shared.request_restart();
+                }
+            }
             unanswered_probes if unanswered_probes > UNANSWERED_PROBES_MAX => {
                 tracing::error!(unanswered_probes, "message router stalled");
                 shared.request_restart();
@@ -365,14 +373,14 @@ mod tests {
             tokio::spawn(async move {
                 for count in 0..EACH {
                     // 20 KiB each, 320 MB in total: many times the capacity and the size of the log.
-                    router.publish(origin, &numbered_message(origin, count, 20 * 1024)).await.expect("routed");
+                    router.publish(origin, numbered_message(origin, count, 20 * 1024)).await.expect("routed");
                 }
             });
         }
         expect_in_order(&mut seen, EACH).await;
-        assert_eq!((router.recovered(), router.restarts(), router.health()), (0, 0, RouterHealth::Working));
+        assert_eq!((router.restarts(), router.health()), (0, RouterHealth::Working));
         router.stop();
-        assert!(router.publish(0, &Message::default()).await.is_err());
+        assert!(router.publish(0, Message::default()).await.is_err());
         assert_eq!(router.health(), RouterHealth::Stopped);
     }
 
@@ -386,7 +394,7 @@ mod tests {
                 tokio::spawn(async move {
                     let mut receipts = Vec::new();
                     for count in 0..EACH {
-                        receipts.push(router.publish(origin, &numbered_message(origin, count, 64)).await.expect("routed"));
+                        receipts.push(router.publish(origin, numbered_message(origin, count, 64)).await.expect("routed"));
                     }
                     for receipt in receipts {
                         receipt.await.expect("every message has its receipt");
@@ -419,7 +427,7 @@ mod tests {
         for round in 0..5 {
             let started_at = std::time::Instant::now();
             router.kill();
-            router.publish(round, &numbered_message(round, 0, 8)).await.expect("routed").await.expect("delivered by the next router");
+            router.publish(round, numbered_message(round, 0, 8)).await.expect("routed").await.expect("delivered by the next router");
             fastest = fastest.min(started_at.elapsed());
             assert_eq!(seen.recv().await.map(|(origin, _)| origin), Some(round));
         }
@@ -431,13 +439,13 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_stalled_router_is_replaced_by_the_watchdog_without_losing_messages() {
         let (router, mut seen) = collecting_router(Duration::from_millis(20));
-        router.publish(1, &numbered_message(1, 0, 8)).await.expect("routed").await.expect("delivered");
+        router.publish(1, numbered_message(1, 0, 8)).await.expect("routed").await.expect("delivered");
         // From here on, all messages go to a router whose output is not read.
         let (stalled, _unread) = spawn_router().expect("a router");
         let before = router.restarts();
-        router.shared.input.lock().link = Some(stalled);
+        router.shared.queue.lock().link = Some(stalled);
         let receipts: Vec<_> =
-            [router.publish(1, &numbered_message(1, 1, 8)).await, router.publish(1, &numbered_message(1, 2, 8)).await].into();
+            [router.publish(1, numbered_message(1, 1, 8)).await, router.publish(1, numbered_message(1, 2, 8)).await].into();
         for receipt in receipts {
             receipt.expect("routed").await.expect("delivered by the next router");
         }

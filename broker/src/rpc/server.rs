@@ -37,7 +37,7 @@ struct Shared {
 pub enum BindError {
     #[error("TLS between gateways: {0}")]
     Tls(#[from] TlsError),
-    #[error("cannot listen on mesh address {address}: {source}")]
+    #[error("cannot listen on mesh address {address}: {source}; check the address, choose another port, or stop the process that uses it")]
     Listen { address: SocketAddr, source: io::Error },
 }
 

@@ -8,7 +8,8 @@ use crate::server::StartError;
 use crate::server::websocket;
 use crate::session::connection_handle::VerifiedCertificates;
 use crate::tls::{LoadedServerTls, common_name};
-use futures::future::Abortable;
+use futures::FutureExt;
+use futures::future::{Abortable, BoxFuture};
 use parking_lot::Mutex;
 use rustls_pki_types::CertificateDer;
 use std::net::SocketAddr;
@@ -17,6 +18,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio_rustls::TlsAcceptor;
 
 const BACKLOG: u32 = 1024;
 /// Delay after an accept error such as "too many open files", so that the loop does not spin.
@@ -77,51 +79,66 @@ fn start_connection(core: &Arc<Core>, socket: TcpStream, address: SocketAddr, co
     let ListenerConfig { websocket, address: listener, .. } = *config;
     let connection = async move {
         let core = socket_guard.0.clone();
-        let Some(acceptor) = acceptor else {
-            return serve(core, socket, peer, websocket).await;
+        // Boxed, because a task is as large as its largest branch, and an idle connection consists mostly of its task.
+        let served = match acceptor {
+            Some(acceptor) => Box::pin(accept_tls(core, acceptor, socket, peer, listener, websocket)).await,
+            None => Some(serve(core, socket, peer, websocket)),
         };
-        match Box::pin(tokio::time::timeout(core.limits.connect_timeout, acceptor.accept(socket))).await {
-            Ok(Ok(stream)) => {
-                let chain: Option<Vec<_>> =
-                    stream.get_ref().1.peer_certificates().map(|chain| chain.iter().cloned().map(CertificateDer::into_owned).collect());
-                let certificate_name = chain.as_ref().and_then(|chain| common_name(chain.first()?));
-                let certificates = chain.map(|chain| Arc::new(VerifiedCertificates { listener, chain }));
-                serve(core, stream, PeerInfo { certificate_name, certificates, ..peer }, websocket).await;
-            }
-            Ok(Err(error)) => {
-                core.tls_handshake_failed(address, &error);
-                core.hooks.access_denied(AccessDenied::Login { username: None, address, reason: "tls" });
-            }
-            Err(_) => core.connection_refused(address, "tls-timeout"),
+        if let Some(served) = served {
+            served.await;
         }
     };
     let core = core.clone();
-    tokio::spawn(async move {
-        if Abortable::new(connection, abort).await.is_err() {
+    // Aborted by the quota if a newer connection takes its place. `map`, because an async block would hold the connection's future twice.
+    tokio::spawn(Abortable::new(connection, abort).map(move |ended| {
+        if ended.is_err() {
             core.connection_refused(address, "login-limit");
         }
-    });
+    }));
+}
+
+/// Performs the TLS handshake. Returns the future that serves the client, or `None` if the handshake failed.
+async fn accept_tls(
+    core: Arc<Core>,
+    acceptor: TlsAcceptor,
+    socket: TcpStream,
+    peer: PeerInfo,
+    listener: SocketAddr,
+    websocket: bool,
+) -> Option<BoxFuture<'static, ()>> {
+    match tokio::time::timeout(core.limits.connect_timeout, acceptor.accept(socket)).await {
+        Ok(Ok(stream)) => {
+            let chain: Option<Vec<_>> =
+                stream.get_ref().1.peer_certificates().map(|chain| chain.iter().cloned().map(CertificateDer::into_owned).collect());
+            let certificate_name = chain.as_ref().and_then(|chain| common_name(chain.first()?));
+            let certificates = chain.map(|chain| Arc::new(VerifiedCertificates { listener, chain }));
+            return Some(serve(core, stream, PeerInfo { certificate_name, certificates, ..peer }, websocket));
+        }
+        Ok(Err(error)) => {
+            core.tls_handshake_failed(peer.address, &error);
+            core.hooks.access_denied(AccessDenied::Login { username: None, address: peer.address, reason: "tls" });
+        }
+        Err(_) => core.connection_refused(peer.address, "tls-timeout"),
+    }
+    None
 }
 
 /// Performs the WebSocket upgrade if the listener requires it, then serves MQTT.
-async fn serve<S>(core: Arc<Core>, stream: S, peer: PeerInfo, websocket: bool)
+fn serve<S>(core: Arc<Core>, stream: S, peer: PeerInfo, websocket: bool) -> BoxFuture<'static, ()>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    // Boxed, because a task is as large as its largest branch, and an idle connection consists mostly of its task.
     if !websocket {
-        return Box::pin(connection::serve(core, stream, peer)).await;
+        return Box::pin(connection::serve(core, stream, peer));
     }
-    match tokio::time::timeout(
-        core.limits.connect_timeout,
-        websocket::accept(stream, core.limits.packet_size, peer.is_logged_in.clone(), &core.trusted_hosts),
-    )
-    .await
-    {
-        Ok(Ok(stream)) => Box::pin(connection::serve(core, stream, peer)).await,
-        Ok(Err(reason)) => core.connection_refused(peer.address, reason),
-        Err(_) => core.connection_refused(peer.address, "websocket-timeout"),
-    }
+    Box::pin(async move {
+        let accepting = websocket::accept(stream, core.limits.packet_size, peer.is_logged_in.clone(), &core.trusted_hosts);
+        match Box::pin(tokio::time::timeout(core.limits.connect_timeout, accepting)).await {
+            Ok(Ok(stream)) => connection::serve(core, stream, peer).await,
+            Ok(Err(reason)) => core.connection_refused(peer.address, reason),
+            Err(_) => core.connection_refused(peer.address, "websocket-timeout"),
+        }
+    })
 }
 
 /// Decrements the socket count when a connection's task ends, also by a panic.

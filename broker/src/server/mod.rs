@@ -59,7 +59,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    #[error("cannot listen on {address}: {source}")]
+    #[error("cannot listen on {address}: {source}; check the address, choose another port, or stop the process that uses it")]
     Bind { address: SocketAddr, source: std::io::Error },
     #[error("TLS listener {address}: {error}")]
     Tls { address: SocketAddr, error: TlsError },
@@ -250,7 +250,7 @@ impl Broker {
         if *self.core.stopping.borrow() {
             return Err(PublishError::Closed);
         }
-        self.core.router.publish(0, &message).await.map(|_| ()).map_err(|_| PublishError::Closed)
+        self.core.router.publish(0, message).await.map(|_| ()).map_err(|_| PublishError::Closed)
     }
 
     /// Sends a device command to the connected session of a principal (`device:hq/lock-1`), and to no other client. It is
@@ -325,7 +325,6 @@ impl Broker {
             subscriptions: dispatcher.subscriptions(),
             retained: dispatcher.retained.len() as u64,
             router_restarts: core.router.restarts(),
-            router_recovered: core.router.recovered(),
             ..core.counters.snapshot()
         }
     }

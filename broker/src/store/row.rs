@@ -2,9 +2,8 @@
 
 use crate::hooks::Principal;
 use crate::message::{Message, Qos};
-use crate::message_encoding::{self, Content};
 use crate::packet::{SubscriptionOptions, Will};
-use crate::store::{QueueRow, QueueState, SessionRow, WillRow};
+use crate::store::{QueueRow, QueueState, SessionRow, WillRow, message_encoding};
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -48,7 +47,7 @@ impl Row {
         let mut bytes = Vec::new();
         ciborium::into_writer(fields, &mut bytes).ok()?;
         let encoded_message = match message {
-            Some(message) => message_encoding::encode_message(0, 0, message)?.to_vec(),
+            Some(message) => message_encoding::encode(message)?,
             None => Vec::new(),
         };
         let checksum = checksum(&bytes, &encoded_message);
@@ -63,10 +62,7 @@ impl Row {
     }
 
     fn message(&self) -> Option<Message> {
-        match message_encoding::decode(&Bytes::copy_from_slice(&self.message))? {
-            (_, Content::Message { message, .. }) => Some(message),
-            (_, Content::Probe) => None,
-        }
+        message_encoding::decode(&Bytes::copy_from_slice(&self.message))
     }
 }
 
