@@ -1,6 +1,6 @@
 //! The control plane without its pages: a broker for the gateways, and a database.
 
-use crate::access::{Access, Gatekeeper, username};
+use crate::broker_hooks::{Access, Gatekeeper, username};
 use crate::ingest::{self, Queue};
 use crate::requests::{Requests, Waiting};
 use crate::store::{Store, StoreError};

@@ -13,7 +13,7 @@ pub use event_sequence::{BatchHeader, Counts, EventSequence};
 pub use wire::{BODY_LEN_MAX, CBOR, Encoding, JSON, TopicNamespace, WireError, decode, encode};
 
 #[cfg(feature = "control-plane")]
-mod access;
+mod broker_hooks;
 #[cfg(feature = "control-plane")]
 mod control_plane;
 #[cfg(feature = "control-plane")]
@@ -39,7 +39,7 @@ mod test_cloud;
 
 #[cfg(feature = "control-plane")]
 pub use {
-    access::{Access, digest, username},
+    broker_hooks::{Access, digest, username},
     control_plane::{ControlPlane, broker_limits},
     fleet::{Building, Connection, Fleet},
     lockdown::BuildingState,

@@ -1,6 +1,6 @@
 //! A control plane in this process and in memory, which accepts every client. For tests.
 
-use crate::access::Access;
+use crate::broker_hooks::Access;
 use crate::control_plane::ControlPlane;
 use crate::report::GroupName;
 use crate::store::{Store, Totals};

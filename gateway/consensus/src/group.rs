@@ -26,9 +26,10 @@ pub trait Group: Send + Sync + 'static {
     async fn propose(&self, command: Command) -> Result<Receipt, ProposeError>;
     /// The applied state. Hold the lock briefly, and never across an await.
     fn state(&self) -> &RwLock<State>;
-    /// The group's current time; on the leader, the time it stamps commands with. If the wall clock is behind the log, the newest log time
-    /// is advanced instead, so that timers fire and deadlines pass whatever the machines' clocks do.
+    /// The group's current time; on the leader, the time it stamps commands with. Never before the newest log time, which also advances when
+    /// the wall clock shows an earlier time, so that timers fire and deadlines pass whatever the machines' clocks do.
     fn now(&self) -> Timestamp {
+        // Enough for tests, which replace the group.
         wall_now().max(self.state().read().clock)
     }
     /// Index of the newest applied entry.

@@ -9,7 +9,7 @@ use super::rows::{
 };
 use super::schema::{self, signed, unsigned};
 use super::verify::{self, Verification};
-use super::{Deleted, HistoryError, HistoryStatus, PolicyReplay, Retention, deleted, exchange, replay, status, trace_lines};
+use super::{Deleted, HistoryError, HistoryStatus, PolicyReplay, Retention, deleted, gap_transfer, replay, status, trace_lines};
 use parking_lot::Mutex;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::types::Value as Sql;
@@ -171,7 +171,7 @@ impl Reader {
         to: u64,
         after: (u64, u32),
     ) -> Result<Option<GapPage>, HistoryError> {
-        self.query(move |connection| exchange::export_page(connection, &group, (from, to), after)).await
+        self.query(move |connection| gap_transfer::export_page(connection, &group, (from, to), after)).await
     }
 
     /// How often each policy denied something after `since`, in all groups of this gateway: (policy, decision, count).

@@ -24,7 +24,7 @@ pub fn insert<'r>(transaction: &Transaction<'_>, group: &GroupId, records: &'r [
         let (reference, name, what, data) = match lines.len() {
             1 => (&*task.reference, &*task.name, &*task.event, task.data.to_json()),
             _ => {
-                let lines = lines.iter().map(|(record, task)| (record.ordinal, [&*task.reference, &*task.name, &*task.event], &task.data));
+                let lines = lines.iter().map(|(record, task)| (record.ordinal, &*task.reference, &*task.name, &*task.event, &task.data));
                 ("", "", "", pack(lines))
             }
         };
@@ -44,13 +44,10 @@ pub fn insert<'r>(transaction: &Transaction<'_>, group: &GroupId, records: &'r [
     Ok(())
 }
 
-/// Ordinal; reference, name and event; data.
-fn pack<'l>(lines: impl Iterator<Item = (u32, [&'l str; 3], &'l Value)>) -> String {
-    let line = |(ordinal, texts, data): (u32, [&str; 3], &Value)| {
-        let [reference, name, what] = texts.map(|text| Value::from(text).to_json());
-        format!("[{ordinal},{reference},{name},{what},{}]", data.to_json())
-    };
-    format!("[{}]", lines.map(line).collect::<Vec<_>>().join(","))
+/// Ordinal, reference, name, event and data of each line.
+fn pack<'l>(lines: impl Iterator<Item = (u32, &'l str, &'l str, &'l str, &'l Value)>) -> String {
+    // Numbers, texts and values always have a JSON form.
+    serde_json::to_string(&lines.collect::<Vec<_>>()).unwrap_or_default()
 }
 
 /// The lines of a row with [`COLUMNS`].
@@ -98,7 +95,7 @@ pub fn replace_data(transaction: &Transaction<'_>, group: &str, line: &TaskRow) 
     let data = if is_single {
         line.data.to_json()
     } else {
-        pack(lines.iter().map(|line| (line.ordinal, [&*line.reference, &*line.name, &*line.what], &line.data)))
+        pack(lines.iter().map(|line| (line.ordinal, &*line.reference, &*line.name, &*line.what, &line.data)))
     };
     transaction.prepare_cached("UPDATE tasks SET data = ?4 WHERE grp = ?1 AND log_index = ?2 AND ordinal = ?3")?.execute(params![
         group,

@@ -12,7 +12,7 @@ use super::pruner::Pruner;
 use super::reader::SnapshotReader;
 use super::schema::signed;
 use super::write_error::WriteError;
-use super::{OnFailure, erased_rows, exchange, gap, trace_lines};
+use super::{OnFailure, erased_rows, gap, gap_transfer, trace_lines};
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
@@ -291,12 +291,12 @@ impl Writer {
                     touched.insert(group);
                 }
                 Job::ImportAuditRecords { group, records, .. } => {
-                    let result = exchange::import_audit_records(&transaction, group, records)?;
+                    let result = gap_transfer::import_audit_records(&transaction, group, records)?;
                     gap::delete_filled(&transaction, group)?;
                     written.imports.push(result);
                 }
                 Job::ImportRows { group, page, .. } => {
-                    let new = exchange::import_rows(&transaction, group, page)?;
+                    let new = gap_transfer::import_rows(&transaction, group, page)?;
                     if page.next.is_none() {
                         gap::mark_rows_complete(&transaction, group, page.from, page.to)?;
                         gap::delete_filled(&transaction, group)?;

@@ -4,8 +4,8 @@
 mod accounts;
 mod alarm_routes;
 mod lockdowns;
-mod pages;
 mod postgres;
+mod read;
 mod requests;
 mod rollouts;
 mod schema;
@@ -19,7 +19,7 @@ mod write;
 pub use accounts::{ClaimResult, Member, Operator, Role};
 pub use alarm_routes::{AlarmRoute, Notice};
 pub use lockdowns::{Lockdown, LockedBuilding, NewLockdown};
-pub use pages::{EventFilter, EventPage, EventPeriod, StoredEvent, Totals};
+pub use read::{EventFilter, EventPage, EventPeriod, StoredEvent, Totals};
 pub use usage::{BuildingUsage, HOUR_MS, Usage};
 
 pub(crate) use requests::RoutedMessage;

@@ -4,7 +4,7 @@
 //! After the first failed write, nothing more is written, because the content of the disk is unknown.
 
 use super::fsync_monitor::FsyncMonitor;
-use super::write_counter::WriteCounter;
+use super::lost_write_check::WriteCounter;
 use crate::fatal_error::Failure;
 use parking_lot::{Mutex, RwLock};
 use protobuf::well_known_types::Any;

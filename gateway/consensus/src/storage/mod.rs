@@ -6,8 +6,8 @@
 mod data_folder;
 mod fsync_monitor;
 mod log;
+mod lost_write_check;
 mod snapshot;
-mod write_counter;
 
 pub use data_folder::{DataFolder, DataFolderError};
 pub use log::{Change, GroupLog, Log, LogError, LogStorage, OnComplete};
