@@ -59,13 +59,28 @@ fn is_enabling_semantics(group: &GroupRef) -> bool {
     state.semantics < supported && !semantics::unsupported_by(&state, supported).is_some_and(has_reported)
 }
 
+/// Waits until this gateway has applied everything that was accepted before the call. The leader fires due timers anyway.
+async fn catch_up(group: &GroupRef) -> bool {
+    group.propose(Command::TimersDue).await.is_ok()
+}
+
 /// `command` is called with the state that the command is for. The log accepts the command only if that state is still the current one.
 pub async fn propose<E: From<DeployError>>(group: &GroupRef, mut command: impl FnMut(&State) -> Result<Command, E>) -> Result<Deployed, E> {
     let deadline = Instant::now() + RETRY_TIME_MAX;
     let mut applied = group.applied();
+    let mut is_current = group.current_leadership().is_self;
     loop {
         applied.borrow_and_update();
-        let command = command(&group.state().read())?;
+        let checked = command(&group.state().read());
+        let command = match checked {
+            Ok(command) => command,
+            // What is missing may have been declared at another gateway a moment ago.
+            Err(_) if !is_current && catch_up(group).await => {
+                is_current = true;
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
         let receipt = group.propose(command).await.map_err(DeployError::from)?;
         match receipt.reply {
             Ok(accepted) => {
@@ -111,5 +126,26 @@ mod tests {
         let (_, device) = update(&group, &Actor::system(), moved).await.unwrap();
         assert_eq!((&*device.title, device.zone.as_deref()), ("North door", Some("lobby")));
         assert_eq!(declared(&group.state().read()), device);
+    }
+
+    #[tokio::test]
+    async fn a_follower_knows_what_was_declared_at_another_gateway_a_moment_ago() {
+        let local = LocalGroup::new(1, &["hq/door-1"]);
+        local.set_leader(false);
+        let group: GroupRef = local.clone();
+        let declared = |state: &State| state.devices[&DeviceId::new("hq/door-1")].device.clone();
+        let renamed = Device { title: "North door".into(), ..declared(&group.state().read()) };
+        *local.competing.lock() =
+            Some(validation::deploy(&group.state().read(), vec![Resource::Device(renamed)], Actor::system()).unwrap());
+        let move_north_door = |state: &State| -> Result<_, DeployError> {
+            let device = declared(state);
+            let is_known = &*device.title == "North door";
+            let moved = Resource::Device(Device { zone: Some("lobby".into()), ..device });
+            if is_known { Ok((vec![moved], ())) } else { Err(Rejection::new("invalid", "there is no north door").into()) }
+        };
+        update(&group, &Actor::system(), move_north_door).await.unwrap();
+        assert_eq!(declared(&group.state().read()).zone.as_deref(), Some("lobby"));
+        let invalid = |_: &State| -> Result<(Vec<Resource>, ()), DeployError> { Err(Rejection::new("invalid", "never valid").into()) };
+        assert!(update(&group, &Actor::system(), invalid).await.is_err());
     }
 }

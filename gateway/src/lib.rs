@@ -6,6 +6,7 @@
 //! people  -> cli, ui -> api -> consensus
 //! mesh group <- site_sync -> site group
 //! ```
+//! `gateway/docs/architecture.md` follows a QR code from the reader to the open door.
 
 pub mod auth;
 pub mod config;

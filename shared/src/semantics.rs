@@ -7,7 +7,7 @@
 //! | version | what changed |
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
-//! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes` |
+//! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //!
 //! The baseline is the last build without policies: `tests/baseline/1/COMMIT`. A version can change until a release contains it; the first
 //! change after a release begins the next one.
@@ -42,6 +42,8 @@ pub const DELETIONS: u32 = 2;
 pub const ROLL_CALLS: u32 = 2;
 /// Deduplication keys of one kind do not displace those of another.
 pub const SEPARATE_KEY_LIMITS: u32 = 2;
+/// Meshes with more than 64 gateways.
+pub const LARGE_MESHES: u32 = 2;
 /// The command `SkipEntry`.
 pub const SKIPPED_ENTRIES: u32 = 2;
 

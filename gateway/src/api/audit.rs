@@ -1,8 +1,8 @@
 //! The audit trail as stored on this gateway: search, verification and export.
 
 use super::audit_file;
-use super::groups::GroupQuery;
-use super::page::Page;
+use super::group_selection::GroupQuery;
+use super::pagination::Page;
 use super::{ApiError, App, propose, with_freshness_of};
 use crate::auth::{Principal, is_checkpoint_signed};
 use crate::history::{AuditFilter, AuditRow, HistoryError, Verification, is_archived};

@@ -1,8 +1,8 @@
 //! The list of devices, with their connections and, on request, their states at all gateways.
 
 use super::device_states::{States, states_of};
-use super::groups::GroupQuery;
-use super::page::{self, Page};
+use super::group_selection::GroupQuery;
+use super::pagination::{self, Page};
 use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::Json;
@@ -100,7 +100,6 @@ pub async fn list(
             let site = device.id.site();
             let texts = [device.id.as_str(), &device.title, &device.profile, device.zone.as_deref().unwrap_or_default()];
             sites.contains(Some(&site))
-                && query.site.as_deref().is_none_or(|wanted| site.as_str() == wanted)
                 && ids.as_ref().is_none_or(|ids| ids.contains(device.id.as_str()))
                 && query.profile.as_deref().is_none_or(|profile| *device.profile == *profile)
                 && device_group.as_deref().is_none_or(|group| device.groups.iter().any(|own| **own == *group))
@@ -111,7 +110,10 @@ pub async fn list(
                     .is_none_or(|kind| state.profiles.get(&device.profile).is_some_and(|profile| is_kind(profile, kind)))
         };
         let mut found: Vec<(String, &DeviceState)> = Vec::new();
-        for entry in state.devices.values().filter(matches) {
+        // The page of all buildings asks for the devices of each site.
+        let of_site = query.site.as_ref().map(|site| format!("{site}/")).unwrap_or_default();
+        let devices = state.devices.range(DeviceId::new(&*of_site)..).take_while(|(id, _)| id.as_str().starts_with(&of_site));
+        for entry in devices.map(|(_, entry)| entry).filter(matches) {
             let online = entry.attached.is_some();
             *totals.entry(if online { "online" } else { "offline" }).or_default() += 1;
             if query.online.is_none_or(|wanted| wanted == online) {
@@ -119,7 +121,7 @@ pub async fn list(
             }
         }
         let total = found.len();
-        let (page, next) = page::cut(found, query.after.as_deref(), page::limit(query.limit))?;
+        let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
         let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profiles.get(&entry.device.profile))).collect();
         let contacts = page.iter().filter_map(|entry| state.devices.get(entry.device.contact.as_ref()?));
         let gateways: BTreeSet<(NodeId, DeviceId)> =

@@ -54,8 +54,7 @@ pub async fn list(State(app): State<App>, Query(query): Query<ListQuery>) -> Jso
 
 /// All versions of the flows with this value of the tag `form`.
 pub(super) fn with_form(app: &App, form: &str) -> BTreeSet<FlowKey> {
-    let state = app.group.state().read();
-    state.flows.iter().filter(|(_, flow)| flow.form() == Some(form)).map(|(key, _)| key.clone()).collect()
+    app.group.state().read().flows_with_form(form)
 }
 
 #[derive(Deserialize)]

@@ -1,8 +1,8 @@
 //! Flow instances: list, start, show with trace, and the operator actions (cancel, suspend, resume, retry, skip, set-context). Running
 //! instances come from the applied state, finished ones from the history database.
 
-use super::groups::GroupQuery;
-use super::page::{Page, first_sorted};
+use super::group_selection::GroupQuery;
+use super::pagination::{Page, first_sorted};
 use super::trace::entry_json;
 use super::{ApiError, App, PAGE_LEN_MAX, flows, propose_to, with_freshness_of};
 use crate::auth::Principal;

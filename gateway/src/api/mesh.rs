@@ -1,7 +1,7 @@
 //! The mesh: members of its groups, status, invitations, joining, removing gateways, leadership transfer, and the digest of the state.
 
 use super::auth::{bearer_token, unauthorized};
-use super::groups::GroupQuery;
+use super::group_selection::GroupQuery;
 use super::{ApiError, App, with_freshness, with_freshness_of};
 use crate::auth::Principal;
 use crate::members::{JoinRequest, RemoveRequest, SkipEntryRequest, as_of};

@@ -10,17 +10,16 @@ mod audit;
 mod audit_file;
 mod auth;
 mod backup;
-mod body_time;
+mod body_timeout;
 mod cameras;
 mod certificates;
-mod changes;
-mod clients;
+mod change_stream;
 mod cloud_requests;
+mod commissioning;
 mod connections;
 mod credentials;
 mod declarations;
 mod deletions;
-mod device_check;
 mod device_list;
 mod device_proposals;
 mod device_states;
@@ -31,17 +30,15 @@ mod error;
 mod floors;
 mod flow_tests;
 mod flows;
-mod groups;
+mod group_selection;
 mod history;
-mod hosts;
 mod instances;
-mod links;
 pub mod live_feed;
 mod machine_logins;
 mod mesh;
 mod muster;
 mod openapi;
-mod page;
+mod pagination;
 mod passkeys;
 mod passwords;
 mod pending_changes;
@@ -55,13 +52,16 @@ mod routes;
 mod scim;
 mod search;
 mod server;
+mod service_clients;
 mod sessions;
 mod single_sign_on;
 mod status;
 mod tokens;
 mod trace;
+mod trusted_hosts;
 mod visits;
 mod webhooks;
+mod work_item_links;
 mod work_items;
 
 pub use cameras::Cameras;
@@ -172,8 +172,8 @@ pub fn router(app: App) -> Router {
         .route("/work-items", get(work_items::list))
         .route("/work-items/{id}", get(work_items::show))
         .route("/work-items/{id}/complete", post(work_items::complete))
-        .route("/work-items/{id}/link", post(links::create))
-        .route("/changes", get(changes::stream))
+        .route("/work-items/{id}/link", post(work_item_links::create))
+        .route("/changes", get(change_stream::stream))
         .route("/visits", get(visits::list))
         .route("/visits/{id}", get(visits::show))
         .route("/visits/{id}/left", post(visits::left))
@@ -182,14 +182,14 @@ pub fn router(app: App) -> Router {
         .route("/devices/proposals", get(device_proposals::list))
         .route("/devices/proposals/{site}/{name}/admit", post(device_proposals::admit))
         .route("/devices/{site}/{name}", get(devices::show))
-        .route("/devices/{site}/{name}/check", get(device_check::check).post(device_check::record))
+        .route("/devices/{site}/{name}/check", get(commissioning::check).post(commissioning::record))
         .route("/devices/{site}/{name}/still", get(cameras::still))
         .route("/devices/{site}/{name}/{action}", post(devices::operate))
         .route("/sites/{site}/floors", get(floors::list))
         .route("/sites/{site}/floors/{number}/picture", get(floors::picture))
-        .route("/clients", get(clients::list).post(clients::add))
-        .route("/clients/{name}", get(clients::show))
-        .route("/clients/{name}/{action}", post(clients::operate))
+        .route("/clients", get(service_clients::list).post(service_clients::add))
+        .route("/clients/{name}", get(service_clients::show))
+        .route("/clients/{name}/{action}", post(service_clients::operate))
         .route("/credentials/rotate", post(certificates::rotate_secrets))
         .route("/credentials/check", post(credentials::check))
         .route("/credentials/{id}/token", post(credentials::token))
@@ -231,7 +231,7 @@ pub fn router(app: App) -> Router {
         .route("/state/digest", get(mesh::digest))
         .layer(middleware::from_fn_with_state(app.clone(), auth::authorize))
         .with_state(app.clone());
-    let hosts = hosts::known_hosts(&app.config);
+    let hosts = trusted_hosts::known_hosts(&app.config);
     let has_tls = app.config.api.tls.is_some();
     let api = Router::new()
         .nest("/api/v1", authenticated)
@@ -246,7 +246,7 @@ pub fn router(app: App) -> Router {
         // Authenticated by the secret of the machine.
         .route("/api/v1/login/machine/session", post(machine_logins::take_session))
         // Authenticated by the token in the path.
-        .route("/api/v1/links/{token}", get(links::show).post(links::answer))
+        .route("/api/v1/links/{token}", get(work_item_links::show).post(work_item_links::answer))
         .route("/api/v1/passes/{token}", get(credentials::pass))
         // Authenticated by the invitation, which is the bearer token of this request.
         .route("/api/v1/mesh/join", post(mesh::join))
@@ -260,7 +260,7 @@ pub fn router(app: App) -> Router {
     // Pages call the API in this process.
     let routes = api.clone().merge(ui::router(api, has_tls)).fallback(error::unknown_path);
     limit_bodies(routes)
-        .layer(middleware::from_fn_with_state(hosts, hosts::check))
+        .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
         // Also for errors of the layers above.
         .layer(middleware::map_response(error::normalize_error))
 }
@@ -270,7 +270,7 @@ pub fn limit_bodies(routes: Router) -> Router {
     routes
         .layer(DefaultBodyLimit::max(BODY_SIZE_MAX))
         .layer(middleware::from_fn(error::reject_oversized_body))
-        .layer(middleware::from_fn(body_time::limit))
+        .layer(middleware::from_fn(body_timeout::limit))
 }
 
 /// The body of every read: `{data, freshness}`.

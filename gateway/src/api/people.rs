@@ -1,6 +1,6 @@
 //! The declared people.
 
-use super::page::{self, Page};
+use super::pagination::{self, Page};
 use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::Json;
@@ -49,7 +49,7 @@ pub async fn list(
         };
         let found: Vec<(String, &Person)> = state.people.values().filter(matches).map(|person| (person.id.to_string(), person)).collect();
         let total = found.len();
-        let (page, next) = page::cut(found, query.after.as_deref(), page::limit(query.limit))?;
+        let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
         let has_login = |id: &Arc<str>| state.identity.accounts.get(id).is_some_and(|account| account.password_hash.is_some());
         let row = |person: &&Person| PersonRow {
             id: person.id.to_string(),

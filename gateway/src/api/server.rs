@@ -254,7 +254,7 @@ mod tests {
         let address = tcp.local_addr().unwrap();
         let routes = Router::new()
             .route("/", get(|| async { "served" }).post(|body: String| async { body }))
-            .layer(axum::middleware::from_fn(crate::api::body_time::limit));
+            .layer(axum::middleware::from_fn(crate::api::body_timeout::limit));
         let server = tokio::spawn(serve_connections(tcp, routes, std::future::pending()));
         let mut slow = TcpStream::connect(address).await.unwrap();
         slow.write_all(b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ").await.unwrap();

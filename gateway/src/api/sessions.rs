@@ -104,6 +104,7 @@ pub async fn logout(State(app): State<App>, principal: Principal, Query(query): 
 pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value> {
     let lockdowns = lockdowns(&app);
     let open_alarms = open_alarms(&app);
+    let local: BTreeSet<SiteId> = app.local_groups().iter().filter_map(|group| group.id().site()).collect();
     let open_work_items = principal.person().map(|person| open_work_items(&app, person));
     let state = app.group.state().read();
     let person = principal.person().and_then(|person| state.people.get(person));
@@ -112,18 +113,21 @@ pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value>
     Json(json!({ "data": {
         "actor": principal.actor, "person": principal.person(), "name": person.map(|person| &person.name),
         "roles": person.map(|person| &person.roles), "permissions": permissions, "expires_at": expires_at,
-        "organisation": app.config.organisation, "mesh": app.config.mesh, "site": app.config.site, "sites": sites(&state),
+        "organisation": app.config.organisation, "mesh": app.config.mesh, "site": app.config.site, "sites": sites(&state, &local),
         "lockdowns": lockdowns, "open_alarms": open_alarms, "open_work_items": open_work_items,
     }}))
 }
 
-/// The declared sites, and those of gateways without a declaration: `{name, title, time_zone}`.
-fn sites(state: &engine::State) -> Vec<Value> {
+/// The declared sites, and those of gateways without a declaration: `{name, title, time_zone, is_local, gateway}`. `is_local`: this gateway has a
+/// replica of the site's group, with its alarms and lockdowns. `gateway`: base URL of a gateway there, if it accepts remote connections.
+fn sites(state: &engine::State, local: &BTreeSet<SiteId>) -> Vec<Value> {
     let of_gateways = state.nodes.values().map(|node| node.site.to_string());
     let names: BTreeSet<String> = state.sites.keys().map(ToString::to_string).chain(of_gateways).collect();
-    let site = |name: &String| match state.sites.get(name.as_str()) {
-        Some(site) => json!({ "name": name, "title": site.title, "time_zone": site.time_zone }),
-        None => json!({ "name": name, "title": null, "time_zone": null }),
+    let site = |name: &String| {
+        let declared = state.sites.get(name.as_str());
+        let (title, time_zone) = (declared.map(|site| &site.title), declared.map(|site| &site.time_zone));
+        json!({ "name": name, "title": title, "time_zone": time_zone, "is_local": local.contains(&SiteId::new(name)),
+            "gateway": state.nodes.values().filter(|node| node.site.as_str() == *name).find_map(|node| node.api.as_ref()) })
     };
     names.iter().map(site).collect()
 }
@@ -211,7 +215,7 @@ pub async fn roles(State(app): State<App>) -> Json<Value> {
 
 /// Creates a one-time code with which the person logs in and chooses a password. It is returned only once.
 #[utoipa::path(post, path = "/api/v1/people/{person}/login-code", params(("person" = String, Path)),
-    responses((status = 200, description = "{code, until}", body = serde_json::Value), (status = 404, description = "No such person")))]
+    responses((status = 200, description = "{code, until, url}", body = serde_json::Value), (status = 404, description = "No such person")))]
 pub async fn login_code(State(app): State<App>, principal: Principal, Path(person): Path<String>) -> Result<Json<Value>, ApiError> {
     {
         // Whoever has the code can act as the person.
@@ -223,7 +227,9 @@ pub async fn login_code(State(app): State<App>, principal: Principal, Path(perso
     let until = app.group.now().plus(LOGIN_CODE_VALID.as_millis() as u64);
     let command = IdentityCommand::AddLoginCode { code: hash_secret(&code).into(), person: person.into(), until, by: principal.actor };
     propose(&app, Command::Identity(command)).await?;
-    Ok(Json(json!({ "data": { "code": code, "until": until.to_rfc3339() } })))
+    Ok(Json(
+        json!({ "data": { "code": code, "until": until.to_rfc3339(), "url": format!("{}/login?code={code}", app.config.public_url()) } }),
+    ))
 }
 
 /// Removes the password and open login codes of a person who leaves, and ends all of their sessions.

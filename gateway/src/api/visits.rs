@@ -1,7 +1,7 @@
 //! Visits, as the flows that handle them have recorded them.
 
-use super::groups::GroupQuery;
-use super::page::{self, Page, TimeKey};
+use super::group_selection::GroupQuery;
+use super::pagination::{self, Page, TimeKey};
 use super::{ApiError, App, propose_to};
 use crate::auth::Principal;
 use axum::Json;
@@ -110,7 +110,7 @@ pub async fn list(State(app): State<App>, principal: Principal, Query(query): Qu
     let total = visits.len();
     let key = |id: &InstanceId, visit: &Visit| TimeKey { at: visit.from.unwrap_or(visit.created_at), id: id.to_string() };
     let visits = visits.into_iter().map(|(id, visit)| (key(&id, &visit), (id, visit))).collect();
-    let (visits, next) = page::cut(visits, query.after.as_deref(), page::limit(query.limit))?;
+    let (visits, next) = pagination::cut(visits, query.after.as_deref(), pagination::limit(query.limit))?;
     let rows = visits.iter().map(|(id, visit)| row(&mesh, &visible, id, visit, now)).collect();
     drop(mesh);
     Ok(Json(Page { totals: Some(totals), ..Page::new(&app, rows, total, next) }))

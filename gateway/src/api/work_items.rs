@@ -1,8 +1,8 @@
 //! Work items: approvals and checklists that flows assign to people.
 
 use super::flows;
-use super::groups::GroupQuery;
-use super::page::{self, Page, TimeKey};
+use super::group_selection::GroupQuery;
+use super::pagination::{self, Page, TimeKey};
 use super::visits::{self, VisitRow};
 use super::{ApiError, App, propose_to};
 use crate::auth::Principal;
@@ -137,7 +137,7 @@ pub async fn list(
         }
     }
     let total = items.len();
-    let (items, next) = page::cut(items, query.after.as_deref(), page::limit(query.limit))?;
+    let (items, next) = pagination::cut(items, query.after.as_deref(), pagination::limit(query.limit))?;
     let mesh = app.group.state().read();
     let rows = items.into_iter().map(|(group, site, item)| row(&mesh, &group, site, item)).collect();
     drop(mesh);

@@ -312,7 +312,7 @@ fn print_login(body: &Value, json: bool) -> Result<ExitCode> {
         outln!("connected through {bridge}; the device has no login of its own");
     } else {
         outln!("user name {}", cell(&data["username"]));
-        outln!("password  {}   (not shown again)", cell(&data["password"]));
+        outln!("password  {}   (not shown again; earlier passwords are no longer valid)", cell(&data["password"]));
     }
     print_findings(data);
     Ok(ExitCode::SUCCESS)

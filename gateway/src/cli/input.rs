@@ -21,6 +21,7 @@ pub fn json_argument(name: &str, text: &str) -> Result<Value> {
     };
     match serde_json::from_str(&text) {
         Ok(value) => Ok(value),
+        Err(_) if Path::new(&text).is_file() => bail!(usage_error(format!("--{name} expects JSON; to read it from a file, write @{text}"))),
         Err(error) => bail!(usage_error(format!("{source} is not valid JSON: {error}"))),
     }
 }

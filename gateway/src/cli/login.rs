@@ -85,7 +85,7 @@ fn machine_name() -> String {
 fn new_password() -> Result<String> {
     let password = read_password("Choose a password (12 characters or more): ")?;
     if std::io::stdin().is_terminal() && read_password("Repeat it: ")? != password {
-        bail!("the two passwords differ; try again: the code is still valid");
+        bail!("the two passwords differ: nothing was changed; run the command again");
     }
     Ok(password)
 }

@@ -73,7 +73,8 @@ pub async fn run(client: &Client, command: PersonCommand, json: bool) -> Result<
     match command {
         _ if json => output::json(data),
         PersonCommand::LoginCode { .. } => {
-            outln!("valid once, until {}; {person} logs in with:", cell(&data["until"]));
+            outln!("valid once, until {}; {person} can log in with this link, or in a terminal:", cell(&data["until"]));
+            outln!("  {}", cell(&data["url"]));
             outln!("  spalla login --code {}", cell(&data["code"]));
         }
         PersonCommand::RemoveLogin { .. } => outln!("{person} cannot log in any more"),

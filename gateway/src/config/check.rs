@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Maximum number of gateways in a mesh. The leader sends heartbeats to each.
-pub const GATEWAYS_MAX: usize = 64;
+pub const GATEWAYS_MAX: usize = spalla_shared::engine::roster::MEMBERS_MAX;
 /// Minimum length of the API token; shorter tokens can be guessed.
 const TOKEN_LEN_MIN: usize = 32;
 /// Allowed values of `snapshot_every` and `snapshot_keep`. With fewer entries, a gateway writes snapshots constantly; with more, a restart

@@ -25,7 +25,9 @@ const OTHER_VARIABLES: [&str; 8] = [
 /// Why the configuration cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    #[error("cannot read the configuration file {path}: {detail}; set its path with --config, or create one with `spalla init`")]
+    #[error(
+        "cannot read the configuration file {path}: {detail}; set its path with --config or SPALLA_CONFIG, or create one with `spalla init`"
+    )]
     Unreadable { path: PathBuf, detail: String },
     #[error("invalid configuration file {path}: {detail}")]
     Malformed { path: PathBuf, detail: String },
@@ -48,10 +50,10 @@ impl Config {
 
     /// As [`Self::read_with_environment`], with the given variables.
     pub fn read(path: &Path, variables: impl IntoIterator<Item = (String, String)>) -> Result<Self, LoadError> {
-        let unreadable = |error: std::io::Error| LoadError::Unreadable { path: path.into(), detail: error.to_string() };
-        let text = std::fs::read_to_string(path).map_err(unreadable)?;
-        // Absolute, so that the paths do not depend on the working directory.
-        let file = std::path::absolute(path).map_err(unreadable)?;
+        // Absolute, so that the paths do not depend on the working directory, and an error shows where the file was expected.
+        let file = std::path::absolute(path).unwrap_or_else(|_| path.into());
+        let text =
+            std::fs::read_to_string(&file).map_err(|error| LoadError::Unreadable { path: file.clone(), detail: error.to_string() })?;
 
         let mut figment = Figment::from(Toml::string(&text));
         for (name, value) in variables {

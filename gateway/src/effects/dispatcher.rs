@@ -173,7 +173,7 @@ impl Dispatcher {
             }
             let blocked = std::mem::take(&mut self.blocked);
             let new = (self.scanned_upto.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
-            let mut free_slots = self.free_slots(&state);
+            let mut free_slots = None;
             for (id, effect) in blocked.iter().filter_map(|id| state.effects.get_key_value(id)).chain(state.effects.range(new)) {
                 if self.running.contains_key(id) || self.completed.contains(id) {
                     continue;
@@ -189,13 +189,16 @@ impl Dispatcher {
                         continue;
                     }
                 };
+                if !is_ours {
+                    continue;
+                }
                 let lane = Lane::of(effect);
                 let limit = lane.limit(self.limits, &state);
-                let slots = free_slots.entry(lane).or_insert(limit);
-                if is_ours && *slots > 0 && !self.retry_at.contains_key(id) {
+                let slots = free_slots.get_or_insert_with(|| self.free_slots(&state)).entry(lane).or_insert(limit);
+                if *slots > 0 && !self.retry_at.contains_key(id) {
                     *slots -= 1;
                     start.push(effect.clone());
-                } else if is_ours {
+                } else {
                     self.blocked.insert(*id);
                 }
             }
@@ -300,9 +303,13 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             // Readings are timestamped by this gateway's clock, not by the log.
             device::read(&context.deps.telemetry, device, property, *max_age_ms, wall_now())
         }
-        // Without a reply the attempt may have been granted. Then nothing is sent, and the outcome is unknown at the deadline.
-        Request::Http(request) if request.opens && !claim_only_attempt(context, effect).await => return None,
-        Request::Http(request) => context.deps.http.run(request, &effect.key, &context.deps.secrets, until).await,
+        Request::Http(request) => {
+            // Without a reply the attempt may have been granted. Then nothing is sent, and the outcome is unknown at the deadline.
+            if request.opens && !claim_only_attempt(context, effect).await {
+                return None;
+            }
+            context.deps.http.run(request, &effect.key, &context.deps.secrets, until).await
+        }
         Request::Connection(request) => return connection_call::run(context, effect, request, until).await,
         Request::Notify { to, template, data } => return notification::send(context, effect, to, template, data, until).await,
         Request::SignCredential { credential, holder, kind, valid_from, valid_until, claims } => {

@@ -16,7 +16,7 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::Verdict;
 use spalla_broker::message::Qos;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
-use spalla_shared::device::{EventRejection, PASSED, PRESENTED, Profile, check_event};
+use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, Profile, check_event};
 use spalla_shared::engine::access_control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
 use spalla_shared::engine::command::SiteCommand;
 use spalla_shared::engine::{ClientAuditAction, Command, access_control, interlock, muster, site_group};
@@ -71,7 +71,7 @@ pub struct ReportedEvent {
 struct NormalizedEvent {
     event: Event,
     historical: bool,
-    /// The time is the device's own. Otherwise it is the time of reception.
+    /// The time is the device's own. Otherwise it is the time of the first reception.
     has_device_time: bool,
     is_alarm: bool,
 }
@@ -119,11 +119,12 @@ impl Ingress {
         self.telemetry.record_event(device, now);
         let origin = Origin { device, id: message.next_event_id((self.options.node.0, self.options.boot)), now };
         let alarm = self.lookup(device, |_, profile| profile.is_some_and(|profile| profile.is_alarm(name))).unwrap_or(false);
-        let time = self.event_time(device, name, &reported, message);
+        let device_time = self.device_time(device, name, &reported, message);
+        let time = device_time.or_else(|| message.first_received_at());
         // A presentation opens a door, which must not happen long after a person stood there.
         let historical = reported.historical || name == PRESENTED && time.is_none() && message.is_of_unknown_age();
         let reported = ReportedEvent { time, historical, data: self.with_card_holder(reported.data), ..reported };
-        let mut normalized = from_device(&origin, name, reported, alarm);
+        let mut normalized = NormalizedEvent { has_device_time: device_time.is_some(), ..from_device(&origin, name, reported, alarm) };
         if name == PRESENTED {
             let verified = verify_presented(&mut normalized.event, |key_id| self.public_keys(key_id), now);
             match verified {
@@ -135,12 +136,11 @@ impl Ingress {
         self.commit_event(device, normalized, message.qos).await
     }
 
-    /// The device's own time, or the time at which a repeated message was first received. `None`: the event gets the time of reception.
-    fn event_time(&self, device: &DeviceId, name: &str, reported: &ReportedEvent, message: &ReceivedMessage<'_>) -> Option<Timestamp> {
-        let is_passage = matches!(name, PASSED | "admitted");
+    /// The time that the device reports. `None`: it reports none, or the time of reception is more accurate.
+    fn device_time(&self, device: &DeviceId, name: &str, reported: &ReportedEvent, message: &ReceivedMessage<'_>) -> Option<Timestamp> {
+        let is_passage = matches!(name, PASSED | ADMITTED);
         let has_just_happened = is_passage && !reported.historical && !message.retain && self.is_live(device);
-        let device_time = if has_just_happened { None } else { reported.time };
-        device_time.or_else(|| message.first_received_at())
+        reported.time.filter(|_| !has_just_happened)
     }
 
     /// Names the person who carries the reported `card` as `holder`, in place of what the controller knows about the card.

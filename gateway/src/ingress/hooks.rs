@@ -2,8 +2,8 @@
 
 use super::Ingress;
 use super::counters::count;
-use super::login_sessions::{DEVICE_PREFIX, DeclaredLogin, username_of};
 use super::message_watch::WatchedMessage;
+use super::mqtt_logins::{DEVICE_PREFIX, DeclaredLogin, username_of};
 use super::native_messages::note_topic;
 use super::received_message::ReceivedMessage;
 use super::service_clients::client_of;
@@ -89,7 +89,7 @@ impl Hooks for Ingress {
 
     async fn publish(&self, principal: &Principal, message: &Message) -> Verdict {
         let now = wall_now();
-        let received = self.message_numbers.receive(principal, message, Instant::now(), now);
+        let received = self.message_numbers.identify(principal, message, Instant::now(), now);
         let verdict = self.handle_message(principal, &received, now).await;
         if matches!(verdict, Verdict::RetryLater(_)) {
             self.message_numbers.defer(principal, &received, Instant::now());
@@ -97,22 +97,22 @@ impl Hooks for Ingress {
         verdict
     }
 
-    async fn client_connected(&self, principal: &Principal, session: u64) {
+    async fn client_connected(&self, principal: &Principal, connection_id: u64) {
         let current = self.declared_login(username_of(&principal.name)).map(|login| login.session_credentials(false));
-        self.login_sessions.connected(&principal.client_id, &principal.name, session, current);
+        self.mqtt_logins.connected(&principal.client_id, &principal.name, connection_id, current);
         if let Some(device) = Self::device_of(principal) {
-            let session = self.unique_session_number(session);
-            self.telemetry.connected(&device, session, wall_now());
-            self.connections.connected(device, session);
+            let connection = self.unique_connection_number(connection_id);
+            self.telemetry.connected(&device, connection, wall_now());
+            self.connections.connected(device, connection);
         }
     }
 
-    async fn client_disconnected(&self, principal: &Principal, session: u64) {
-        self.login_sessions.disconnected(&principal.name, session);
+    async fn client_disconnected(&self, principal: &Principal, connection_id: u64) {
+        self.mqtt_logins.disconnected(&principal.name, connection_id);
         if let Some(device) = Self::device_of(principal) {
-            let session = self.unique_session_number(session);
-            if let Some(newest_session) = self.connections.disconnected(&device, session) {
-                self.telemetry.disconnected(&device, newest_session);
+            let connection = self.unique_connection_number(connection_id);
+            if let Some(newest) = self.connections.disconnected(&device, connection) {
+                self.telemetry.disconnected(&device, newest);
             }
         }
     }
@@ -156,7 +156,7 @@ impl Ingress {
     }
 
     fn accept_login(&self, credentials: &Credentials, login: &DeclaredLogin, certificate: bool) -> Principal {
-        self.login_sessions.authenticated(&credentials.client_id, &login.principal, login.session_credentials(certificate));
+        self.mqtt_logins.authenticated(&credentials.client_id, &login.principal, login.session_credentials(certificate));
         Principal { client_id: credentials.client_id.as_str().into(), name: login.principal.clone() }
     }
 
@@ -180,7 +180,7 @@ impl Ingress {
     }
 
     /// Unique across restarts and increasing.
-    fn unique_session_number(&self, session: u64) -> u64 {
-        (self.options.boot << 32) | (session & u64::from(u32::MAX))
+    fn unique_connection_number(&self, connection_id: u64) -> u64 {
+        (self.options.boot << 32) | (connection_id & u64::from(u32::MAX))
     }
 }

@@ -19,7 +19,7 @@
 //! ```
 
 mod hooks;
-mod login_sessions;
+mod mqtt_logins;
 
 mod convention_messages;
 mod events;
@@ -91,7 +91,7 @@ pub struct Ingress {
     rate: RateLimit<DeviceId>,
     connections: ConnectionReporter,
     codecs: DeviceCodecs,
-    login_sessions: login_sessions::LoginSessions,
+    mqtt_logins: mqtt_logins::LoginSessions,
     client_audit: Arc<ClientAuditBuffer>,
     watch: Arc<MessageWatch>,
     proposals: Arc<Proposals>,
@@ -119,7 +119,7 @@ impl Ingress {
             passwords: PasswordChecker::default(),
             connections,
             codecs: DeviceCodecs::default(),
-            login_sessions: login_sessions::LoginSessions::default(),
+            mqtt_logins: mqtt_logins::LoginSessions::default(),
             client_audit: Arc::default(),
             watch: Arc::default(),
             proposals: Arc::default(),

@@ -89,8 +89,8 @@ fn is_recent(failed_at: Instant, now: Instant) -> bool {
 }
 
 impl MessageNumbers {
-    /// `received_at`: the time of `now`.
-    pub fn receive<'a>(&self, sender: &Principal, message: &'a Message, now: Instant, received_at: Timestamp) -> ReceivedMessage<'a> {
+    /// Numbers a message, or recognises one that is sent again. `received_at`: the time of `now`.
+    pub fn identify<'a>(&self, sender: &Principal, message: &'a Message, now: Instant, received_at: Timestamp) -> ReceivedMessage<'a> {
         let known = self.take_deferred(sender, message, now).filter(|known| known.is_expected(now));
         let (number, received_at, is_repeated) = match known {
             Some(known) => (known.number, known.received_at, true),
@@ -138,14 +138,14 @@ mod tests {
         let (numbers, now) = (MessageNumbers::default(), Instant::now());
         let sender = Principal { client_id: "c".into(), name: "device:hq/reader-1".into() };
         let message = Message { topic: "t".into(), payload: "{}".into(), ..Message::default() };
-        let receive = |now| numbers.receive(&sender, &message, now, Timestamp(5));
+        let receive = |now| numbers.identify(&sender, &message, now, Timestamp(5));
         let ids = |received: &ReceivedMessage| [received.next_event_id((1, 1)), received.next_event_id((1, 1))];
         let first = receive(now);
         let first_ids = ids(&first);
         assert_ne!(first_ids[0], first_ids[1]);
         numbers.defer(&sender, &first, now);
         let other = Message { payload: "[]".into(), ..message.clone() };
-        assert_ne!(ids(&numbers.receive(&sender, &other, now, Timestamp(5))), first_ids);
+        assert_ne!(ids(&numbers.identify(&sender, &other, now, Timestamp(5))), first_ids);
         let second = receive(now);
         assert_eq!(ids(&second), first_ids, "sent again");
         assert_eq!((first.first_received_at(), second.first_received_at()), (None, Some(Timestamp(5))));
@@ -154,7 +154,7 @@ mod tests {
         assert_ne!(ids(&receive(now + RESEND_TIMEOUT)), first_ids);
         for number in 0..RESENDS_MAX + 5 {
             let message = Message { topic: number.to_string(), ..Message::default() };
-            numbers.defer(&sender, &numbers.receive(&sender, &message, now, Timestamp(5)), now);
+            numbers.defer(&sender, &numbers.identify(&sender, &message, now, Timestamp(5)), now);
         }
         assert_eq!(numbers.deferred.lock().by_hash.len(), RESENDS_MAX);
     }

@@ -307,6 +307,21 @@ async fn a_new_event_is_recent_even_if_log_time_is_ahead_of_the_clocks() {
     assert!(ages[0] < 1_000 && ages[1] >= 10_000, "{ages:?}");
 }
 
+/// The time of its first reception is a time of this gateway's clock.
+#[tokio::test]
+async fn a_repeated_event_is_recent_even_if_log_time_is_ahead_of_the_clocks() {
+    let fixture = fixture();
+    let ahead = wall_now().plus(7_200_000);
+    fixture.group.change(|state| state.clock = ahead);
+    *fixture.group.failing.lock() = Some(ProposeError::NoQuorum("mesh".into()));
+    let presented = message("event/presented", "{}");
+    assert!(matches!(fixture.ingress.publish(&reader(), &presented).await, Verdict::RetryLater(_)));
+    *fixture.group.failing.lock() = None;
+    fixture.ingress.publish(&reader(), &Message { is_resend: true, ..presented }).await;
+    let committed = events(&fixture.group);
+    assert!(ahead.since(committed[0].0.time) < 1_000 && !committed[0].1, "{committed:?}");
+}
+
 /// Otherwise the exit would be older than the entry, and the person could not enter again.
 #[tokio::test]
 async fn a_passage_gets_the_time_of_reception_if_the_device_has_been_connected_for_a_while() {

@@ -129,7 +129,7 @@ impl Webhooks {
         let (numbers, options) = (&self.ingress.message_numbers, &self.ingress.options);
         let sender = Principal { client_id: "".into(), name: webhook.source().into() };
         let message = Message { payload: call.body.to_vec().into(), ..Message::default() };
-        let received = numbers.receive(&sender, &message, Instant::now(), call.received_at);
+        let received = numbers.identify(&sender, &message, Instant::now(), call.received_at);
         let id = signature.unwrap_or_else(|| received.next_event_id((options.node.0, options.boot)).to_string());
         let Some(event) = call.event(webhook, &id).map_err(WebhookError::Invalid)? else { return Ok(WebhookOutcome::Ignored) };
         let id = event.id.clone();

@@ -37,6 +37,9 @@ const CA_FOLDER: &str = "mesh-ca";
 const CA_FILE: &str = "ca.pem";
 const CA_KEY_FILE: &str = "ca.key";
 
+/// Sites of a new mesh. More can join later.
+pub const SITES_MAX: usize = 64;
+
 #[derive(Clone, Debug)]
 pub struct InitOptions {
     /// Created if it does not exist.
@@ -212,8 +215,11 @@ fn check(options: &InitOptions) -> Result<(), InitError> {
             return invalid(format!("`{name}` is not a valid {object} name"), NAME_RULE);
         }
     }
-    if options.sites.is_empty() || options.sites.len() > crate::config::GATEWAYS_MAX {
-        return invalid(format!("{} sites", options.sites.len()), "use 1 to 64 sites, e.g. `--site hq`");
+    if options.sites.is_empty() || options.sites.len() > SITES_MAX {
+        return invalid(
+            format!("{} sites", options.sites.len()),
+            "use 1 to 64 sites, e.g. `--site hq`; more can join with `spalla mesh join`",
+        );
     }
     if let Some(url) = &options.cloud_url
         && let Err(problem) = crate::config::BrokerAddress::parse(url)

@@ -18,6 +18,7 @@ mod reconcile;
 mod remove;
 mod requests;
 mod restart;
+mod site_overview;
 mod skip_entry;
 mod status;
 mod transfer;

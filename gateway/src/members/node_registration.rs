@@ -11,8 +11,8 @@ use std::time::Duration;
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Proposes `NodeUp` until the local state contains this boot, which device effects wait for, then reports the supported semantics
-/// version.
-pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: u64, version: Arc<str>) {
+/// version. `api`: base URL of the API, if it accepts remote connections.
+pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: u64, version: Arc<str>, api: Option<Arc<str>>) {
     let (node, supported) = (group.node(), crate::supported_semantics::supported());
     let mut applied = group.applied();
     loop {
@@ -20,7 +20,7 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
         let command = {
             let state = group.state().read();
             if state.nodes.get(&node).is_none_or(|entry| entry.boot < boot) {
-                Command::NodeUp { node, site: site.clone(), boot, version: version.clone(), api: None }
+                Command::NodeUp { node, site: site.clone(), boot, version: version.clone(), api: api.clone() }
             } else if state.supported_semantics.get(&node) != Some(&supported) {
                 Command::ReportSemantics { node, semantics: supported }
             } else {

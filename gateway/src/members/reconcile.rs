@@ -76,7 +76,7 @@ impl MeshGroupReconciler {
         let mut leadership = self.members.group.leadership();
         let mut applied_roster = Roster::default();
         let mut unreachable = UnreachableSites::default();
-        let mut rejected = Vec::new();
+        let mut rejected = None;
         loop {
             leadership.borrow_and_update();
             // Not held across the select below: the mesh must be able to stop.
@@ -109,7 +109,7 @@ impl MeshGroupReconciler {
         }
     }
 
-    async fn reconcile(&self, mesh: &Mesh, roster: &Roster, rejected: &mut Vec<InitialMember>) {
+    async fn reconcile(&self, mesh: &Mesh, roster: &Roster, rejected: &mut Option<RejectedMembers>) {
         self.add_configured_members(roster, rejected).await;
         // Without a roster, the configuration files still define the members.
         if roster.members.is_empty() {
@@ -125,8 +125,8 @@ impl MeshGroupReconciler {
     }
 
     /// Adds the configured gateways to the roster if they have no entry yet. Gateways that were rejected are not proposed again until the
-    /// next start, when the configuration may have changed.
-    async fn add_configured_members(&self, roster: &Roster, rejected: &mut Vec<InitialMember>) {
+    /// next start, when the configuration may have changed, or until newer semantics of the log are in force, which may allow more gateways.
+    async fn add_configured_members(&self, roster: &Roster, rejected: &mut Option<RejectedMembers>) {
         let (group, configured) = (&self.members.group, &self.members.config.peers.gateways);
         // A member that is missing in the roster would count as removed.
         let unlisted = group.members().into_iter().find(|member| !configured.iter().any(|gateway| gateway.node == member.node));
@@ -138,19 +138,27 @@ impl MeshGroupReconciler {
         let gateways: Vec<InitialMember> = new
             .map(|gateway| InitialMember { node: gateway.node, site: gateway.site.clone(), address: gateway.address.as_str().into() })
             .collect();
-        if gateways.is_empty() || gateways == *rejected {
+        let proposed = RejectedMembers { gateways, semantics: group.state().read().semantics };
+        if proposed.gateways.is_empty() || rejected.as_ref() == Some(&proposed) {
             return;
         }
-        let command = Command::Member(MemberCommand::AddInitialMembers { gateways: gateways.clone() });
+        let command = Command::Member(MemberCommand::AddInitialMembers { gateways: proposed.gateways.clone() });
         match group.propose(command).await.map(|receipt| receipt.reply) {
             Ok(Ok(_)) => {}
             Ok(Err(rejection)) => {
                 tracing::error!(reason = %rejection.message, "a gateway of peers.gateways was rejected as a member");
-                *rejected = gateways;
+                *rejected = Some(proposed);
             }
             Err(error) => tracing::debug!(%error, "cannot write the members to the log yet"),
         }
     }
+}
+
+/// Configured gateways that the log did not accept as members.
+#[derive(PartialEq)]
+struct RejectedMembers {
+    gateways: Vec<InitialMember>,
+    semantics: u32,
 }
 
 /// The next step of the leader `own` towards the members in `roster`.

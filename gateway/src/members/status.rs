@@ -1,5 +1,6 @@
 //! Collects the status of the mesh from all gateways at once, and describes it in short texts for operators. Changes nothing.
 
+use super::site_overview::SiteOverview;
 use super::{CONTACT_AGE_MAX_MS, Members};
 use crate::disk::{DiskSpace, disk_space, folder_size};
 use crate::disk_alarm;
@@ -69,6 +70,9 @@ pub struct NodeStatus {
     /// Which history of each group it has. `None` if the history cannot be read, or if an older build does not report it.
     #[serde(default)]
     pub history: Option<Vec<HistoryCoverage>>,
+    /// `None` if an older build does not report it, or if the gateway has no replica of its site's group yet.
+    #[serde(default)]
+    pub site_overview: Option<SiteOverview>,
     /// Groups that are halted at this gateway.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub halted: Vec<HaltStatus>,
@@ -162,10 +166,11 @@ impl Members {
         let (data_size, disk) = measured.unwrap_or_default();
         // Zero if the operating system does not report it.
         let DiskSpace { free: disk_free, size: disk_size } = disk.unwrap_or_default();
+        let mesh = self.mesh.upgrade();
         NodeStatus {
             version: env!("CARGO_PKG_VERSION").into(),
             semantics: crate::supported_semantics::supported(),
-            boot: self.mesh.upgrade().map_or(0, |mesh| mesh.boot()),
+            boot: mesh.as_ref().map_or(0, |mesh| mesh.boot()),
             uptime_s: self.started.elapsed().as_secs(),
             applied: self.group.applied_index(),
             clock: wall_now(),
@@ -175,7 +180,8 @@ impl Members {
             plain_mqtt_open: self.config.devices.is_plain_mqtt_open(),
             needs_export,
             history,
-            halted: self.mesh.upgrade().map(|mesh| mesh.groups().iter().filter_map(HaltStatus::of).collect()).unwrap_or_default(),
+            site_overview: mesh.as_ref().and_then(|mesh| SiteOverview::of(mesh, &self.group, &self.config.site)),
+            halted: mesh.map(|mesh| mesh.groups().iter().filter_map(HaltStatus::of).collect()).unwrap_or_default(),
         }
     }
 

@@ -55,7 +55,15 @@ impl GroupTasks {
         let context = ExecutorContext::new(self.options.clone(), self.executor_deps.clone(), group.clone(), Some(other_group));
         tasks.spawn(Dispatcher::new(context, ConcurrencyLimits::default()).run());
         tasks.spawn(drive_timers(group.clone()));
-        tasks.spawn(register_node(group.clone(), mesh_group.clone(), self.config.site.clone(), boot, env!("CARGO_PKG_VERSION").into()));
+        let api = (!self.config.api.listen.ip().is_loopback()).then(|| self.config.public_url().into());
+        tasks.spawn(register_node(
+            group.clone(),
+            mesh_group.clone(),
+            self.config.site.clone(),
+            boot,
+            env!("CARGO_PKG_VERSION").into(),
+            api,
+        ));
         // Fetches missing history from other gateways.
         let retention = self.config.history.clone();
         tasks.spawn(Backfill::new(group.id().clone(), self.history.clone(), self.mesh.clone(), retention).run());

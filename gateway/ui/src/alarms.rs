@@ -49,8 +49,9 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let site = query.site.or_else(|| me["site"].as_str().map(str::to_owned)).unwrap_or_default();
     let flows = client.get("/flows?form=alarm").await?;
     let flow = flows["data"].as_array().into_iter().flatten().find(|flow| flow["current"] == true).cloned().unwrap_or_default();
+    let is_elsewhere = me["sites"].as_array().into_iter().flatten().any(|known| known["name"] == site && known["is_local"] == false);
     let past = match (flow["namespace"].as_str(), flow["name"].as_str()) {
-        (Some(namespace), Some(name)) => {
+        (Some(namespace), Some(name)) if !is_elsewhere => {
             let after = query.after.map(|after| format!("&after={}", segment(&after))).unwrap_or_default();
             let flow = segment(&format!("{namespace}/{name}:"));
             client.get(&format!("/instances?status=finished&limit={PAGE_LEN}&site={}&flow={flow}{after}", segment(&site))).await?

@@ -2,8 +2,8 @@
 //! page shows all of them in the order of time.
 
 use super::client::Client;
+use super::translations::Words;
 use super::visits::{find_person, wanted_person};
-use super::words::Words;
 use super::{PageError, Ui, segment, times};
 use axum::Router;
 use axum::extract::Query;

@@ -14,6 +14,7 @@ pub fn routes() -> Router<Ui> {
 async fn list(client: Client) -> Result<Response, PageError> {
     let me = client.get("/whoami").await?["data"].take();
     let status = client.get("/status").await?;
+    // This gateway has the state of a few sites only. Each gateway reports about its own.
     let mesh = client.get("/mesh/status").await?["data"].take();
     let incidents = client.get("/instances?status=incident&limit=100").await?["data"].take();
     let mut buildings = Vec::new();
@@ -38,18 +39,22 @@ async fn building(client: &Client, me: &Value, status: &Value, mesh: &Value, sit
         .filter(|node| node["site"] == site)
         .map(|node| {
             let member = mesh["members"].as_array().into_iter().flatten().find(|member| member["node"] == node["node"]);
-            let reachable = member.is_some_and(|member| !member["node_status"].is_null());
-            json!({ "node": node["node"], "version": node["version"], "leads": status["leader"] == node["node"], "reachable": reachable })
+            let report = member.map(|member| &member["node_status"]);
+            let reachable = report.is_some_and(|report| !report.is_null());
+            let overview = report.map(|report| &report["site_overview"]);
+            json!({ "node": node["node"], "version": node["version"], "leads": status["leader"] == node["node"], "reachable": reachable, "overview": overview })
         })
         .collect();
     let is_reachable = gateways.iter().any(|gateway| gateway["reachable"] == true);
     let offline = devices["totals"]["offline"].as_u64().unwrap_or_default();
     let overstayed = visits["totals"]["overstayed"].as_u64().unwrap_or_default();
-    // Without a replica of the site here, nothing is known about a lockdown there.
-    let is_known = client.get(&format!("/instances?site={site}&limit=1")).await.is_ok();
-    let is_locked = me["lockdowns"].as_array().into_iter().flatten().any(|lockdown| lockdown["site"] == site);
-    let alarms = me["open_alarms"].as_array().into_iter().flatten().find(|alarms| alarms["site"] == site);
-    let alarms = alarms.and_then(|alarms| alarms["count"].as_u64()).unwrap_or_default();
+    let overviews = || gateways.iter().map(|gateway| &gateway["overview"]);
+    let is_locked_here = me["lockdowns"].as_array().into_iter().flatten().any(|lockdown| lockdown["site"] == site);
+    let is_locked = is_locked_here || overviews().any(|overview| overview["is_locked"] == true);
+    let alarms_here = me["open_alarms"].as_array().into_iter().flatten().filter(|alarms| alarms["site"] == site);
+    let alarms_here: u64 = alarms_here.filter_map(|alarms| alarms["count"].as_u64()).sum();
+    let alarms = overviews().filter_map(|overview| overview["open_alarms"].as_u64()).fold(alarms_here, u64::max);
+    let is_known = declared.is_some_and(|site| site["is_local"] == true) || overviews().any(|overview| !overview.is_null());
     let is_gateway_missing = gateways.iter().any(|gateway| gateway["reachable"] != true);
     let trouble = [
         (u64::from(!is_reachable), 1_000_000_000),
@@ -89,7 +94,14 @@ mod tests {
             send(&with_api(api, &["mesh", "view"]), "olga", None, "/buildings").await.2
         };
         assert!(!show(Value::Null).await.contains("All good"), "the gateway of the depot does not respond");
-        let page = show(json!({})).await;
+        let alarmed = show(json!({ "site_overview": { "open_alarms": 1, "is_locked": false } })).await;
+        assert!(
+            alarmed.matches("One alarm").count() == 3 && !alarmed.contains("All good"),
+            "only the gateway of the depot knows its alarms: {alarmed}"
+        );
+        let locked = show(json!({ "site_overview": { "open_alarms": 0, "is_locked": true } })).await;
+        assert!(!locked.contains("All good"), "{locked}");
+        let page = show(json!({ "site_overview": { "open_alarms": 0, "is_locked": false } })).await;
         let (alarmed, good) = page.split_once("depot</h2>").unwrap();
         assert!(alarmed.contains("R&amp;D</h2>") && !alarmed.contains("All good") && alarmed.matches("One alarm").count() == 2, "{page}");
         assert!(good.contains("All good"));

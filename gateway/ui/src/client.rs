@@ -1,10 +1,10 @@
 //! Calls the public API inside this process, with the session of the person who opened the page. Pages have no other access to the gateway,
 //! so they can show and do only what the API allows this person.
 
-use super::answers::FormPage;
 use super::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE, ZONE_COOKIE, cookie};
 use super::error::{ApiRefusal, PageError};
-use super::{templates, words};
+use super::form_responses::FormPage;
+use super::{templates, translations};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::FromRequestParts;
@@ -111,7 +111,7 @@ impl Client {
         }
         let text = |key: &str| body["error"][key].as_str().unwrap_or_default().to_owned();
         let (code, message) = (text("code"), text("message"));
-        Err(ApiRefusal { status: status.as_u16(), message: words::refusal(&self.language, &code, message), code })
+        Err(ApiRefusal { status: status.as_u16(), message: translations::refusal(&self.language, &code, message), code })
     }
 
     /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`).
@@ -129,7 +129,7 @@ impl Client {
     pub fn render(&self, template: &str, me: Value, mut values: Value) -> Result<Response, PageError> {
         let path = self.address.split('?').next().unwrap_or_default();
         let defaults = json!({
-            "me": me, "language": self.language, "languages": words::LANGUAGES, "path": path, "address": self.address,
+            "me": me, "language": self.language, "languages": translations::LANGUAGES, "path": path, "address": self.address,
             "zone": zone_of(&me, values["site"].as_str()), "notice": self.notice(), "problem": null,
             "refusal": self.refusal.as_ref().map(ApiRefusal::problem),
         });
@@ -168,7 +168,8 @@ impl FromRequestParts<super::Ui> for Client {
 
     async fn from_request_parts(parts: &mut Parts, ui: &super::Ui) -> Result<Self, Infallible> {
         let text = |name: header::HeaderName| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let chosen = cookie(&parts.headers, LANGUAGE_COOKIE).filter(|chosen| words::LANGUAGES.iter().any(|(code, _)| code == chosen));
+        let chosen =
+            cookie(&parts.headers, LANGUAGE_COOKIE).filter(|chosen| translations::LANGUAGES.iter().any(|(code, _)| code == chosen));
         // A form has an address of its own, which often cannot be opened.
         let form_page = if parts.method.is_safe() { None } else { FormPage::of(&parts.headers) };
         let address = form_page.map(|page| page.address()).or_else(|| parts.uri.path_and_query().map(ToString::to_string));
@@ -178,7 +179,7 @@ impl FromRequestParts<super::Ui> for Client {
             host: parts.headers.get(header::HOST).cloned().or_else(|| parts.uri.authority()?.as_str().parse().ok()),
             from: parts.extensions.get::<SocketAddr>().copied(),
             session: cookie(&parts.headers, SESSION_COOKIE).filter(|session| !session.is_empty()),
-            language: chosen.unwrap_or_else(|| words::preferred(text(header::ACCEPT_LANGUAGE)).to_owned()),
+            language: chosen.unwrap_or_else(|| translations::preferred(text(header::ACCEPT_LANGUAGE)).to_owned()),
             address: address.unwrap_or_else(|| "/".into()),
             browser_zone: cookie(&parts.headers, ZONE_COOKIE).filter(|zone| TimeZone::get(zone).is_ok()),
             refusal: parts.extensions.get().cloned(),

@@ -1,7 +1,7 @@
 //! Devices: their states, messages and logins, and new devices that want to be admitted.
 
-use super::answers::At;
 use super::client::Client;
+use super::form_responses::At;
 use super::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};

@@ -1,8 +1,8 @@
 //! Doors of a building: on its floor plans and as a list, opening one by hand, and the lockdown.
 
-use super::answers::At;
 use super::client::Client;
 use super::error::ApiRefusal;
+use super::form_responses::At;
 use super::{PageError, Ui, alarms, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
@@ -203,6 +203,7 @@ async fn start(client: &Client, form: &str, site: &str, input: &Value, key: &str
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_support::{answer, send, with_api};
 
     #[test]
     fn an_old_state_is_not_shown_as_the_current_one() {
@@ -221,6 +222,21 @@ mod tests {
             "online": true, "states": { "locked": { "value": true, "live": true } }, "contact_states": { "open": { "value": true, "live": true } },
         });
         assert_eq!(DoorState::of(&door), DoorState::Open);
+    }
+
+    #[tokio::test]
+    async fn the_page_leads_to_the_gateway_of_a_building_that_this_one_does_not_know() {
+        let api = Router::new()
+            .route("/api/v1/devices", answer(json!([])))
+            .route("/api/v1/work-items", answer(json!([])))
+            .route("/api/v1/sites/{site}/floors", answer(json!([])));
+        let pages = with_api(api, &["view", "lockdown"]);
+        let shown = async |site: &str| send(&pages, "olga", None, &format!("/doors?site={site}")).await.2;
+        let (depot, hq) = (shown("depot").await, shown("hq").await);
+        assert!(depot.contains("Use a gateway of the building") && depot.contains("depot.example.com"), "{depot}");
+        assert!(!hq.contains("Use a gateway of the building"));
+        assert!(shown("nowhere").await.contains("No doors here"));
+        assert!(!depot.contains("/doors/lockdown") && hq.contains("/doors/lockdown"), "a button that cannot work is not shown");
     }
 
     #[test]

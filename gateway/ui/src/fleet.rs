@@ -4,7 +4,7 @@ mod lockdowns;
 
 use super::client::Client;
 use super::session::{PasswordForm, session_cookie};
-use super::{PageError, Ui, answers, assets, error_page, guard, help, segment, session};
+use super::{PageError, Ui, assets, browser_security, error_page, form_responses, help, segment, session};
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
@@ -51,8 +51,8 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(help::routes())
         .route("/ui/{*path}", get(assets::serve))
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
-        .layer(middleware::from_fn_with_state(ui.clone(), answers::keep))
-        .layer(middleware::from_fn(guard::protect))
+        .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
+        .layer(middleware::from_fn(browser_security::protect))
         .with_state(ui)
 }
 

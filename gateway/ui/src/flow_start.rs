@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::work::{FIELD, answers};
+use super::work_items::{FIELD, answers};
 use super::{PageError, Ui, segment, yaml};
 use axum::Router;
 use axum::extract::{Form, Query};

@@ -8,10 +8,10 @@
 //! This crate has no access to the state of the gateway, only to the [`Router`] of the API.
 
 mod alarms;
-mod answers;
 mod approval;
 mod assets;
 mod audit;
+mod browser_security;
 mod buildings;
 mod client;
 mod connections;
@@ -29,10 +29,10 @@ pub mod fleet;
 mod floors;
 mod flow_start;
 mod flows;
-mod guard;
+mod form_responses;
 mod help;
 mod kiosk;
-mod machine;
+mod machine_login;
 mod muster;
 mod passkeys;
 mod people;
@@ -45,10 +45,10 @@ mod templates;
 #[cfg(test)]
 mod test_support;
 mod times;
+mod translations;
 mod visit_import;
 mod visits;
-mod words;
-mod work;
+mod work_items;
 pub mod yaml;
 
 pub use audit::{TERMS_MAX, TEXTS_MAX};
@@ -65,12 +65,12 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 pub struct Ui {
     api: Router,
     has_tls: bool,
-    answers: answers::Answers,
+    answers: form_responses::Answers,
 }
 
 impl Ui {
     fn new(api: Router, has_tls: bool) -> Self {
-        Self { api, has_tls, answers: answers::Answers::default() }
+        Self { api, has_tls, answers: form_responses::Answers::default() }
     }
 }
 
@@ -94,7 +94,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(flow_start::routes())
         .merge(help::routes())
         .merge(kiosk::routes())
-        .merge(machine::routes())
+        .merge(machine_login::routes())
         .merge(muster::routes())
         .merge(passkeys::routes())
         .merge(people::routes())
@@ -102,11 +102,11 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(settings::routes())
         .merge(visit_import::routes())
         .merge(visits::routes())
-        .merge(work::routes())
+        .merge(work_items::routes())
         .route("/ui/{*path}", get(assets::serve))
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
-        .layer(middleware::from_fn_with_state(ui.clone(), answers::keep))
-        .layer(middleware::from_fn(guard::protect))
+        .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
+        .layer(middleware::from_fn(browser_security::protect))
         .with_state(ui)
 }
 

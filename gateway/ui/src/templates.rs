@@ -1,7 +1,7 @@
 //! Renders the templates in `gateway/ui/assets/pages` and `parts`. Values are escaped for HTML. An undefined variable is an error, so that a
 //! renamed field of the API fails a test and does not leave a gap on a page.
 
-use super::words::Words;
+use super::translations::Words;
 use super::{assets, times};
 use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, ValueKind};

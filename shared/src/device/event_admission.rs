@@ -8,11 +8,13 @@ use super::profile::Profile;
 pub const PRESENTED: &str = "presented";
 /// A person went through a door.
 pub const PASSED: &str = "passed";
+/// A door controller let a person in by itself.
+pub const ADMITTED: &str = "admitted";
 /// Words in the names of events that start life-safety flows.
 const ALARM_WORDS: [&str; 8] = ["fire", "smoke", "evacuate", "evacuation", "lockdown", "panic", "duress", "intrusion"];
 /// Other events that open doors, raise alarms or count people.
 const RESERVED_NAMES: [&str; 11] =
-    [PRESENTED, PASSED, "admitted", "refused", "checkin", "document-read", "plate-seen", "forced", "held", "tamper", "tampered"];
+    [PRESENTED, PASSED, ADMITTED, "refused", "checkin", "document-read", "plate-seen", "forced", "held", "tamper", "tampered"];
 
 /// Why the event of a device is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

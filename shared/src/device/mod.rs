@@ -10,7 +10,7 @@ mod payload;
 mod profile;
 mod safety_rules;
 
-pub use event_admission::{EventRejection, PASSED, PRESENTED, check_event};
+pub use event_admission::{ADMITTED, EventRejection, PASSED, PRESENTED, check_event};
 pub use native::{Ack, AckStatus, CommandPayload, Format, NativeError};
 pub use opening_rules::{ClassError, check_messages};
 pub use payload::{Payload, parse as parse_payload};

@@ -48,8 +48,8 @@ const PREFERRED_OPENING_COMMANDS: [&str; 2] = ["open", "unlock"];
 pub enum DoorHandling<'a> {
     /// Decide access. A site group gets the mesh group's data on the credential with the event.
     Decide(Option<&'a AccessSnapshot>),
-    /// Record passages only: the site group has decided access already.
-    RecordPassages,
+    /// Only record what the door reports: the site group has decided access already.
+    RecordReport,
     /// Do nothing: another group handles the event.
     Ignore,
 }

@@ -13,7 +13,7 @@
 //! | data | `state`: one file for each part of the state; `command`: commands and their replies; `record`, `problem` |
 //! | context | `context`: the state and the collected outputs while one entry is applied; every handler receives it |
 //! | handlers | one file for each subject, such as `access_control`, `pool` and `roster`; `function`: what flows can call |
-//! | flows | `interpreter`: runs flows and delivers events to them |
+//! | events | `interpreter`: handles events, first by access control, then by flows; runs flows |
 //! | dispatch | `apply`; `site_group` and `relay::receive`: commands that contain events for flows |
 
 pub mod command;
@@ -85,13 +85,13 @@ pub use state::effect::{Effect, EffectClass, Outcome, Owner, Request};
 #[derive(Clone, Debug)]
 pub struct ApplyOutput {
     pub reply: Reply,
-    /// Effects that this entry opened. Each also stays in `state.effects` until it is completed.
+    /// Effects that this entry opened, for tests. Gateways find them in `state.effects`, until they are completed.
     pub effects: Vec<Effect>,
     /// Written to history and the audit trail, in this order.
     pub records: Vec<Record>,
 }
 
-/// Applies one committed entry. Never panics; a rejected command is reported in the reply.
+/// Applies one committed entry. A rejected command is reported in the reply. Must not panic: an entry that does halts its group.
 pub fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
     apply::apply(state, entry)
 }

@@ -6,15 +6,19 @@
 
 use super::command::{Accepted, InitialMember, MemberCommand, Rejection, Reply};
 use super::context::ApplyContext;
+use super::state::State;
 use super::state::roster::{Invitation, Member, Roster, VotingPolicy};
 use super::{connectivity, identity, incarnation};
 use crate::id::{Actor, NodeId, SiteId};
+use crate::semantics::LARGE_MESHES;
 use crate::topic::is_level;
 use crate::value::Value;
 use std::sync::Arc;
 
 /// Gateways per mesh: the leader sends heartbeats to each of them.
-pub const MEMBERS_MAX: usize = 64;
+pub const MEMBERS_MAX: usize = 128;
+/// The limit before [`LARGE_MESHES`].
+const MEMBERS_MAX_BASELINE: usize = 64;
 /// Open invitations: one for each gateway that is being set up, plus unused ones that have not expired.
 pub const INVITATIONS_MAX: usize = 32;
 /// Longest validity of an invitation, which admits whoever has its token.
@@ -44,13 +48,14 @@ pub(super) fn handle(context: &mut ApplyContext, command: &MemberCommand) -> Rep
 
 fn add_initial_members(context: &mut ApplyContext, gateways: &[InitialMember]) -> Reply {
     let now = context.now;
+    let members_max = members_max(context.state);
     let roster = &mut context.state.roster;
     let newest = roster.newest_id;
     let mut changed = false;
     for InitialMember { node, site, address } in gateways.iter().filter(|member| member.node > newest) {
         check_address(site, address)?;
-        if roster.members.len() >= MEMBERS_MAX {
-            return Err(mesh_full());
+        if roster.members.len() >= members_max {
+            return Err(mesh_full(members_max));
         }
         let member = Member { site: site.clone(), address: address.clone(), voting: VotingPolicy::Auto, joined_at: now };
         roster.add_member(*node, member);
@@ -98,6 +103,7 @@ fn join(context: &mut ApplyContext, token: &Arc<str>, site: &SiteId, address: &A
     let now = context.now;
     remove_expired_invitations(context);
     check_address(site, address)?;
+    let members_max = members_max(context.state);
     let roster = &mut context.state.roster;
     let Some(invitation) = roster.invitations.get(token) else {
         return Err(Rejection::new(
@@ -110,8 +116,8 @@ fn join(context: &mut ApplyContext, token: &Arc<str>, site: &SiteId, address: &A
     {
         return Err(Rejection::new("forbidden", format!("the invitation is for a gateway at site `{expected}`, not `{site}`")));
     }
-    if roster.members.len() >= MEMBERS_MAX {
-        return Err(mesh_full());
+    if roster.members.len() >= members_max {
+        return Err(mesh_full(members_max));
     }
     if roster.has_address(address) {
         return Err(Rejection::new(
@@ -205,8 +211,12 @@ fn check_address(site: &SiteId, address: &str) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn mesh_full() -> Rejection {
-    Rejection::new("limit", format!("the mesh already has {MEMBERS_MAX} gateways, the maximum: remove one first"))
+fn members_max(state: &State) -> usize {
+    if state.semantics >= LARGE_MESHES { MEMBERS_MAX } else { MEMBERS_MAX_BASELINE }
+}
+
+fn mesh_full(members_max: usize) -> Rejection {
+    Rejection::new("limit", format!("the mesh already has {members_max} gateways, the maximum: remove one first"))
 }
 
 #[cfg(test)]

@@ -7,8 +7,10 @@ use crate::stats::{LatencySummary, millis, rounded};
 use crate::{Api, Device, Login, Mesh, Node, until_within};
 use futures::StreamExt;
 use serde_json::{Value, json};
+use spalla::init::SITES_MAX;
 use spalla_broker::client::{ClientConfig, Version};
 use spalla_broker::message::{Message, Qos};
+use spalla_shared::semantics::LARGE_MESHES;
 use spalla_shared::topic::DeviceTopic;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -31,7 +33,7 @@ const FLOW: &str = "document: { dsl: '1.0.3', namespace: sites, name: note, vers
 #[derive(clap::Args)]
 pub struct Args {
     /// Sites, each with one gateway.
-    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u16).range(3..=64))]
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u16).range(3..=128))]
     sites: u16,
     /// Devices at each site.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=10_000))]
@@ -50,8 +52,10 @@ pub fn run(args: Args) -> ExitCode {
 
 async fn measure(program: &str, args: &Args) -> Value {
     let names: Vec<String> = (1..=args.sites).map(|number| format!("site-{number}")).collect();
-    let mut mesh = Mesh::init(program, &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let (first, joining) = names.split_at(names.len().min(SITES_MAX));
+    let mut mesh = Mesh::init(program, &first.iter().map(String::as_str).collect::<Vec<_>>());
     let start_s = start_all(&mut mesh).await;
+    let joining_s = join_all(&mut mesh, joining).await;
 
     let api = mesh.nodes[0].api.clone();
     let people = ["roles.yaml", "people.yaml"].map(|file| std::fs::read_to_string(config_folder().join(file)).expect("a file"));
@@ -86,7 +90,8 @@ async fn measure(program: &str, args: &Args) -> Value {
     let restart_s = start_all(&mut mesh).await;
     let reconnecting_s = wait_connected(&mesh.nodes, logins.len()).await;
     devices.iter().for_each(tokio::task::JoinHandle::abort);
-    json!({ "sites": args.sites, "devices": logins.len(), "start_s": start_s, "connecting_devices_s": connecting_s,
+    json!({ "sites": args.sites, "devices": logins.len(), "start_s": start_s, "joining_s": joining_s,
+        "connecting_devices_s": connecting_s,
         "usage": usage, "requests": requests, "without_leader_ms": without_leader_ms, "restart_s": restart_s, "reconnecting_devices_s": reconnecting_s })
 }
 
@@ -95,16 +100,38 @@ async fn start_all(mesh: &mut Mesh) -> f64 {
     let began = Instant::now();
     mesh.start_all();
     for node in &mut mesh.nodes {
-        let site = node.site.clone();
-        until_within(STEP_TIMEOUT, &format!("the gateway of {site} is ready"), async || {
-            assert!(node.is_running(), "the gateway of {site} ended");
-            let response = node.api.send(node.api.anonymous("GET", "/readyz")).await?;
-            (response.status == 200).then_some(())
-        })
-        .await;
+        wait_ready(node).await;
     }
     let ready_s = seconds_since(began);
     eprintln!("all {} gateways are ready after {ready_s} s", mesh.nodes.len());
+    ready_s
+}
+
+async fn wait_ready(node: &mut Node) {
+    let site = node.site.clone();
+    until_within(STEP_TIMEOUT, &format!("the gateway of {site} is ready"), async || {
+        assert!(node.is_running(), "the gateway of {site} ended");
+        let response = node.api.send(node.api.anonymous("GET", "/readyz")).await?;
+        (response.status == 200).then_some(())
+    })
+    .await;
+}
+
+/// Adds gateways, one after the other. Returns the seconds until all were ready.
+async fn join_all(mesh: &mut Mesh, sites: &[String]) -> f64 {
+    let began = Instant::now();
+    until_within(STEP_TIMEOUT, "all gateways support large meshes", async || {
+        let status = mesh.nodes[0].api.try_get("/mesh/status").await?;
+        (status.data()["semantics"].as_u64() >= Some(LARGE_MESHES.into())).then_some(())
+    })
+    .await;
+    for site in sites {
+        let joined = mesh.add_gateway(0, site, &[]).await;
+        mesh.nodes[joined].start();
+        wait_ready(&mut mesh.nodes[joined]).await;
+    }
+    let ready_s = seconds_since(began);
+    eprintln!("{} more gateways joined after {ready_s} s", sites.len());
     ready_s
 }
 

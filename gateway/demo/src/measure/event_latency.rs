@@ -9,6 +9,8 @@ use spalla_shared::id::DeviceId;
 use std::time::{Duration, Instant};
 
 const EVENT_COUNT: u32 = 200;
+/// Between two events, so that the device's response to a command is in the log before the next event.
+const PAUSE: Duration = Duration::from_millis(20);
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The profile of the devices, which also declares the event of this measurement.
@@ -37,6 +39,7 @@ pub async fn measure(environment: &Environment) -> Result<Vec<Row>> {
         let mut arrivals = environment.observations.subscribe_arrivals();
         let mut times = Vec::new();
         for number in 0..EVENT_COUNT {
+            tokio::time::sleep(PAUSE).await;
             let start = Instant::now();
             device.event("ping", json!({ "id": format!("ping-{index}-{number}"), "target": id })).await;
             let arrived = tokio::time::timeout(COMMAND_TIMEOUT, arrivals.recv()).await.context("no command received in time")??;

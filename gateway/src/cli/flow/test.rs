@@ -99,6 +99,11 @@ fn print_text(outcomes: &[Outcome]) -> ExitCode {
             outln!("    actual   {}", mismatch.actual);
         }
         if !result.mismatches.is_empty() {
+            let is_invalid = result.mismatches.iter().any(|mismatch| matches!(&*mismatch.expectation, "given" | "step"));
+            if result.trace.is_empty() && !is_invalid {
+                outln!("  no flow has started: compare the steps of the scenario with the `schedule` of the flow");
+                continue;
+            }
             outln!("  trace:");
             for line in result.trace.iter().skip(result.trace.len().saturating_sub(TRACE_LEN_PRINTED)) {
                 outln!("    {line}");

@@ -59,13 +59,13 @@ impl Encoding {
     }
 }
 
-pub(super) fn build_message(context: &ExecutorContext, outgoing: &RunningCommand) -> Message {
+pub(super) fn build_message(context: &ExecutorContext, running: &RunningCommand) -> Message {
     // By the broker's clock, which may differ from the leader's.
-    let remaining = outgoing.send_until.saturating_duration_since(Instant::now());
+    let remaining = running.send_until.saturating_duration_since(Instant::now());
     let expires_at = clock::now().plus(u64::try_from(remaining.as_millis()).unwrap_or(u64::MAX));
     let message = Message { retain: false, expires_at: Some(expires_at), ..Message::default() };
-    match &outgoing.encoding {
-        Encoding::Native => native_message(context, outgoing, message),
+    match &running.encoding {
+        Encoding::Native => native_message(context, running, message),
         Encoding::Convention { encoded, .. } => Message {
             topic: encoded.topic.clone(),
             payload: encoded.payload.clone().into(),
@@ -75,21 +75,21 @@ pub(super) fn build_message(context: &ExecutorContext, outgoing: &RunningCommand
     }
 }
 
-fn native_message(context: &ExecutorContext, outgoing: &RunningCommand, message: Message) -> Message {
+fn native_message(context: &ExecutorContext, running: &RunningCommand, message: Message) -> Message {
     let command = CommandPayload {
-        id: outgoing.effect.key.to_string(),
-        name: outgoing.command.to_owned(),
-        args: outgoing.args.clone(),
-        issued_at: outgoing.effect.issued_at,
-        expires_at: outgoing.device_expires_at,
+        id: running.effect.key.to_string(),
+        name: running.command.to_owned(),
+        args: running.args.clone(),
+        issued_at: running.effect.issued_at,
+        expires_at: running.device_expires_at,
     };
-    let format = context.deps.telemetry.format(outgoing.device).unwrap_or(Format::Json);
+    let format = context.deps.telemetry.format(running.device).unwrap_or(Format::Json);
     let content_type = match format {
         Format::Json => "application/json",
         Format::Cbor => "application/cbor",
     };
     Message {
-        topic: DeviceTopic::Command(outgoing.device.clone()).to_string(),
+        topic: DeviceTopic::Command(running.device.clone()).to_string(),
         payload: format.write(&command).into(),
         qos: Qos::AtLeastOnce,
         content_type: Some(content_type.into()),

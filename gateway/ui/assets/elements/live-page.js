@@ -1,12 +1,14 @@
 // Keeps a page current over one stream of changes (GET /api/v1/changes).
 //
 // - An element with `data-live="visits work-items"` and an id is replaced when one of these topics changes.
+// - With `data-poll`, it is also replaced every ten seconds: the changes of other buildings are not in the stream.
 // - Without a sign of life for two seconds, the page is marked as old, and buttons with `data-opens` stop working.
 // - Nothing moves below a finger: while a part is being used, its changes wait behind a button.
 
 const SILENCE_MAX = 2000;
 // A part that was touched this long ago is no longer in use.
 const USE_TIME = 4000;
+const POLL_INTERVAL = 10000;
 // Changes within this time are read together.
 const PAUSE = 150;
 
@@ -27,11 +29,16 @@ class LivePage extends HTMLElement {
     });
     this.connect();
     this.timer = setInterval(() => this.check(), 500);
+    this.poll = setInterval(() => {
+      const parts = [...this.querySelectorAll("[data-poll]")].filter((part) => !this.isUsed(part));
+      this.replace(parts.map((part) => part.id));
+    }, POLL_INTERVAL);
   }
 
   disconnectedCallback() {
     this.stream?.close();
     clearInterval(this.timer);
+    clearInterval(this.poll);
   }
 
   // Buildings in several time zones: the page shows the time of the person who reads it.
@@ -121,7 +128,7 @@ class LivePage extends HTMLElement {
       await new Promise((resume) => setTimeout(resume, PAUSE));
       const wanted = [...this.outdated];
       this.outdated.clear();
-      // Without the kept answer to a form (see answers.rs): it has the states of that time.
+      // Without the kept answer to a form (see form_responses.rs): it has the states of that time.
       const address = new URL(location.href);
       address.searchParams.delete("shown");
       try {

@@ -270,7 +270,7 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, device: &DeviceId, comman
     CallOutcome::Waiting("effect")
 }
 
-/// From then on the command is not sent, and its result is ignored.
+/// The time from which the command is no longer sent, and its result is ignored.
 ///
 /// For an opening it is the time for which the flow waits, or else the profile's expiry time (each 10 s at most) plus the time for the
 /// confirmation. In any case an opening is not sent after the profile's expiry time.

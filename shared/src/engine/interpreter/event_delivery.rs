@@ -49,7 +49,7 @@ impl Interpreter<'_, '_> {
         self.context.audit(Actor::system(), action, &*event.source, Value::object(attributes));
         match doors {
             DoorHandling::Decide(snapshot) => access_control::handle_device_event(self.context, event, historical, snapshot),
-            DoorHandling::RecordPassages => access_control::record_report(self.context, event, None),
+            DoorHandling::RecordReport => access_control::record_report(self.context, event, None),
             DoorHandling::Ignore => {}
         }
         muster::record_check_in(self.context, event);

@@ -71,7 +71,7 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
             }
         }
         RelayPayload::DeviceEvent { event, historical } => {
-            drop(interpreter.handle_event(&mark_late(event, late), late || *historical, DoorHandling::RecordPassages));
+            drop(interpreter.handle_event(&mark_late(event, late), late || *historical, DoorHandling::RecordReport));
         }
         RelayPayload::StartFlow(request) => start_flow(interpreter, from, request, late),
         RelayPayload::FlowResult { owner, result, policy_history } => {

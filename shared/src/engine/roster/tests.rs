@@ -61,6 +61,20 @@ fn settings_add_new_gateways_but_not_removed_ones() {
 }
 
 #[test]
+fn a_mesh_can_have_more_gateways_since_version_2() {
+    let mut state = mesh();
+    let gateways = |count: usize| found(&(1..=count as u64).collect::<Vec<_>>());
+    assert_eq!(send(&mut state, 1, gateways(MEMBERS_MAX_BASELINE + 1)), Err("limit".into()));
+    assert_eq!(state.roster.members.len(), MEMBERS_MAX_BASELINE);
+    send(&mut state, 2, invite('a', None, HOUR_MS)).unwrap();
+    assert_eq!(send(&mut state, 3, join('a', "north", "10.0.1.1:1")), Err("limit".into()));
+    state.semantics = LARGE_MESHES;
+    assert_eq!(send(&mut state, 4, join('a', "north", "10.0.1.1:1")), Ok(Accepted::Member { node: NodeId(65) }));
+    assert_eq!(send(&mut state, 5, gateways(MEMBERS_MAX + 1)), Err("limit".into()));
+    assert_eq!(state.roster.members.len(), MEMBERS_MAX);
+}
+
+#[test]
 fn invitation_admits_one_gateway_at_its_site_before_it_expires() {
     let mut state = mesh();
     send(&mut state, 0, invite('a', Some("north"), HOUR_MS)).unwrap();

@@ -29,6 +29,7 @@ pub struct Outage {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Attachment {
     pub node: NodeId,
+    /// Number of the connection, not of the MQTT session: higher for each new one to this gateway.
     pub session: u64,
     pub since: Timestamp,
 }

@@ -1,9 +1,11 @@
 //! Deployed flows.
 
+use super::State;
 use crate::flow::plan::FlowKey;
 use crate::time::Timestamp;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -20,6 +22,13 @@ impl Flow {
     /// The tag by which pages and other systems find the flow for a purpose, for example `lockdown`.
     pub fn form(&self) -> Option<&str> {
         self.document.get("document")?.get("tags")?.get("form")?.as_str()
+    }
+}
+
+impl State {
+    /// All versions of the flows with this value of the tag `form`.
+    pub fn flows_with_form(&self, form: &str) -> BTreeSet<FlowKey> {
+        self.flows.iter().filter(|(_, flow)| flow.form() == Some(form)).map(|(key, _)| key.clone()).collect()
     }
 }
 

@@ -10,6 +10,7 @@ use super::template::{expression_part, has_expression};
 use crate::event::CHANGED;
 use crate::expression::Expression;
 use crate::json_pointer::join;
+use crate::suggest::nearest;
 use crate::value::{Object, Value};
 use std::sync::Arc;
 
@@ -168,7 +169,9 @@ impl Compiler {
         if !fields.contains_key("type") {
             let warning =
                 Diagnostic::warning("filter-too-broad", pointer, "the filter has no `type`, so every event of the mesh is evaluated");
-            self.diagnostics.push(warning.suggest("add `type: …`").on_key());
+            let misspelled = fields.keys().find(|name| nearest(name, ["type"]).is_some());
+            let hint = misspelled.map_or_else(|| "add `type: …`".into(), |name| format!("did you mean `type` instead of `{name}`?"));
+            self.diagnostics.push(warning.suggest(hint).on_key());
         }
         let mut all = Vec::new();
         for (name, expected) in fields {
@@ -186,7 +189,7 @@ impl Compiler {
         if ATTRIBUTES.contains(&name) || (!name.is_empty() && name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit())) {
             return;
         }
-        let hint = crate::suggest::nearest(name, ATTRIBUTES);
+        let hint = nearest(name, ATTRIBUTES);
         let hint = hint.map_or_else(
             || "names of extension attributes have lower-case letters and digits only".into(),
             |near| format!("did you mean `{near}`?"),

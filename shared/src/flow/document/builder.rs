@@ -66,12 +66,15 @@ impl<'t> Builder<'t> {
         let mut parser = Parser::new_from_str_with_options(self.text, options);
         let mut documents = Vec::new();
         while let Some(event) = parser.next_event() {
-            let (event, span) = event.map_err(|error| {
-                let mark = error.marker();
-                let diagnostic = Diagnostic::error("bad-yaml", "", error.info()).at_line(to_u32(mark.line()), to_u32(mark.col() + 1));
-                let has_unquoted_colon = diagnostic.message.contains("mapping values");
-                Box::new(diagnostic.maybe_suggest(has_unquoted_colon.then(|| "put text that contains `: ` in quotes".into())))
-            })?;
+            let (event, span) =
+                event.map_err(|error| {
+                    let mark = error.marker();
+                    let diagnostic = Diagnostic::error("bad-yaml", "", error.info()).at_line(to_u32(mark.line()), to_u32(mark.col() + 1));
+                    let has_unquoted_colon = diagnostic.message.contains("mapping values");
+                    Box::new(diagnostic.maybe_suggest(
+                        has_unquoted_colon.then(|| "put text that contains `: ` in quotes, or correct the indentation".into()),
+                    ))
+                })?;
             match event {
                 Event::DocumentEnd => {
                     self.anchors.clear();

@@ -181,7 +181,7 @@ impl Ingress {
                 sessions_checked_at = Instant::now();
                 self.delete_revoked_sessions(&broker, &mut declared);
             }
-            let outdated = self.login_sessions.remove_outdated(&self.mesh.state().read());
+            let outdated = self.mqtt_logins.remove_outdated(&self.mesh.state().read());
             for principal in outdated {
                 let ended = broker.disconnect(&principal, "the login was changed or revoked");
                 self.counters.sessions_revoked.fetch_add(ended as u64, std::sync::atomic::Ordering::Relaxed);
