@@ -18,12 +18,14 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// While the leaders' clocks are behind the log, the log time advances at nine tenths of the normal rate until the clocks have caught up:
 /// one hour takes ten. During that time, deadlines are at most one ninth longer.
 const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
+/// After this time, the results of a batch so far are announced before its next entry is applied.
+const WAKE_INTERVAL: Duration = Duration::from_millis(2);
 
 /// How this build applies entries.
 #[derive(Clone, Copy)]
@@ -86,6 +88,10 @@ impl StateView {
 
     pub fn applied_index(&self) -> u64 {
         *self.applied.borrow()
+    }
+
+    fn wake_watchers(&self) {
+        self.applied.send_modify(|_| {});
     }
 
     /// The state's position in the log.
@@ -153,6 +159,30 @@ impl Applier {
     /// Applies the next committed entry. Calls `respond` after the change is visible to all readers; not at all while the group is halted.
     /// After an error, the state cannot be used any more.
     pub fn apply(&self, entry: RaftEntry, respond: impl FnOnce(ApplyResponse)) -> Result<(), String> {
+        self.apply_all([(entry, respond)])
+    }
+
+    /// As [`Self::apply`] for each entry. Wakes proposers and watchers once for several entries: to wake a thread costs about as much as to
+    /// apply an entry.
+    pub fn apply_all<R: FnOnce(ApplyResponse)>(&self, entries: impl IntoIterator<Item = (RaftEntry, R)>) -> Result<(), String> {
+        let wake = |responses: &mut Vec<(R, ApplyResponse)>| {
+            self.view.wake_watchers();
+            responses.drain(..).for_each(|(respond, response)| respond(response));
+        };
+        let mut responses = Vec::new();
+        let mut woken_at = Instant::now();
+        let applied = entries.into_iter().try_for_each(|(entry, respond)| {
+            if woken_at.elapsed() > WAKE_INTERVAL {
+                wake(&mut responses);
+                woken_at = Instant::now();
+            }
+            self.apply_next(entry, |response| responses.push((respond, response)))
+        });
+        wake(&mut responses);
+        applied
+    }
+
+    fn apply_next(&self, entry: RaftEntry, respond: impl FnOnce(ApplyResponse)) -> Result<(), String> {
         let entry = DecodedEntry::decode(entry)?;
         let skipped = self.note_skipped(&entry);
         match self.view.halt() {
@@ -229,7 +259,11 @@ impl Applier {
         position.last_log_id = Some(log_id);
         drop(position);
         self.view.log_len.fetch_add(len, Ordering::Relaxed);
-        self.view.applied.send_replace(index);
+        self.view.applied.send_if_modified(|applied| {
+            *applied = index;
+            // The caller wakes the watchers.
+            false
+        });
         respond(response);
         // Also without records: the history keeps track of the newest index.
         self.sink.append(&self.group, index, records);
@@ -316,7 +350,9 @@ impl Applier {
     pub fn skip_here(&self, by: Actor, reason: &str, end: u64) -> Result<(), String> {
         let Some(Halt { index, suspect, .. }) = self.view.halt() else { return Ok(()) };
         self.skipped.lock().insert(index, SkippedEntry { index, suspect, reason: reason.into(), by });
-        self.resume(end.max(index + 1) - 1, |_| {})
+        self.resume(end.max(index + 1) - 1, |_| {})?;
+        self.view.wake_watchers();
+        Ok(())
     }
 
     fn decode_state(&self, snapshot: &EncodedSnapshot) -> Result<State, String> {

@@ -21,8 +21,11 @@ use tokio::time::Instant;
 /// Number and bytes of commands in one batch. A larger command is sent alone.
 const BATCH_MAX: usize = 256;
 const BATCH_LEN_MAX: usize = 128 * 1024;
-/// Batches in flight. Meanwhile more commands gather, so that a busy group works in large batches.
+/// Batches in flight.
 const BATCHES_MAX: usize = 16;
+/// Commands gather while the previous batch is in flight, but no longer than this. So a single command never waits, a busy group on a local
+/// network has one large batch in flight, and a longer round trip allows more of them.
+const GATHER_TIME_MAX: Duration = Duration::from_millis(10);
 /// Part of a forwarded batch's time that is reserved for the response.
 const RESPONSE_TIME: Duration = Duration::from_millis(200);
 /// Time to wait for a connection to a leader that may be down. After that, the leader is determined again.
@@ -72,10 +75,13 @@ pub async fn run(replica: Arc<Replica>, mut proposal_rx: mpsc::Receiver<PendingP
             batch.push(next);
         }
         let replica = replica.clone();
-        tokio::spawn(async move {
+        let submitted = tokio::spawn(async move {
             submit_batch(&replica, batch).await;
             drop(permit);
         });
+        if deferred.is_none() && proposal_rx.len() < BATCH_MAX {
+            drop(tokio::time::timeout(GATHER_TIME_MAX, submitted).await);
+        }
     }
 }
 

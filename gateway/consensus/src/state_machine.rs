@@ -112,15 +112,15 @@ fn run_jobs(applier: &Applier, mut job_rx: mpsc::Receiver<Job>, failure: &Failur
     while let Some(job) = job_rx.blocking_recv() {
         let (result, reply_tx) = match job {
             Job::Apply(entries, reply_tx) => {
-                let mut entries = entries.into_iter();
-                let applied = entries.try_for_each(|(entry, responder)| {
-                    applier.apply(entry, |response| {
+                let entries = entries.into_iter().map(|(entry, responder)| {
+                    let respond = |response| {
                         if let Some(responder) = responder {
                             responder.send(response);
                         }
-                    })
+                    };
+                    (entry, respond)
                 });
-                (applied, reply_tx)
+                (applier.apply_all(entries), reply_tx)
             }
             Job::SkipHere { by, reason, end, reply_tx } => (applier.skip_here(by, &reason, end), reply_tx),
             Job::Install(meta, snapshot, reply_tx) => (applier.install(&meta, &snapshot), reply_tx),
