@@ -61,9 +61,6 @@ impl ServerProcess {
         let log: File = OpenOptions::new().create(true).append(true).open(&self.log).with_context(|| self.log.display().to_string())?;
         let mut command = Command::new(program()?);
         command.args(&self.arguments).stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        if std::env::var_os("RUST_LOG").is_none() {
-            command.env("RUST_LOG", "info");
-        }
         // The services that the flows of the demo call run on this machine.
         command.env("SPALLA_HTTP_CALLS__ALLOW_LOCAL", "true");
         stop_with_parent(&mut command);

@@ -56,9 +56,9 @@ pub struct Args {
     /// Run a script with faults instead of the interactive screen. Exit code 0 only if all guarantees held.
     #[arg(long)]
     headless: bool,
-    /// Measure latencies, throughput, failover time and memory, and print a table. Takes some minutes.
-    #[arg(long, conflicts_with = "headless")]
-    measure: bool,
+    /// Measure latencies, throughput, failover time and memory, and print a table. Without PART: all parts, in some minutes.
+    #[arg(long, conflicts_with = "headless", value_enum, value_name = "PART", num_args = 0..)]
+    measure: Option<Vec<measure::Part>>,
     /// Network latency for which the Raft timeouts are chosen.
     #[arg(long, value_enum, default_value_t)]
     timing: Timing,
@@ -101,8 +101,8 @@ async fn play(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
     let start = std::time::Instant::now();
     let log: Log = Arc::new(move |text: &str| eprintln!("{:7.1} s  {text}", start.elapsed().as_secs_f64()));
     let (environment, streams) = environment::Environment::start(folder, args.timing, &*log).await?;
-    if args.measure {
-        measure::run(environment, streams, folder, log).await?;
+    if let Some(parts) = &args.measure {
+        measure::run(parts, environment, streams, folder, log).await?;
         return Ok(ExitCode::SUCCESS);
     }
     let visitors = visitors::Visitors::new(environment.clone(), streams);

@@ -16,6 +16,7 @@ const START_INTERVAL: Duration = Duration::from_millis(50);
 const RECOVERY_TIME_MAX: Duration = Duration::from_secs(60);
 
 pub async fn measure(environment: &Arc<Environment>) -> Result<Vec<Row>> {
+    super::throughput::deploy_flow(environment).await?;
     let number = Arc::new(AtomicU64::new(0));
     let load = tokio::spawn({
         let (environment, number) = (environment.clone(), number.clone());

@@ -11,9 +11,32 @@ mod transport;
 use crate::Log;
 use crate::environment::{Environment, Streams};
 use anyhow::Result;
+use clap::ValueEnum;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+pub enum Part {
+    /// Memory and CPU of idle gateways (20 s).
+    Idle,
+    /// The mesh transport, compared with framed TCP.
+    Transport,
+    /// Latency from an event to a device command.
+    Latency,
+    /// CPU for a device command, with 64 flows in flight.
+    Cpu,
+    /// Throughput with 1 and 512 flows in flight.
+    Throughput,
+    /// Failover time after killing the leader under load (5 times).
+    Failover,
+}
+
+impl Part {
+    fn description(self) -> String {
+        self.to_possible_value().and_then(|value| value.get_help().map(ToString::to_string)).unwrap_or_default()
+    }
+}
 
 /// One row of the table.
 pub struct Row {
@@ -27,7 +50,8 @@ impl Row {
     }
 }
 
-pub async fn run(environment: Arc<Environment>, streams: Streams, folder: &Path, log: Log) -> Result<()> {
+/// Without `parts`, measures all.
+pub async fn run(parts: &[Part], environment: Arc<Environment>, streams: Streams, folder: &Path, log: Log) -> Result<()> {
     // Discards notifications and device actions, so that full channels do not block the devices.
     tokio::spawn(async move {
         let Streams { mut notifications, mut device_actions } = streams;
@@ -40,16 +64,17 @@ pub async fn run(environment: Arc<Environment>, streams: Streams, folder: &Path,
         }
     });
     let mut rows = Vec::new();
-    log("memory and CPU of idle gateways (20 s)");
-    rows.extend(idle_usage::measure(&environment).await?);
-    log("mesh transport compared with framed TCP");
-    rows.extend(transport::measure(folder).await?);
-    log("latency from event to device command");
-    rows.extend(event_latency::measure(&environment).await?);
-    log("throughput of flows with 10 sequential device commands");
-    rows.extend(throughput::measure(&environment).await?);
-    log("failover time after killing the leader under load (5 times)");
-    rows.extend(failover::measure(&environment).await?);
+    for part in Part::value_variants().iter().filter(|part| parts.is_empty() || parts.contains(part)) {
+        log(&part.description());
+        rows.extend(match part {
+            Part::Idle => idle_usage::measure(&environment).await?,
+            Part::Transport => transport::measure(folder).await?,
+            Part::Latency => event_latency::measure(&environment).await?,
+            Part::Cpu => throughput::measure(&environment, &[throughput::CPU_LOAD]).await?,
+            Part::Throughput => throughput::measure(&environment, &throughput::OTHER_LOADS).await?,
+            Part::Failover => failover::measure(&environment).await?,
+        });
+    }
     environment.stop().await;
     let width = rows.iter().map(|row| row.name.len()).max().unwrap_or_default();
     for row in &rows {

@@ -10,9 +10,10 @@ use tokio::sync::Semaphore;
 
 const TIMEOUT: Duration = Duration::from_secs(180);
 /// (concurrent flows, total flows)
-const LOADS: [(usize, u64); 3] = [(1, 20), (CPU_LOAD, 400), (512, 1_024)];
-/// Concurrent flows while the CPU is measured. With fewer, the questions about their progress count.
-const CPU_LOAD: usize = 64;
+type Load = (usize, u64);
+/// The load at which the CPU is measured. With fewer flows, the requests for their progress would distort the result.
+pub const CPU_LOAD: Load = (64, 1_000);
+pub const OTHER_LOADS: [Load; 2] = [(1, 20), (512, 1_024)];
 
 const FLOW: &str = "
 document: { dsl: '1.0.3', namespace: measure, name: ten, version: '1.0.0' }
@@ -25,10 +26,10 @@ do:
             with: { target: '${ $workflow.input.target }', command: resume, args: '${ { step: $step, run: $workflow.id } }', ack: { within: PT60S } }
 ";
 
-pub async fn measure(environment: &Arc<Environment>) -> Result<Vec<Row>> {
-    environment.api.apply(FLOW, tokio::time::Instant::now() + TIMEOUT).await?;
+pub async fn measure(environment: &Arc<Environment>, loads: &[Load]) -> Result<Vec<Row>> {
+    deploy_flow(environment).await?;
     let mut rows = Vec::new();
-    for (in_flight, total) in LOADS {
+    for &(in_flight, total) in loads {
         let completed_before = count_completed(environment).await?;
         let cpu_before = (cpu::of_gateways(environment).await?, cpu::of_process(std::process::id())?);
         let measurement_start = Instant::now();
@@ -58,7 +59,7 @@ pub async fn measure(environment: &Arc<Environment>) -> Result<Vec<Row>> {
             format!("flows of 10 device commands, {in_flight} in flight"),
             format!("{rate:.1} flows/s, {:.0} commands/s ({total} flows)", rate * 10.0),
         ));
-        if in_flight == CPU_LOAD {
+        if (in_flight, total) == CPU_LOAD {
             // The demo's own work is the same for each command. Other programs on the machine change both.
             let gateways = cpu::of_gateways(environment).await? - cpu_before.0;
             let own = cpu::of_process(std::process::id())? - cpu_before.1;
@@ -68,6 +69,11 @@ pub async fn measure(environment: &Arc<Environment>) -> Result<Vec<Row>> {
         }
     }
     Ok(rows)
+}
+
+pub(super) async fn deploy_flow(environment: &Environment) -> Result<()> {
+    environment.api.apply(FLOW, tokio::time::Instant::now() + TIMEOUT).await?;
+    Ok(())
 }
 
 /// Starts one flow with a lock at one of the sites as its target.
