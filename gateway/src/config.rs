@@ -65,18 +65,18 @@ pub struct Config {
     pub traces: Option<Traces>,
 }
 
-/// Traces of flows for an OpenTelemetry collector.
+/// Traces of requests, device events and flows, for an OpenTelemetry collector.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Traces {
     /// Where the collector receives traces over HTTP, for example `http://collector:4318/v1/traces`.
     pub url: String,
-    /// Of how many flows, 1 to 100 percent.
-    #[serde(default = "all_flows")]
+    /// The share of requests, events and flows that is traced, 1 to 100 percent.
+    #[serde(default = "sample_all")]
     pub sample_percent: u8,
 }
 
-fn all_flows() -> u8 {
+fn sample_all() -> u8 {
     100
 }
 

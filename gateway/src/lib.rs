@@ -15,12 +15,12 @@ mod ack_router;
 mod cloud_login_file;
 mod device_codecs;
 mod device_outages;
-mod discovery_templates;
+pub mod device_telemetry;
+mod home_assistant_templates;
 pub mod ingress;
 mod rollout_signature;
 pub mod supported_semantics;
 mod systemd;
-pub mod telemetry;
 mod tls_reload;
 mod trace_export;
 
@@ -31,17 +31,17 @@ mod disk_alarm;
 mod file_replacement;
 mod latency;
 mod notification_webhook;
-mod open_files;
+mod open_file_limit;
 mod people_inside;
 mod private_files;
 pub mod secrets;
 mod table_export;
 
 pub mod backup;
+pub mod connection_feeds;
 pub mod effects;
-mod eraser;
-pub mod feeds;
 pub mod members;
+mod person_erasure;
 pub mod site_sync;
 pub mod uplink;
 

@@ -1,4 +1,4 @@
-//! Keeps the gateway's data from other users of the machine: it contains valid QR codes, names and password hashes.
+//! Keeps the gateway's data from other users of the machine: it contains names and password hashes.
 
 use nix::sys::stat::{Mode, umask};
 use std::os::unix::fs::PermissionsExt;

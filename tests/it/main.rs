@@ -43,6 +43,7 @@ mod site_groups;
 mod snapshots;
 mod stub_system;
 mod tidy;
+mod traces;
 mod web_api;
 mod webhooks;
 

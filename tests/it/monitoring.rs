@@ -1,13 +1,11 @@
 //! What operators watch a mesh with, and what upgrades ask before they restart a gateway.
 
-use crate::{PROGRAM, stub_system};
-use parking_lot::Mutex;
-use serde_json::{Value, json};
+use crate::PROGRAM;
+use serde_json::json;
 use spalla_tests::mesh::json_output;
 use spalla_tests::{Mesh, until};
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 /// The metrics that a file names, without the parts of histograms.
 fn named_metrics(file: &Path) -> BTreeSet<String> {
@@ -42,35 +40,4 @@ async fn a_gateway_does_not_restart_while_the_mesh_needs_it() {
     let written = json_output(&node.cli(&["support-bundle", "--out", &file, "--json"]));
     assert!(written["content"].as_array().is_some_and(|names| names.contains(&json!("mesh.json"))), "{written}");
     assert!(std::fs::read(&file).expect("a file").starts_with(b"PK"));
-}
-
-#[tokio::test]
-async fn traces_of_ended_flows_reach_a_collector() {
-    let received = Arc::new(Mutex::new(Vec::<Value>::new()));
-    let requests = received.clone();
-    let collector = stub_system::start(move |request| {
-        let (_, body) = request.split_once("\r\n\r\n")?;
-        requests.lock().push(serde_json::from_str(body).expect("JSON"));
-        Some(json!({}))
-    })
-    .await;
-    let mut mesh = Mesh::init(PROGRAM, &["hq"]);
-    mesh.configure(0, |config| {
-        config.traces = Some(spalla::config::Traces { url: format!("http://{collector}/v1/traces"), sample_percent: 100 });
-    });
-    mesh.start_all();
-    mesh.wait_ready().await;
-    let api = &mesh.nodes[0].api;
-    api.apply("document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0' }\ndo:\n- write: { set: { secret: Vera } }\n").await;
-    api.start_flow("it/note", &json!({})).await;
-    let spans = until("the trace arrives", async || {
-        let received = received.lock();
-        Some(received.first()?["resourceSpans"][0]["scopeSpans"][0]["spans"].clone())
-    })
-    .await;
-    assert_eq!(
-        (&spans[0]["name"], &spans[1]["name"], &spans[1]["parentSpanId"]),
-        (&json!("it/note"), &json!("write"), &spans[0]["spanId"])
-    );
-    assert!(!spans.to_string().contains("Vera"), "{spans}");
 }

@@ -51,15 +51,20 @@ const SESSIONS: [(u8, bool); 4] = [(4, true), (4, false), (5, true), (5, false)]
 
 async fn start_mesh() -> Mesh {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    deploy_doors(&mesh.nodes[0]).await;
+    mesh
+}
+
+/// Deploys the profiles of readers and gates, and the flows that use them.
+pub async fn deploy_doors(node: &Node) {
     for profile in ["qr-reader", "turnstile"] {
         let text = spalla_tests::mesh::profile(profile);
-        assert_eq!(mesh.nodes[0].api.apply(&text).await.status, 200);
+        assert_eq!(node.api.apply(&text).await.status, 200);
     }
     for flow in [COMMAND_FLOW, OPEN_FLOW, ADMIT_FLOW] {
-        let response = mesh.nodes[0].api.apply(flow).await;
+        let response = node.api.apply(flow).await;
         assert_eq!(response.status, 200, "{}", response.text);
     }
-    mesh
 }
 
 #[tokio::test]
@@ -290,7 +295,7 @@ async fn s24_concurrent_openings_are_executed_once() {
 }
 
 /// Connects a device, subscribes to its commands, and waits until the gateway has it as connected.
-async fn connect_device(node: &Node, device: &Login, level: u8, clean: bool) -> RawClient {
+pub async fn connect_device(node: &Node, device: &Login, level: u8, clean: bool) -> RawClient {
     let mut raw = RawClient::open(node.devices_port).await;
     assert_eq!(raw.login(level, device, clean).await, Some(0));
     assert_eq!(raw.subscribe(&device.command_topic()).await, 1);
@@ -305,11 +310,11 @@ async fn ensure_gate(node: &Node, name: &str) {
 }
 
 /// Declares a gate and sets a new password.
-async fn declare_gate(node: &Node, name: &str) -> Login {
+pub async fn declare_gate(node: &Node, name: &str) -> Login {
     declare_device(node, json!({ "id": format!("hq/{name}"), "profile": "turnstile" })).await
 }
 
-async fn add_reader(node: &Node, door: &str) -> Login {
+pub async fn add_reader(node: &Node, door: &str) -> Login {
     ensure_gate(node, door).await;
     declare_device(node, json!({ "id": "hq/reader", "profile": "qr-reader", "opens": format!("hq/{door}") })).await
 }
@@ -329,7 +334,7 @@ async fn assign_reader(node: &Node, reader: &Login, door: &Login) {
 }
 
 /// Issues a credential that is valid now for these doors; returns its token.
-async fn issue_credential(node: &Node, doors: &[String]) -> String {
+pub async fn issue_credential(node: &Node, doors: &[String]) -> String {
     for door in doors {
         ensure_gate(node, door).await;
     }
@@ -385,7 +390,7 @@ async fn position_is_shut(node: &Node, gate: &Login, quality: &str) -> bool {
     reading["value"] == "shut" && reading["quality"] == quality
 }
 
-async fn acknowledge(raw: &mut RawClient, gate: &Login, command: &Publish) {
+pub async fn acknowledge(raw: &mut RawClient, gate: &Login, command: &Publish) {
     let ack = json!({ "id": command_id(command), "status": "done" }).to_string();
     raw.publish(0x30, &DeviceTopic::Ack(gate.device()).to_string(), 1, ack.as_bytes()).await;
     raw.wait_puback(1).await;

@@ -186,7 +186,7 @@ fn open_connection(path: &Path, bytes_max: u64) -> Result<Connection, String> {
         return Ok(connection);
     }
     if number("application_id")? != APPLICATION_ID {
-        return Err("it is a database of another program".into());
+        return Err("it belongs to another program".into());
     }
     match number("user_version")? {
         SCHEMA_VERSION => {}

@@ -2,8 +2,9 @@
 
 use crate::halt::{Halt, StoredGroup, panic_message};
 use crate::log_store::payload_len;
+use crate::span::SpanContext;
 use crate::storage::EncodedSnapshot;
-use crate::types::{ApplyResponse, LogId, Membership, RaftEntry, SnapshotMeta, decode_meta, index_of};
+use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, SnapshotMeta, decode_meta, index_of};
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
@@ -26,6 +27,8 @@ use tokio::sync::watch;
 const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
 /// After this time, the results of a batch so far are announced before its next entry is applied.
 const WAKE_INTERVAL: Duration = Duration::from_millis(2);
+/// Entries whose span is remembered. An effect that starts even later is not traced.
+const SPANS_MAX: usize = 4_096;
 
 /// How this build applies entries.
 #[derive(Clone, Copy)]
@@ -78,6 +81,8 @@ pub struct StateView {
     pub log_len: AtomicU64,
     /// Set while the group waits for an operator, with the time since when.
     halt: RwLock<Option<(Halt, Instant)>>,
+    /// The spans that proposed the newest traced entries, by index.
+    spans: Mutex<BTreeMap<u64, SpanContext>>,
 }
 
 impl StateView {
@@ -88,6 +93,19 @@ impl StateView {
 
     pub fn applied_index(&self) -> u64 {
         *self.applied.borrow()
+    }
+
+    pub fn span_of(&self, index: u64) -> Option<SpanContext> {
+        self.spans.lock().get(&index).copied()
+    }
+
+    fn remember_span(&self, entry: &RaftEntry) {
+        let EntryPayload::Normal(Proposal { span: Some(span), .. }) = entry.payload else { return };
+        let mut spans = self.spans.lock();
+        spans.insert(entry.log_id.index, span);
+        if spans.len() > SPANS_MAX {
+            spans.pop_first();
+        }
     }
 
     fn wake_watchers(&self) {
@@ -146,6 +164,7 @@ impl Applier {
             clock: MonotonicClock::new(SLOW_CLOCK_RATE_TENTHS),
             log_len: AtomicU64::new(0),
             halt: RwLock::new(None),
+            spans: Mutex::default(),
         };
         Self { view: Arc::new(view), group, engine, sink, stored: None, skipped: Mutex::default() }
     }
@@ -163,7 +182,7 @@ impl Applier {
     }
 
     /// As [`Self::apply`] for each entry. Wakes proposers and watchers once for several entries: to wake a thread costs about as much as to
-    /// apply an entry.
+    /// apply an entry. The sink has the records by then, so a proposer finds them in the history.
     pub fn apply_all<R: FnOnce(ApplyResponse)>(&self, entries: impl IntoIterator<Item = (RaftEntry, R)>) -> Result<(), String> {
         let wake = |responses: &mut Vec<(R, ApplyResponse)>| {
             self.view.wake_watchers();
@@ -171,18 +190,19 @@ impl Applier {
         };
         let mut responses = Vec::new();
         let mut woken_at = Instant::now();
-        let applied = entries.into_iter().try_for_each(|(entry, respond)| {
+        for (entry, respond) in entries {
             if woken_at.elapsed() > WAKE_INTERVAL {
                 wake(&mut responses);
                 woken_at = Instant::now();
             }
-            self.apply_next(entry, |response| responses.push((respond, response)))
-        });
+            self.apply_next(entry, |response| responses.push((respond, response)))?;
+        }
         wake(&mut responses);
-        applied
+        Ok(())
     }
 
     fn apply_next(&self, entry: RaftEntry, respond: impl FnOnce(ApplyResponse)) -> Result<(), String> {
+        self.view.remember_span(&entry);
         let entry = DecodedEntry::decode(entry)?;
         let skipped = self.note_skipped(&entry);
         match self.view.halt() {

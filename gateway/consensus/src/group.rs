@@ -1,6 +1,7 @@
 //! One Raft group, as the rest of the gateway uses it.
 
 use crate::halt::Halt;
+use crate::span::SpanContext;
 use async_trait::async_trait;
 use parking_lot::RwLock;
 use spalla_broker::clock::wall_now;
@@ -48,6 +49,10 @@ pub trait Group: Send + Sync + 'static {
     fn members(&self) -> Vec<Member>;
     /// The entry that this gateway cannot apply. Until an operator skips it, the state does not change.
     fn halt(&self) -> Option<Halt> {
+        None
+    }
+    /// The span that proposed a recent entry, if it is part of a trace.
+    fn span_of(&self, _index: u64) -> Option<SpanContext> {
         None
     }
     /// Whether a membership change is in progress. Until it completes, both the old and the new voters need a quorum.

@@ -34,6 +34,7 @@ mod replica;
 mod replica_host;
 mod skip_entry;
 mod snapshot_transfer;
+pub mod span;
 mod state_machine;
 mod storage;
 mod supervisor;

@@ -69,7 +69,8 @@ pub async fn recover_group(
     let at = at.max(clock);
     let members = BTreeMap::from([(survivor.node.0, BasicNode::new(survivor.address))]);
     let membership = Membership::new(vec![BTreeSet::from([survivor.node.0])], members).map_err(|error| fail(error.to_string()))?;
-    let proposals = commands.iter().map(|command| EntryPayload::Normal(Proposal { at, command: RawBytes(command.to_bytes().into()) }));
+    let proposals =
+        commands.iter().map(|command| EntryPayload::Normal(Proposal { at, command: RawBytes(command.to_bytes().into()), span: None }));
     let first = index_of(&position) + INDEX_GAP;
     let entry = |(payload, index)| RaftEntry { log_id: LogId::new_term_index(term, index), payload };
     let entries: Vec<RaftEntry> = proposals.chain([EntryPayload::Membership(membership)]).zip(first..).map(entry).collect();

@@ -6,6 +6,7 @@
 
 use crate::group::{PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::replica::{PendingProposal, Replica, Route};
+use crate::span::SpanContext;
 use crate::types::{Proposal, RawBytes};
 use crate::wire;
 use futures::{Stream, StreamExt, TryStreamExt};
@@ -23,8 +24,8 @@ const BATCH_MAX: usize = 256;
 const BATCH_LEN_MAX: usize = 128 * 1024;
 /// Batches in flight.
 const BATCHES_MAX: usize = 16;
-/// Commands gather while the previous batch is in flight, but no longer than this. So a single command never waits, a busy group on a local
-/// network has one large batch in flight, and a longer round trip allows more of them.
+/// Commands gather while the previous batch is in flight, but no longer than this. So a command in an idle group never waits, a busy
+/// group on a local network has one large batch in flight, and a longer round trip allows more of them.
 const GATHER_TIME_MAX: Duration = Duration::from_millis(10);
 /// Part of a forwarded batch's time that is reserved for the response.
 const RESPONSE_TIME: Duration = Duration::from_millis(200);
@@ -33,10 +34,16 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(250);
 /// Interval for checking which gateway is the leader.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
+/// An encoded command, and the span that proposed it.
+type TracedCommand = (RawBytes, Option<SpanContext>);
+
 /// A batch that is forwarded to the leader. The response has one [`ProposeResult`] for each command, in order.
 #[derive(Serialize, Deserialize)]
 pub struct ProposeRequest {
     commands: Vec<RawBytes>,
+    /// One for each command. Older builds send none.
+    #[serde(default)]
+    spans: Vec<Option<SpanContext>>,
     /// Time in which the leader must respond.
     budget_ms: u64,
 }
@@ -95,7 +102,7 @@ async fn submit_batch(replica: &Replica, mut batch: Vec<PendingProposal>) {
         if batch.is_empty() || Instant::now() >= deadline {
             break;
         }
-        let commands: Vec<RawBytes> = batch.iter().map(|proposal| proposal.command.clone()).collect();
+        let commands: Vec<TracedCommand> = batch.iter().map(|proposal| (proposal.command.clone(), proposal.span)).collect();
         let results = match replica.route() {
             Route::Local if replica.can_commit() => commit(replica, commands, deadline).await,
             Route::Remote(leader) => forward(replica, leader, commands, deadline).await,
@@ -123,11 +130,12 @@ async fn submit_batch(replica: &Replica, mut batch: Vec<PendingProposal>) {
 /// Commits a batch that another gateway forwarded, or rejects it if this gateway is not the leader.
 pub async fn commit_forwarded(replica: &Replica, request: ProposeRequest) -> Vec<ProposeResult> {
     let deadline = Instant::now() + Duration::from_millis(request.budget_ms).min(PROPOSE_TIMEOUT);
-    commit(replica, request.commands, deadline).await
+    let spans = request.spans.into_iter().chain(std::iter::repeat(None));
+    commit(replica, request.commands.into_iter().zip(spans).collect(), deadline).await
 }
 
 /// Stamps the commands and waits until they are applied here. Leader only.
-async fn commit(replica: &Replica, commands: Vec<RawBytes>, deadline: Instant) -> Vec<ProposeResult> {
+async fn commit(replica: &Replica, commands: Vec<TracedCommand>, deadline: Instant) -> Vec<ProposeResult> {
     let count = commands.len();
     let all = |result: fn(&Replica) -> ProposeResult| (0..count).map(|_| result(replica)).collect();
     // An isolated leader must not fill its log with entries that no quorum will commit.
@@ -148,7 +156,7 @@ async fn commit(replica: &Replica, commands: Vec<RawBytes>, deadline: Instant) -
         return all(|replica| ProposeResult::Failed(ProposeError::NoQuorum(replica.id.to_string())));
     }
     let at = replica.next_timestamp();
-    let proposals: Vec<Proposal> = commands.into_iter().map(|command| Proposal { at, command }).collect();
+    let proposals: Vec<Proposal> = commands.into_iter().map(|(command, span)| Proposal { at, command, span }).collect();
     let written = match tokio::time::timeout_at(deadline, replica.raft.client_write_many(proposals)).await {
         Ok(Ok(written)) => written,
         Ok(Err(_)) => return all(|_| ProposeResult::Failed(ProposeError::Stopping)),
@@ -179,7 +187,7 @@ async fn collect_responses<T, E>(responses: impl Stream<Item = Result<T, E>>, co
     collected
 }
 
-async fn forward(replica: &Replica, leader: NodeId, commands: Vec<RawBytes>, deadline: Instant) -> Vec<ProposeResult> {
+async fn forward(replica: &Replica, leader: NodeId, commands: Vec<TracedCommand>, deadline: Instant) -> Vec<ProposeResult> {
     let count = commands.len();
     let all = |result: fn() -> ProposeResult| (0..count).map(|_| result()).collect();
     let Ok(connections) = replica.peers.connections_to(leader) else { return all(|| ProposeResult::NotLeader) };
@@ -189,7 +197,8 @@ async fn forward(replica: &Replica, leader: NodeId, commands: Vec<RawBytes>, dea
     }
     let remaining = deadline.saturating_duration_since(Instant::now());
     let budget_ms = u64::try_from(remaining.saturating_sub(RESPONSE_TIME).as_millis()).unwrap_or(0);
-    let body = wire::encode_request(&replica.id, leader, ProposeRequest { commands, budget_ms });
+    let (commands, spans) = commands.into_iter().unzip();
+    let body = wire::encode_request(&replica.id, leader, ProposeRequest { commands, spans, budget_ms });
     let response = replica.peers.call(leader, |connections| &connections.calls, wire::PROPOSE, body, remaining).await;
     let results: Vec<ProposeResult> = match response.and_then(|bytes| wire::decode_response(&bytes)) {
         Ok(results) => results,

@@ -6,6 +6,7 @@ use crate::group::{Freshness, Group, Leadership, Member, PROPOSE_TIMEOUT, Propos
 use crate::halt::Halt;
 use crate::peers::Peers;
 use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
+use crate::span::{Span, SpanContext};
 use crate::state_machine::{ApplyPauser, StateMachine};
 use crate::storage::EncodedSnapshot;
 use crate::tuning::Tuning;
@@ -62,6 +63,7 @@ const SETTLING_TIME: Duration = Duration::from_secs(10);
 /// A command that is not committed yet.
 pub struct PendingProposal {
     pub command: RawBytes,
+    pub span: Option<SpanContext>,
     pub deadline: Instant,
     pub reply_tx: oneshot::Sender<Result<Receipt, ProposeError>>,
 }
@@ -291,13 +293,29 @@ impl Group for Replica {
             return Err(self.halted());
         }
         let (reply_tx, reply_rx) = oneshot::channel();
-        let proposal = PendingProposal { command: RawBytes(command.into()), deadline: Instant::now() + PROPOSE_TIMEOUT, reply_tx };
-        self.proposal_tx.try_send(proposal).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => ProposeError::Busy(PROPOSALS_MAX),
-            mpsc::error::TrySendError::Closed(_) => ProposeError::Stopping,
-        })?;
-        // The reply channel closes without a reply only at shutdown; the command may be in the log.
-        reply_rx.await.unwrap_or(Err(ProposeError::Unknown))
+        let mut span = Span::child(format_args!("commit {}", self.id));
+        let proposal = PendingProposal {
+            command: RawBytes(command.into()),
+            span: span.context(),
+            deadline: Instant::now() + PROPOSE_TIMEOUT,
+            reply_tx,
+        };
+        let result = match self.proposal_tx.try_send(proposal) {
+            // The reply channel closes without a reply only at shutdown; the command may be in the log.
+            Ok(()) => reply_rx.await.unwrap_or(Err(ProposeError::Unknown)),
+            Err(mpsc::error::TrySendError::Full(_)) => Err(ProposeError::Busy(PROPOSALS_MAX)),
+            Err(mpsc::error::TrySendError::Closed(_)) => Err(ProposeError::Stopping),
+        };
+        match &result {
+            Ok(Receipt { reply: Ok(_), index, .. }) => span.set("spalla.log.index", index),
+            Ok(Receipt { reply: Err(rejection), .. }) => span.fail(&rejection.code),
+            Err(error) => span.fail(error),
+        }
+        result
+    }
+
+    fn span_of(&self, index: u64) -> Option<SpanContext> {
+        self.view.span_of(index)
     }
 
     fn state(&self) -> &RwLock<State> {

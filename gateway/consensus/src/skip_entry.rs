@@ -73,7 +73,7 @@ impl Mesh {
         replica.peers.clock.wait_ready().await;
         let SkipRequest { reason, by, .. } = request;
         let command = Command::SkipEntry(SkippedEntry { index, suspect, reason, by });
-        let proposal = Proposal { at: replica.next_timestamp(), command: RawBytes(command.to_bytes().into()) };
+        let proposal = Proposal { at: replica.next_timestamp(), command: RawBytes(command.to_bytes().into()), span: None };
         match tokio::time::timeout(PROPOSE_TIMEOUT, replica.raft.client_write(proposal)).await {
             Ok(Ok(written)) if matches!(written.response(), ApplyResponse(Some(_))) => Ok(()),
             Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => Err(GroupError::NotLeader),

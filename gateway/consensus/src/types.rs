@@ -1,5 +1,6 @@
 //! The types that openraft is configured with, and the encoding of entries and snapshots in the log and on the wire.
 
+use crate::span::SpanContext;
 use crate::storage::EncodedSnapshot;
 use bytes::Bytes;
 use openraft::impls::{BasicNode, Vote, leader_id_std};
@@ -40,6 +41,9 @@ pub struct Proposal {
     pub at: Timestamp,
     /// Envelope of a [`spalla_shared::engine::Command`].
     pub command: RawBytes,
+    /// The span that proposed it, if it is part of a trace. No part of the state: older builds ignore it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub span: Option<SpanContext>,
 }
 
 impl fmt::Display for Proposal {
@@ -91,5 +95,24 @@ impl<'de> Deserialize<'de> for RawBytes {
             }
         }
         deserializer.deserialize_byte_buf(Bytewise)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn builds_with_and_without_traces_read_each_others_entries() {
+        #[derive(Debug, PartialEq, Serialize, Deserialize)]
+        struct Baseline {
+            at: Timestamp,
+            command: RawBytes,
+        }
+        let baseline = Baseline { at: Timestamp(1), command: RawBytes(Bytes::from_static(b"command")) };
+        let untraced: Proposal = envelope::decode(&envelope::encode(&baseline)).unwrap();
+        assert_eq!(envelope::encode(&untraced), envelope::encode(&baseline));
+        let traced = Proposal { span: Some(SpanContext { trace: [1, u64::MAX], span: 2, depth: 3 }), ..untraced };
+        assert_eq!(envelope::decode(&envelope::encode(&traced)), Ok(baseline));
     }
 }

@@ -4,7 +4,7 @@ use super::devices::{find_device, parse_device_id, telemetry_of};
 use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
-use crate::telemetry::Quality;
+use crate::device_telemetry::Quality;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;

@@ -1,6 +1,6 @@
 //! The connection and the newest readings of a device, as lists and streams show them.
 
-use crate::telemetry::{DeviceView, Quality};
+use crate::device_telemetry::{DeviceView, Quality};
 use serde::Serialize;
 use serde_json::Value;
 use spalla_shared::time::Timestamp;
@@ -21,7 +21,7 @@ pub struct State {
 pub type States = BTreeMap<String, State>;
 
 pub fn states_of(view: &DeviceView, now: Timestamp) -> States {
-    let state = |reading: &crate::telemetry::Reading| State {
+    let state = |reading: &crate::device_telemetry::Reading| State {
         value: serde_json::to_value(&reading.value).unwrap_or_default(),
         at: reading.observed_at.to_rfc3339(),
         age_s: now.since(reading.observed_at) / 1_000,

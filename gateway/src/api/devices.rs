@@ -3,7 +3,7 @@
 use super::{ApiError, App, passwords, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
-use crate::telemetry::DeviceView;
+use crate::device_telemetry::DeviceView;
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;

@@ -1,7 +1,7 @@
 //! Flow diagrams as SVG: of a deployed version, or of an instance with its progress.
 
+use super::instance_trace::entry_json;
 use super::instances::{finished_row, running_row, sees_data};
-use super::trace::entry_json;
 use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::diagram::{self, Progress};

@@ -2,8 +2,8 @@
 //! instances come from the applied state, finished ones from the history database.
 
 use super::group_selection::GroupQuery;
+use super::instance_trace::entry_json;
 use super::pagination::{Page, first_sorted};
-use super::trace::entry_json;
 use super::{ApiError, App, PAGE_LEN_MAX, flows, propose_to, with_freshness_of};
 use crate::auth::Principal;
 use crate::history::{InstanceFilter, InstanceRow};

@@ -197,7 +197,7 @@ impl LiveFeed {
         }
     }
 
-    fn publish_device(&self, node: NodeId, id: DeviceId, view: &crate::telemetry::DeviceView) {
+    fn publish_device(&self, node: NodeId, id: DeviceId, view: &crate::device_telemetry::DeviceView) {
         // Fails if there are no streams.
         let _ = self.events.send(Arc::new(FeedEvent::Device(device_change(node, id, view))));
     }
@@ -225,7 +225,7 @@ async fn follow_gateway(events: broadcast::Sender<Arc<FeedEvent>>, app: App, nod
     }
 }
 
-fn device_change(node: NodeId, id: DeviceId, view: &crate::telemetry::DeviceView) -> DeviceChange {
+fn device_change(node: NodeId, id: DeviceId, view: &crate::device_telemetry::DeviceView) -> DeviceChange {
     DeviceChange { online: is_online(view), states: states_of(view, wall_now()), id, node }
 }
 

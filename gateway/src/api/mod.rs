@@ -32,6 +32,7 @@ mod flow_tests;
 mod flows;
 mod group_selection;
 mod history;
+mod instance_trace;
 mod instances;
 pub mod live_feed;
 mod machine_logins;
@@ -47,6 +48,7 @@ mod permissions;
 mod personal_data;
 mod policies;
 pub mod remote_devices;
+mod request_span;
 mod resources;
 mod routes;
 mod scim;
@@ -57,7 +59,6 @@ mod sessions;
 mod single_sign_on;
 mod status;
 mod tokens;
-mod trace;
 mod trusted_hosts;
 mod visits;
 mod webhooks;
@@ -71,11 +72,11 @@ pub use server::{Server, StartError, serve, serve_routes};
 
 use crate::auth::Authenticator;
 use crate::config::Config;
+use crate::device_telemetry::Telemetry;
 use crate::effects::Connections;
 use crate::history::{History, Reader};
 use crate::ingress::{ClientAuditBuffer, MessageWatch, Proposals, Webhooks};
 use crate::members::Members;
-use crate::telemetry::Telemetry;
 use crate::tls_reload::TlsReloader;
 use crate::ui;
 use axum::extract::DefaultBodyLimit;
@@ -166,8 +167,8 @@ pub fn router(app: App) -> Router {
         .route("/instances/{id}", get(instances::show))
         .route("/instances/{id}/diagram", get(diagrams::instance))
         .route("/instances/{id}/timeline", get(diagrams::timeline))
-        .route("/instances/{id}/trace", get(trace::page))
-        .route("/instances/{id}/trace/stream", get(trace::stream))
+        .route("/instances/{id}/trace", get(instance_trace::page))
+        .route("/instances/{id}/trace/stream", get(instance_trace::stream))
         .route("/instances/{id}/{action}", post(instances::operate))
         .route("/work-items", get(work_items::list))
         .route("/work-items/{id}", get(work_items::show))
@@ -256,9 +257,11 @@ pub fn router(app: App) -> Router {
         .route("/readyz", get(status::readyz))
         .route("/metrics", get(status::metrics))
         .layer(middleware::map_response(error::normalize_error))
+        .layer(middleware::from_fn(request_span::record))
         .with_state(app);
     // Pages call the API in this process.
-    let routes = api.clone().merge(ui::router(api, has_tls)).fallback(error::unknown_path);
+    let pages = ui::router(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
+    let routes = api.merge(pages).fallback(error::unknown_path);
     limit_bodies(routes)
         .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
         // Also for errors of the layers above.

@@ -6,9 +6,9 @@
 //! ```
 
 use super::LocalDevices;
+use crate::device_telemetry::{DeviceView, Telemetry};
 use crate::effects::{STILL_TIMEOUT, Still};
 use crate::ingress::{ProposedDevice, WatchPage};
-use crate::telemetry::{DeviceView, Telemetry};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;

@@ -6,7 +6,7 @@ use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use crate::connector_library;
-use crate::discovery_templates;
+use crate::home_assistant_templates;
 use crate::secrets::SecretFolder;
 use axum::Json;
 use axum::extract::{Query, State};
@@ -73,7 +73,7 @@ pub async fn apply(
     for resource in &resources {
         principal.require_declaration(&app, &app.group.state().read(), resource)?;
         if let Resource::Profile(profile) = resource {
-            discovery_templates::check_profile(profile).map_err(ApiError::invalid)?;
+            home_assistant_templates::check_profile(profile).map_err(ApiError::invalid)?;
         }
     }
     let secrets = check_secrets(&app, &resources).await?;

@@ -21,7 +21,7 @@ use crate::auth::passwords::PasswordChecker;
 use crate::cloud_login_file::MeshLogin;
 use crate::config::Tls;
 use crate::effects::{HttpClient, LocalCalls};
-use crate::{open_files, run, ui};
+use crate::{open_file_limit, run, ui};
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use figment::Figment;
@@ -96,7 +96,7 @@ pub struct CloudArgs {
 pub fn run(args: CloudArgs) -> Result<ExitCode> {
     run::prepare_process()?;
     let mut limits = broker_limits();
-    open_files::fit_connections(&mut limits, open_files::raise_limit());
+    open_file_limit::fit_connections(&mut limits, open_file_limit::raise_limit());
     tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(serve(args, limits))
 }
 

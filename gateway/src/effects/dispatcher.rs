@@ -5,7 +5,7 @@
 
 use super::context::ExecutorContext;
 use super::credential_tokens::{TokenInserter, pass_placeholder, placeholder};
-use super::{connection_call, device, done, failed, notification};
+use super::{connection_call, device, done, effect_span, failed, notification};
 use crate::auth::credential_token;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
@@ -245,10 +245,12 @@ impl Dispatcher {
         let reporting = Arc::new(AtomicBool::new(false));
         let is_reporting = reporting.clone();
         let abort = self.tasks.spawn(async move {
-            let outcome = execute(&context, &effect).await;
+            let mut span = effect_span::start(&context.group, &effect);
+            let outcome = span.scope(execute(&context, &effect)).await;
+            effect_span::record_outcome(&mut span, outcome.as_ref());
             is_reporting.store(true, Ordering::Relaxed);
             match outcome {
-                Some(outcome) => report_outcome(&context.group, context.options.node, &effect, outcome).await,
+                Some(outcome) => span.scope(report_outcome(&context.group, context.options.node, &effect, outcome)).await,
                 None => false,
             }
         });

@@ -16,6 +16,7 @@ mod context;
 mod credential_tokens;
 mod device;
 mod dispatcher;
+mod effect_span;
 mod http;
 mod local_addresses;
 mod mail;

@@ -8,7 +8,7 @@ use super::message_watch::WatchedMessage;
 use super::received_message::ReceivedMessage;
 use super::{HANDLED, Ingress, events};
 use crate::device_codecs::{BridgedCodecs, Protocol};
-use crate::discovery_templates::{self, Jinja};
+use crate::home_assistant_templates::{self, Jinja};
 use serde_json::json;
 use spalla_broker::hooks::Verdict;
 use spalla_broker::message::{Message, Qos};
@@ -163,7 +163,7 @@ impl Ingress {
         let parameters = [(DISCOVERY_PARAMETER.into(), message.topic.as_str().into())].into();
         let admitted = codecs.bridged.iter().find(|codec| codec.was_announced_on(&message.topic)).map(|codec| codec.id().clone());
         let read = discovery::read(prefix, &message.topic, &message.payload).and_then(|read| match read {
-            Some(announced) => discovery_templates::check_profile(&announced.profile).map(|()| Some(announced)),
+            Some(announced) => home_assistant_templates::check_profile(&announced.profile).map(|()| Some(announced)),
             None => Ok(None),
         });
         match (read, admitted) {

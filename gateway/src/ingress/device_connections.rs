@@ -3,7 +3,7 @@
 //! Works by comparing the actual connections with the log until both agree, not by queueing events. Lost replies, a missing quorum
 //! and restarts therefore need no special handling.
 
-use crate::telemetry::Telemetry;
+use crate::device_telemetry::Telemetry;
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;

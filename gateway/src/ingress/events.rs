@@ -9,12 +9,13 @@ use super::received_message::ReceivedMessage;
 use super::{HANDLED, Ingress, reject_for_now};
 use crate::auth::credential_token::{self, TokenError};
 use crate::auth::signed_claims::{self, Purpose};
+use crate::device_telemetry::STALE_AFTER_DEFAULT_MS;
 use crate::latency;
-use crate::telemetry::STALE_AFTER_DEFAULT_MS;
 use ed25519_dalek::VerifyingKey;
 use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::Verdict;
 use spalla_broker::message::Qos;
+use spalla_consensus::span::Span;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, Profile, check_event};
 use spalla_shared::engine::access_control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
@@ -133,7 +134,7 @@ impl Ingress {
                 None => {}
             }
         }
-        self.commit_event(device, normalized, message.qos).await
+        self.commit_event(device, normalized, message).await
     }
 
     /// The time that the device reports. `None`: it reports none, or the time of reception is more accurate.
@@ -206,17 +207,30 @@ impl Ingress {
         let mut normalized = from_reading(&origin, property, value, previous, time);
         // A retained reading from the past describes a state, not a change: it must not start a flow late.
         normalized.historical |= message.retain && now.since(observed_at) > 0;
-        self.commit_event(device, normalized, message.qos).await
+        self.commit_event(device, normalized, message).await
     }
 
     /// Commits the event to every group that needs it.
-    async fn commit_event(&self, device: &DeviceId, normalized: NormalizedEvent, qos: Qos) -> Verdict {
+    async fn commit_event(&self, device: &DeviceId, normalized: NormalizedEvent, message: &ReceivedMessage<'_>) -> Verdict {
         let event = &normalized.event;
         let targets = self.event_targets(device, event);
         if !targets.mesh && !targets.site {
             count(&self.counters.events_local);
             return HANDLED;
         }
+        let traceparent = message.user_properties.iter().find(|(name, _)| name == "traceparent");
+        let mut span = Span::incoming(&event.kind, traceparent.map(|(_, value)| value.as_str()));
+        span.start_earlier(message.arrived.elapsed());
+        span.set("spalla.device", device);
+        let verdict = span.scope(self.commit_to(targets, device, &normalized, message.qos)).await;
+        if let Verdict::Reject(reason) | Verdict::RetryLater(reason) = &verdict {
+            span.fail(reason);
+        }
+        verdict
+    }
+
+    async fn commit_to(&self, targets: EventTargets, device: &DeviceId, normalized: &NormalizedEvent, qos: Qos) -> Verdict {
+        let event = &normalized.event;
         match self.rate.take(device, normalized.is_alarm, Instant::now(), RATE_DELAY_MAX) {
             Some(permit) => {
                 if permit.is_over_day_budget {
@@ -244,7 +258,7 @@ impl Ingress {
                 && !matches!(error, ProposeError::TooLarge { .. })
             {
                 tracing::debug!(%device, kind = %event.kind, %error, "mesh group unreachable; event committed to the site group");
-                return self.commit_at_site(site, device, &normalized, qos).await;
+                return self.commit_at_site(site, device, normalized, qos).await;
             }
             if let Some(verdict) = self.rejection_verdict(device, event, qos, result) {
                 return verdict;

@@ -50,7 +50,7 @@ pub use webhooks::{BODY_LEN_MAX, WebhookActivity, WebhookError, WebhookOutcome, 
 use crate::ack_router::AckRouter;
 use crate::auth::passwords::PasswordChecker;
 use crate::device_codecs::DeviceCodecs;
-use crate::telemetry::Telemetry;
+use crate::device_telemetry::Telemetry;
 use device_connections::ConnectionReporter;
 use rate_limit::RateLimit;
 use received_message::MessageNumbers;

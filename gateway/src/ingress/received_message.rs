@@ -26,6 +26,8 @@ pub struct ReceivedMessage<'a> {
     /// Number of ids assigned to events of this message.
     id_count: AtomicU32,
     received_at: Timestamp,
+    /// When this copy arrived.
+    pub arrived: Instant,
     /// Whether this gateway has received it before.
     is_repeated: bool,
 }
@@ -96,7 +98,7 @@ impl MessageNumbers {
             Some(known) => (known.number, known.received_at, true),
             None => (self.last.fetch_add(1, Ordering::Relaxed), received_at, false),
         };
-        ReceivedMessage { message, number, id_count: AtomicU32::new(0), received_at, is_repeated }
+        ReceivedMessage { message, number, id_count: AtomicU32::new(0), received_at, arrived: now, is_repeated }
     }
 
     fn take_deferred(&self, sender: &Principal, message: &Message, now: Instant) -> Option<Deferred> {

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::auth::{credential_token, signed_claims};
+use crate::device_telemetry::Quality;
 use crate::effects::test_support::{LocalGroup, NODE};
-use crate::telemetry::Quality;
 use argon2::password_hash::PasswordHasher;
 use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::{AuthError, Credentials, Hooks, Principal};

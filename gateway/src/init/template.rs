@@ -121,7 +121,7 @@ folder = "secrets"
 # [backup]
 # encrypt_to = ["age1..."]
 
-# Traces of ended flows, for an OpenTelemetry collector such as Jaeger or Grafana Tempo.
+# Traces of requests, device events and flows, for an OpenTelemetry collector such as Jaeger or Grafana Tempo.
 # [traces]
 # url = "http://collector:4318/v1/traces"
 # sample_percent = 100

@@ -45,7 +45,7 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
     enable_semantics(&group, &mesh, supported).await;
 }
 
-/// Enables the version as soon as every gateway of the mesh supports it. A site group follows the mesh: any gateway can become its member, and
+/// Enables the version as soon as every gateway of the mesh supports it. A site group follows the mesh: any gateway can join the group, and
 /// one that does not support the semantics in force could not apply its log.
 async fn enable_semantics(group: &GroupRef, mesh: &GroupRef, supported: u32) {
     let (mut applied, mut mesh_applied) = (group.applied(), mesh.applied());

@@ -31,6 +31,7 @@ impl Gauges for GatewayGauges {
             ("mqtt_denied_total", denied),
             ("mqtt_slow_total", of(&broker.ended, "slow")),
             ("mqtt_router_restarts_total", broker.router_restarts),
+            ("trace_spans_dropped_total", spalla_consensus::span::dropped_count()),
         ];
         out.extend(self.ingress.counters().named());
         if let Some(disk) = disk_space(&self.data) {

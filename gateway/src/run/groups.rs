@@ -7,7 +7,7 @@ use crate::effects::{ConcurrencyLimits, Dispatcher, ExecutorContext, ExecutorDep
 use crate::history::{Backfill, History};
 use crate::members::{Members, SiteGroupReconciler, register_node};
 use crate::site_sync::SiteSync;
-use crate::trace_export::TraceExport;
+use crate::trace_export::{Collector, FlowTraceExport};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::id::GroupId;
 use std::collections::BTreeSet;
@@ -20,6 +20,7 @@ pub struct GroupTasks {
     pub config: Arc<Config>,
     pub executor_deps: ExecutorDeps,
     pub options: ExecutorOptions,
+    pub collector: Option<Collector>,
     pub history: History,
     pub members: Members,
     /// The group of this gateway's site.
@@ -67,8 +68,8 @@ impl GroupTasks {
         // Fetches missing history from other gateways.
         let retention = self.config.history.clone();
         tasks.spawn(Backfill::new(group.id().clone(), self.history.clone(), self.mesh.clone(), retention).run());
-        if let Some(traces) = &self.config.traces {
-            tasks.spawn(TraceExport::new(traces.clone(), group.clone(), self.history.reader()).run());
+        if let Some(collector) = self.collector.clone() {
+            tasks.spawn(FlowTraceExport { group: group.clone(), history: self.history.reader(), collector }.run());
         }
         if let Some(site) = group.id().site() {
             let contact_age_max = self.config.peers.tuning().election_max;

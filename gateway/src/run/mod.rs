@@ -10,26 +10,27 @@ use crate::ack_router::AckRouter;
 use crate::api;
 use crate::auth::{Authenticator, GatewayKey, Passkeys, SingleSignOn, checkpoint_signer, register_signing_key, signed_claims};
 use crate::config::Config;
+use crate::connection_feeds::read_feeds;
+use crate::device_telemetry::Telemetry;
 use crate::disk_alarm::watch_disk;
 use crate::effects::{
     CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, HttpClient, LocalCalls, Mailer, MeshGateways,
     Workbooks,
 };
-use crate::eraser::Eraser;
-use crate::feeds::read_feeds;
 use crate::history::{BACKFILL_PREFIX, BackfillService, History};
 use crate::ingress::{EVENTS_PER_DAY_DEFAULT, Ingress, IngressOptions, Webhooks};
 use crate::members::{self, CertificateService, Members};
 use crate::notification_webhook::Webhook;
+use crate::person_erasure::Eraser;
 use crate::secrets::SecretFolder;
-use crate::telemetry::Telemetry;
 use crate::tls_reload::TlsReloader;
+use crate::trace_export::{Collector, export_request_spans};
 use crate::uplink::{self, RunningUplink};
-use crate::{open_files, private_files, systemd};
+use crate::{open_file_limit, private_files, systemd};
 use anyhow::{Context, Result, bail};
 use spalla_broker::rpc::Tls;
 use spalla_broker::server::{Addresses, Broker};
-use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink};
+use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink, span};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::io::IsTerminal;
@@ -66,7 +67,7 @@ pub struct Confirmations {
 pub fn run(path: &Path, confirmed: Confirmations) -> Result<ExitCode> {
     prepare_process()?;
     let config = Config::load(path)?;
-    let open_files = open_files::raise_limit();
+    let open_files = open_file_limit::raise_limit();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_stack_size(STACK_SIZE).enable_all().build()?;
     let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed));
     runtime.shutdown_timeout(Duration::from_secs(2));
@@ -84,6 +85,8 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     let token = std::fs::read_to_string(&config.api.token_file).context("api.token_file")?;
     let seed = std::fs::read_to_string(&config.credentials.key_file).context("credentials.key_file")?;
     let signing_key: GatewayKey = signed_claims::signing_key(seed.trim()).context("credentials.key_file: not 64 hex digits")?.into();
+    let collector =
+        config.traces.as_ref().map(|traces| Collector::new(&config, traces)).transpose().context("traces: cannot set up TLS")?;
 
     // Storage and consensus.
     let (history_failure_tx, mut history_failure) = watch::channel(None);
@@ -132,7 +135,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     // Sessions with their queued messages and retained messages survive a restart; device commands never do.
     let store = config.data.join("broker.db");
     let mut broker_config = config.devices.broker_config(store).map_err(|what| anyhow::anyhow!("devices.tls: {what}"))?;
-    open_files::fit_connections(&mut broker_config.limits, open_files);
+    open_file_limit::fit_connections(&mut broker_config.limits, open_files);
     let broker = Arc::new(
         Broker::start(broker_config, ingress.clone())
             .await
@@ -171,6 +174,11 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     tasks.spawn(ingress.clone().admit_by_policy());
     mesh.register(BACKFILL_PREFIX, Arc::new(BackfillService(history.reader())));
     let http = HttpClient::new(local_calls(&config));
+    if let Some(collector) = &collector
+        && let Some(ended) = span::start_recording(collector.sample_percent)
+    {
+        tasks.spawn(export_request_spans(ended, collector.clone()));
+    }
     let secrets = SecretFolder::new(config.secrets.folder.clone());
     let other_gateways = Arc::new(MeshGateways(Arc::downgrade(&mesh)));
     let connections = Connections::new(http.clone(), secrets.clone(), config.site.clone(), other_gateways);
@@ -191,6 +199,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         config: config.clone(),
         executor_deps,
         options: executor_options,
+        collector,
         history: history.clone(),
         members: members.clone(),
         site_group: site_group.clone(),

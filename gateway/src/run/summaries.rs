@@ -2,7 +2,7 @@
 //! collects them.
 
 use crate::config::Config;
-use crate::telemetry::Telemetry;
+use crate::device_telemetry::Telemetry;
 use crate::uplink::{PeerSummaries, SummaryBuilder, TelemetrySource, Timings};
 use async_trait::async_trait;
 use bytes::Bytes;

@@ -2,8 +2,8 @@
 //! content has changed.
 
 use super::{Now, Timings};
+use crate::device_telemetry::{Quality, Telemetry};
 use crate::people_inside::Known;
-use crate::telemetry::{Quality, Telemetry};
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use spalla_consensus::GroupRef;

@@ -309,7 +309,7 @@ async fn invalid_acknowledgements_are_ignored() {
 
 #[test]
 fn a_summary_counts_the_devices_of_its_site_and_only_live_readings() {
-    use crate::telemetry::Telemetry;
+    use crate::device_telemetry::Telemetry;
     use spalla_shared::engine::state::{Attachment, DeviceState};
     use spalla_shared::id::DeviceId;
     use spalla_shared::resource::Device;

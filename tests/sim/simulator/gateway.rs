@@ -125,7 +125,7 @@ impl SimGateway {
         }
         let bytes = command.to_bytes();
         let command = digest(&[&bytes, &at.0.to_be_bytes()]);
-        let proposal = Proposal { at, command: RawBytes(bytes.into()) };
+        let proposal = Proposal { at, command: RawBytes(bytes.into()), span: None };
         let (raft, mut metrics) = (self.raft.clone(), self.raft.metrics());
         let before = metrics.borrow_watched().last_log_index;
         let written = self.process.spawn(async move { raft.client_write(proposal).await });

@@ -2,8 +2,8 @@
 
 use super::RunningCommand;
 use crate::device_codecs::Protocol;
-use crate::discovery_templates::Jinja;
 use crate::effects::context::ExecutorContext;
+use crate::home_assistant_templates::Jinja;
 use spalla_broker::clock;
 use spalla_broker::message::{Message, Qos};
 use spalla_shared::device::convention::{self, Encoded};

@@ -1,9 +1,9 @@
 //! The outcome of a device command, from what the device reported and what its sensor shows.
 
 use super::{Progress, RunningCommand, with_spec};
+use crate::device_telemetry::Quality;
 use crate::effects::context::ExecutorContext;
 use crate::effects::failed;
-use crate::telemetry::Quality;
 use spalla_broker::clock::wall_now;
 use spalla_broker::server::DeliverError;
 use spalla_shared::device::{Ack, AckStatus, Confirm};

@@ -4,9 +4,9 @@ use super::test_support::{FakeLink, LocalGroup, NODE, STEP_TIMEOUT, command_id, 
 use super::*;
 use crate::ack_router::AckRouter;
 use crate::auth::signed_claims;
+use crate::device_telemetry::Telemetry;
 use crate::notification_webhook::Webhook;
 use crate::secrets::SecretFolder;
-use crate::telemetry::Telemetry;
 use spalla_broker::clock::wall_now;
 use spalla_broker::message::{Message, Qos};
 use spalla_broker::server::DeliverError;

@@ -1,24 +1,19 @@
-//! Sends the traces of ended flows to an OpenTelemetry collector: everything that a badge, a visit or an alarm has caused, up to the last answer of a
-//! device. They come from the history, so no flow waits for the collector.
-//!
-//! ```text
-//! history: ended instances -> their trace lines -> spans -> POST /v1/traces (OTLP, JSON)
-//! ```
+//! Exports a trace for each ended flow, with a span for each task. They come from the history, so no flow waits for the collector.
 //!
 //! The leader of each group sends them. All ids follow from the log, so a trace that is sent twice stays one trace. The data of flows is not sent.
 
-use crate::config::Traces;
+use super::collector::{Collector, ERROR, attributes};
 use crate::history::{HistoryError, InstanceRow, Reader, TaskRow};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
+use spalla_consensus::span::SpanKind;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(2);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// After a failure.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 /// Flows in one request.
@@ -28,15 +23,10 @@ const LINES_MAX: u32 = 1_000;
 /// What the collector did not accept for this long is dropped.
 const AGE_MAX_MS: u64 = 3_600_000;
 
-const INTERNAL: u8 = 1;
-const CLIENT: u8 = 3;
-const ERROR: u8 = 2;
-
-pub struct TraceExport {
-    config: Traces,
-    group: GroupRef,
-    history: Reader,
-    http: reqwest::Client,
+pub struct FlowTraceExport {
+    pub group: GroupRef,
+    pub history: Reader,
+    pub collector: Collector,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -47,11 +37,7 @@ enum ExportError {
     Http(#[from] reqwest::Error),
 }
 
-impl TraceExport {
-    pub fn new(config: Traces, group: GroupRef, history: Reader) -> Self {
-        Self { config, group, history, http: reqwest::Client::new() }
-    }
-
+impl FlowTraceExport {
     /// Runs until dropped.
     pub async fn run(self) {
         let mut sent_upto = self.group.applied_index();
@@ -68,7 +54,7 @@ impl TraceExport {
                     Ok(None) => break,
                     Err(error) => {
                         if !std::mem::replace(&mut is_reported, true) {
-                            tracing::warn!(url = self.config.url, %error, "cannot send traces; it will be retried for an hour");
+                            tracing::warn!(%error, "cannot send traces of flows, retrying for an hour; check the collector and `traces.url`");
                         }
                         tokio::time::sleep(RETRY_DELAY).await;
                         break;
@@ -86,19 +72,13 @@ impl TraceExport {
         let mut spans = Vec::new();
         for instance in &ended {
             let is_recent = instance.ended_at.is_some_and(|at| now.since(at) < AGE_MAX_MS);
-            if is_recent && is_sampled(&instance.id, self.config.sample_percent) {
+            if is_recent && is_sampled(&instance.id, self.collector.sample_percent) {
                 let trace = self.history.trace(instance.id.clone(), None, LINES_MAX).await?;
                 spans.extend(spans_of(instance, &trace.rows));
             }
         }
         if !spans.is_empty() {
-            let resource = attributes([("service.name", "spalla"), ("spalla.group", self.group.id().as_str())]);
-            let scope = json!({ "name": "spalla", "version": env!("CARGO_PKG_VERSION") });
-            let body = json!({ "resourceSpans": [{
-                "resource": { "attributes": resource }, "scopeSpans": [{ "scope": scope, "spans": spans }],
-            }] });
-            let request = self.http.post(&self.config.url).json(&body).timeout(REQUEST_TIMEOUT);
-            request.send().await.and_then(reqwest::Response::error_for_status).map_err(reqwest::Error::without_url)?;
+            self.collector.send(&spans).await?;
         }
         Ok(Some(last))
     }
@@ -114,24 +94,24 @@ fn id(parts: &[&str], len: usize) -> String {
     hex::encode(&Sha256::digest(parts.join("\n"))[..len])
 }
 
-fn attributes<const COUNT: usize>(values: [(&str, &str); COUNT]) -> Value {
-    values.map(|(key, value)| json!({ "key": key, "value": { "stringValue": value } })).into_iter().collect()
-}
-
 fn nanoseconds(at: Timestamp) -> String {
     format!("{}000000", at.millis())
 }
 
 /// One span for the flow, and one for each task. Calls, answers and incidents are events of their tasks.
 fn spans_of(instance: &InstanceRow, lines: &[TaskRow]) -> Vec<Value> {
-    let trace = id(&[instance.id.as_str()], 16);
+    // Instances of two meshes can have the same id.
+    let trace = id(&[instance.id.as_str(), &nanoseconds(instance.started_at)], 16);
     let (start, end) = (instance.started_at, instance.ended_at.unwrap_or(instance.started_at));
     let flow = format!("{}/{}", instance.namespace, instance.name);
     let root = id(&[instance.id.as_str(), "flow"], 8);
     let mut spans = vec![json!({
-        "traceId": trace, "spanId": root, "name": flow, "kind": INTERNAL,
+        "traceId": trace, "spanId": root, "name": flow, "kind": SpanKind::Internal as u8,
         "startTimeUnixNano": nanoseconds(start), "endTimeUnixNano": nanoseconds(end),
-        "attributes": attributes([("spalla.instance", instance.id.as_str()), ("spalla.flow.version", &instance.version), ("spalla.status", &instance.status)]),
+        "attributes": attributes([
+            ("spalla.instance", instance.id.as_str()), ("spalla.group", instance.group.as_str()),
+            ("spalla.flow.version", &instance.version), ("spalla.status", &instance.status),
+        ]),
         "events": [], "status": if instance.status == "faulted" { json!({ "code": ERROR }) } else { json!({}) },
     })];
     // References of tasks that have started, and the positions of their spans.
@@ -143,12 +123,16 @@ fn spans_of(instance: &InstanceRow, lines: &[TaskRow]) -> Vec<Value> {
                 let is_inside =
                     |(reference, _): &&(&str, usize)| line.reference.strip_prefix(*reference).is_some_and(|rest| rest.starts_with('/'));
                 let parent = open.iter().rev().find(is_inside).map_or(json!(root), |(_, position)| spans[*position]["spanId"].clone());
-                let kind = if line.data.get("kind").and_then(|kind| kind.as_str()) == Some("call") { CLIENT } else { INTERNAL };
+                let kind = if line.data.get("kind").and_then(|kind| kind.as_str()) == Some("call") {
+                    SpanKind::Client
+                } else {
+                    SpanKind::Internal
+                };
                 open.push((&line.reference, spans.len()));
                 spans.push(json!({
                     "traceId": trace, "spanId": id(&[instance.id.as_str(), &format!("{}.{}", line.index, line.ordinal)], 8), "parentSpanId": parent,
-                    "name": line.name, "kind": kind, "startTimeUnixNano": nanoseconds(line.at), "endTimeUnixNano": nanoseconds(end),
-                    "attributes": attributes([("spalla.task", &line.reference)]), "events": [], "status": {},
+                    "name": line.name, "kind": kind as u8, "startTimeUnixNano": nanoseconds(line.at), "endTimeUnixNano": nanoseconds(end),
+                    "attributes": attributes([("spalla.task", &*line.reference)]), "events": [], "status": {},
                 }));
             }
             "completed" | "faulted" | "cancelled" => {
@@ -156,8 +140,13 @@ fn spans_of(instance: &InstanceRow, lines: &[TaskRow]) -> Vec<Value> {
                     let (_, position) = open.remove(place);
                     spans[position]["endTimeUnixNano"] = json!(nanoseconds(line.at));
                     if line.what == "faulted" {
-                        // The title can contain data of the flow.
-                        let message = line.data.get("type").and_then(|kind| kind.as_str()).unwrap_or_default();
+                        // The type and the title of a raised error can contain data of the flow.
+                        let message = line
+                            .data
+                            .get("status")
+                            .and_then(|status| status.as_i64())
+                            .map(|status| format!("status {status}"))
+                            .unwrap_or_default();
                         spans[position]["status"] = json!({ "code": ERROR, "message": message });
                     }
                 }
