@@ -9,7 +9,7 @@
 //! cmd {POST /…, nonce}    -> the response of the API
 //! ```
 
-use super::{ApiError, App, router};
+use super::{ApiError, App};
 use crate::rollout_signature;
 use crate::uplink::IncomingRequest;
 use axum::Router;
@@ -37,8 +37,8 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(20);
 const BODY_LEN_MAX: usize = 512 * 1024;
 
 /// Answers until the uplink ends.
-pub async fn answer_cloud(app: App, requests: mpsc::Receiver<IncomingRequest>) {
-    let (api, nonces) = (router(app.clone()), Nonces::default());
+pub async fn answer_cloud(app: App, api: Router, requests: mpsc::Receiver<IncomingRequest>) {
+    let nonces = Nonces::default();
     let requests = futures::stream::unfold(requests, |mut requests| async { Some((requests.recv().await?, requests)) });
     let answer = async |IncomingRequest { request, response }| {
         let answer = answer(&app, &api, &nonces, request).await;

@@ -68,7 +68,7 @@ mod work_items;
 pub use cameras::Cameras;
 pub use cloud_requests::answer_cloud;
 pub use error::ApiError;
-pub use server::{Server, StartError, serve, serve_routes};
+pub use server::{Server, StartError, serve_routes};
 
 use crate::auth::Authenticator;
 use crate::config::Config;
@@ -262,7 +262,8 @@ pub fn router(app: App) -> Router {
     // Pages call the API in this process.
     let pages = ui::router(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
     let routes = api.merge(pages).fallback(error::unknown_path);
-    limit_bodies(routes)
+    // As one service: a router keeps a copy of each layer for every route.
+    limit_bodies(Router::new().fallback_service(routes))
         .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
         // Also for errors of the layers above.
         .layer(middleware::map_response(error::normalize_error))

@@ -1,7 +1,6 @@
 //! The HTTP server of the API, with or without TLS. Slow TLS handshakes do not delay other connections. With TLS it also speaks HTTP/2, because
 //! browsers open only six connections with HTTP/1.1, and each page keeps a stream open.
 
-use super::{App, router};
 use crate::config::Tls;
 use axum::Router;
 use axum::serve::Listener;
@@ -69,11 +68,6 @@ impl Server {
             abort.abort();
         }
     }
-}
-
-pub async fn serve(app: App) -> Result<Server, StartError> {
-    let config = app.config.clone();
-    serve_routes(config.api.listen, config.api.tls.as_ref(), router(app)).await
 }
 
 pub async fn serve_routes(address: SocketAddr, tls: Option<&Tls>, routes: Router) -> Result<Server, StartError> {

@@ -241,8 +241,9 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         denials: ingress.client_audit(),
         started: Instant::now(),
     };
-    tasks.spawn(api::answer_cloud(app.clone(), cloud_requests));
-    let server = api::serve(app).await?;
+    let routes = api::router(app.clone());
+    tasks.spawn(api::answer_cloud(app, routes.clone(), cloud_requests));
+    let server = api::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
     tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");
     let watched = group.clone();
     tasks.spawn(systemd::report(move || drop(watched.state().read())));
