@@ -19,15 +19,15 @@ done
 
 # Zig compiles the C parts for other architectures, and for musl.
 [ -x "$tools/bin/cargo-zigbuild" ] ||
-  { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet ziglang==0.17.1 cargo-zigbuild==0.24.1 wheel==0.48.0 certifi tzdata; }
+  { python3 -m venv "$tools" && "$tools/bin/pip" install --quiet ziglang==0.17.1 cargo-zigbuild==0.24.1 wheel==0.48.0 certifi==2026.10.19.post1 tzdata==2026.6; }
 export PATH=$tools/bin:$PATH
 mkdir -p "$out"
 
 build() {
   local target=${triples[$1]}-unknown-linux-musl
   rustup target add "$target"
-  # No path of this machine in the program.
-  RUSTFLAGS="--remap-path-prefix=$PWD=/spalla --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
+  # No path of this machine in the program, and no date: mimalloc would record that of the commit at which it was last compiled.
+  SOURCE_DATE_EPOCH=0 RUSTFLAGS="--remap-path-prefix=$PWD=/spalla --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
     cargo-zigbuild zigbuild --locked --profile dist -p spalla --target "$target"
   program=$PWD/target/packages/$1/spalla
   mkdir -p "$(dirname "$program")"
