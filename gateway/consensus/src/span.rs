@@ -201,7 +201,7 @@ mod tests {
         assert_eq!((request.parent, page.parent), (Some(page.context.span), Some(255)));
 
         let next = |parent: &SpanContext| Span::child_of(Some(*parent), SpanKind::Client, "loop").context();
-        assert_eq!(std::iter::successors(Some(page.context), next).take(1_000).count(), 256);
+        assert_eq!(std::iter::successors(Some(page.context), next).take(1_000).count(), 255, "the caller has depth 0");
 
         let queued = ended.len();
         (0..QUEUE_LEN_MAX).for_each(|_| _ = next(&page.context));
