@@ -357,6 +357,12 @@ test("fire wardens mark people together, also without a connection", async () =>
   const row = (page, name, state = "") => page.locator(`.person${state && `[data-state=${state}]`}`, { has: page.locator("strong", { hasText: name }) });
   for (const page of [warden, operator]) await page.open("/muster/hq");
   const top = async () => (await row(warden, "Rita").boundingBox()).y + (await warden.evaluate(() => scrollY));
+  // Rows outside the view have an estimated height, which changes when the click scrolls to them. Lay them all out first.
+  await warden.evaluate(() => {
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync(".person { content-visibility: visible; }");
+    document.adoptedStyleSheets = [sheet];
+  });
   const before = await top();
   await row(warden, "Gus Guard").locator("[value=safe]").click();
   assert.equal(await top(), before, "a mark moves no row");
