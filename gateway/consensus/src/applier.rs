@@ -181,8 +181,8 @@ impl Applier {
         self.apply_all([(entry, respond)])
     }
 
-    /// As [`Self::apply`] for each entry. Wakes proposers and watchers once for several entries: to wake a thread costs about as much as to
-    /// apply an entry. The sink has the records by then, so a proposer finds them in the history.
+    /// As [`Self::apply`] for each entry. Wakes proposers and watchers once for several entries, because waking a thread takes a
+    /// system call. The sink has the records by then, so a proposer finds them in the history.
     pub fn apply_all<R: FnOnce(ApplyResponse)>(&self, entries: impl IntoIterator<Item = (RaftEntry, R)>) -> Result<(), String> {
         let wake = |responses: &mut Vec<(R, ApplyResponse)>| {
             self.view.wake_watchers();
