@@ -4,26 +4,24 @@ use std::fmt::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// A device has sent an event -> it is committed.
-pub static EVENT_COMMIT: Latency = Latency::new("event_commit");
-/// A device command is committed -> this gateway starts to send it.
-pub static COMMAND_START: Latency = Latency::new("command_start");
-/// This gateway starts to send a device command -> its result is known.
-pub static COMMAND_RESULT: Latency = Latency::new("command_result");
+pub static EVENT_COMMIT: Latency = Latency::new("event_commit", "From an event of a device to its commit in the log.");
+pub static COMMAND_START: Latency = Latency::new("command_start", "From the commit of a device command until this gateway sends it.");
+pub static COMMAND_RESULT: Latency = Latency::new("command_result", "From sending a device command until its result is known.");
 
 /// Upper limits of the buckets, milliseconds.
 const LIMITS_MS: [u32; 12] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000];
 
 pub struct Latency {
     name: &'static str,
+    help: &'static str,
     /// The last one: longer than all limits.
     counts: [AtomicU64; LIMITS_MS.len() + 1],
     sum_us: AtomicU64,
 }
 
 impl Latency {
-    const fn new(name: &'static str) -> Self {
-        Self { name, counts: [const { AtomicU64::new(0) }; LIMITS_MS.len() + 1], sum_us: AtomicU64::new(0) }
+    const fn new(name: &'static str, help: &'static str) -> Self {
+        Self { name, help, counts: [const { AtomicU64::new(0) }; LIMITS_MS.len() + 1], sum_us: AtomicU64::new(0) }
     }
 
     pub fn record(&self, duration: Duration) {
@@ -44,7 +42,8 @@ impl Latency {
             LIMITS_MS.iter().zip(&self.counts).map(|(limit, count)| line(&(f64::from(*limit) / 1e3).to_string(), count)).collect();
         lines += &line("+Inf", &self.counts[LIMITS_MS.len()]);
         let sum = Duration::from_micros(self.sum_us.load(Ordering::Relaxed)).as_secs_f64();
-        let _ = write!(out, "# TYPE {name} histogram\n{lines}{name}_sum {sum}\n{name}_count {total}\n");
+        let help = self.help;
+        let _ = write!(out, "# HELP {name} {help}\n# TYPE {name} histogram\n{lines}{name}_sum {sum}\n{name}_count {total}\n");
     }
 }
 
@@ -58,7 +57,7 @@ mod tests {
 
     #[test]
     fn buckets_are_cumulative() {
-        let latency = Latency::new("test");
+        let latency = Latency::new("test", "A test.");
         [1, 2, 3, 9_000].into_iter().for_each(|ms| latency.record(Duration::from_millis(ms)));
         let mut out = String::new();
         latency.write(&mut out);

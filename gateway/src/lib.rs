@@ -30,6 +30,7 @@ pub mod deploy;
 mod disk_alarm;
 mod file_replacement;
 mod latency;
+pub mod metric;
 mod notification_webhook;
 mod open_file_limit;
 mod people_inside;

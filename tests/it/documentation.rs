@@ -1,7 +1,9 @@
 //! The commands in the documents exist, and the guides work as they are written.
 
 mod document;
+mod error_codes;
 mod reader;
+mod reference;
 mod terminal;
 
 use clap::error::ErrorKind;

@@ -105,7 +105,7 @@ fn violated_rules(name: &str, line: &str) -> Vec<&'static str> {
 }
 
 /// All files below `folder` with one of these extensions.
-fn collect(folder: &Path, extensions: &[&str], into: &mut Vec<PathBuf>) {
+pub fn collect(folder: &Path, extensions: &[&str], into: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(folder).expect("a folder") {
         let path = entry.expect("an entry").path();
         if path.is_dir() {

@@ -129,9 +129,9 @@ pub struct LocalDevices {
     pub cameras: cameras::Cameras,
 }
 
-/// Counters and gauges of this gateway (broker, ingress, uplink), by name.
+/// Counters and gauges of this gateway (broker, ingress, uplink).
 pub trait Gauges: Send + Sync + 'static {
-    fn read(&self) -> Vec<(&'static str, u64)>;
+    fn read(&self) -> Vec<crate::metric::Metric>;
 }
 
 pub fn router(app: App) -> Router {

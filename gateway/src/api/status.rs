@@ -1,12 +1,12 @@
 //! Status of this gateway: `/api/v1/status`, `/healthz`, `/readyz`, `/metrics`. Also reloads the TLS files of its listeners.
 
 use super::{ApiError, App, with_freshness};
+use crate::metric::Metric;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 use spalla_shared::engine::record::InstanceStatus;
-use std::fmt::Write;
 
 /// Status of this gateway: leader, sites, instances, devices, work items, uplink.
 #[utoipa::path(get, path = "/api/v1/status", responses((status = 200, description = "The status, with freshness", body = serde_json::Value)))]
@@ -14,7 +14,7 @@ pub async fn status(State(app): State<App>) -> Json<Value> {
     let (leadership, freshness) = (app.group.current_leadership(), app.group.freshness());
     // Both take locks of their own, so they are read before the state lock is taken.
     let groups = app.group_summaries();
-    let gauges: std::collections::BTreeMap<_, _> = app.gauges.read().into_iter().collect();
+    let gauges: std::collections::BTreeMap<_, _> = app.gauges.read().into_iter().map(|metric| (metric.name, metric.value)).collect();
     let data = {
         let state = app.group.state().read();
         let count = |status| state.instances.values().filter(|instance| instance.status == status).count();
@@ -82,32 +82,32 @@ pub async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
 /// Metrics in the Prometheus text format.
 #[utoipa::path(get, path = "/metrics", responses((status = 200, description = "Metrics in the Prometheus text format", body = String)))]
 pub async fn metrics(State(app): State<App>) -> String {
-    let mut out = String::new();
-    let leader = app.group.current_leadership().is_self;
-    let mut put = |name: &str, value: u64| {
-        let _ = writeln!(out, "spalla_{name} {value}");
-    };
-    put("is_leader", u64::from(leader));
-    {
-        let state = app.group.state().read();
-        put("applied_index", state.applied);
-        put("instances", state.instances.len() as u64);
-        put("instances_started_total", state.counters.started);
-        put("instances_completed_total", state.counters.completed);
-        put("instances_faulted_total", state.counters.faulted);
-        put("late_results_total", state.counters.late_results);
-        put("duplicate_events_total", state.counters.duplicate_events);
-        put("effects_open", state.effects.len() as u64);
-        put("work_items_open", state.work_items.len() as u64);
-        put("outbox_backlog", state.outbox.items.len() as u64);
-        put("opening_attempts_total", state.counters.opening_attempts);
-        put("opening_unknown_total", state.counters.opening_unknown);
-    }
-    for (name, value) in app.gauges.read() {
-        put(name, value);
-    }
+    let is_leader = app.group.current_leadership().is_self;
+    let mut metrics = vec![Metric::new("is_leader", is_leader.into(), "1 while this gateway leads the mesh.")];
+    metrics.extend(metrics_of_mesh(&app.group.state().read()));
+    metrics.extend(app.gauges.read());
+    let mut out: String = metrics.iter().map(Metric::to_string).collect();
     crate::latency::write_all(&mut out);
     out
+}
+
+/// The same at all gateways that have applied the same entries.
+fn metrics_of_mesh(state: &spalla_shared::engine::State) -> [Metric; 12] {
+    let counters = &state.counters;
+    [
+        Metric::new("applied_index", state.applied, "Newest entry of the mesh's log that this gateway has applied."),
+        Metric::new("instances", state.instances.len() as u64, "Flow instances in the mesh that have not ended."),
+        Metric::new("instances_started_total", counters.started, "Flow instances started in the mesh."),
+        Metric::new("instances_completed_total", counters.completed, "Flow instances completed in the mesh."),
+        Metric::new("instances_faulted_total", counters.faulted, "Flow instances in the mesh that ended with an error."),
+        Metric::new("late_results_total", counters.late_results, "Results in the mesh that arrived after their call had ended."),
+        Metric::new("duplicate_events_total", counters.duplicate_events, "Events that the mesh received again and ignored."),
+        Metric::new("effects_open", state.effects.len() as u64, "Device commands and other calls in the mesh that wait for a result."),
+        Metric::new("work_items_open", state.work_items.len() as u64, "Approvals and tasks in the mesh that wait for a person."),
+        Metric::new("outbox_backlog", state.outbox.items.len() as u64, "Events of the mesh that the cloud has not acknowledged."),
+        Metric::new("opening_attempts_total", counters.opening_attempts, "Opening commands attempted in the mesh."),
+        Metric::new("opening_unknown_total", counters.opening_unknown, "Openings in the mesh whose door did not report a result."),
+    ]
 }
 
 /// Reloads certificate, key, client CA and revocation lists of this gateway's TLS listeners for devices, like SIGHUP.

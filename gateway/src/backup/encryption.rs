@@ -36,14 +36,15 @@ pub fn decrypt(path: &Path, key_file: &Path, mut to: File) -> Result<(), BackupE
     let keys = IdentityFile::from_buffer(BufReader::new(keys)).and_then(|keys| keys.into_identities().map_err(io::Error::other));
     let keys = keys.map_err(|_| refuse("not a file with private keys; `age-keygen -o FILE` writes one".into()))?;
     let decryptor = Decryptor::new_buffered(BufReader::new(File::open(path).map_err(fail)?));
-    let mut content = decryptor.and_then(|file| file.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity))).map_err(|error| match error {
-        DecryptError::NoMatchingKeys => refuse(format!(
-            "none of these keys can decrypt {}; use the private key of one of the public keys in `encrypt_to`",
-            path.display()
-        )),
-        DecryptError::Io(error) => fail(error),
-        error => BackupError::Damaged { path: path.to_owned(), reason: error.to_string() },
-    })?;
+    let mut content =
+        decryptor.and_then(|file| file.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity))).map_err(|error| match error {
+            DecryptError::NoMatchingKeys => refuse(format!(
+                "none of these keys can decrypt {}; use the private key of one of the public keys in `encrypt_to`",
+                path.display()
+            )),
+            DecryptError::Io(error) => fail(error),
+            error => BackupError::Damaged { path: path.to_owned(), reason: error.to_string() },
+        })?;
     io::copy(&mut content, &mut to).map_err(|error| match error.kind() {
         io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => {
             BackupError::Damaged { path: path.to_owned(), reason: format!("cannot decrypt the whole file: {error}") }

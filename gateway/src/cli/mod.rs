@@ -162,12 +162,19 @@ enum Command {
     Restore(backup::RestoreArgs),
     /// Recover the mesh from the data folder of one gateway after the permanent loss of a majority.
     Recover(backup::RecoverArgs),
-    /// Check whether the mesh is ready for an upgrade to this version of the program.
-    UpgradeCheck,
+    /// Prepare an upgrade to this version of the program. The package manager of each machine installs it.
+    Upgrade {
+        /// Check whether the mesh is ready for this version. Changes nothing.
+        #[arg(long, required = true)]
+        check: bool,
+    },
     /// Collect what others need to understand a problem: status, settings, versions and log, without secrets and addresses.
     SupportBundle(support::SupportArgs),
     /// Print the completion script for a shell, e.g. `spalla completion bash > /etc/bash_completion.d/spalla`.
-    Completion { shell: clap_complete::Shell },
+    Completion {
+        /// The shell to complete commands in.
+        shell: clap_complete::Shell,
+    },
     /// Write the manual pages into a folder.
     #[command(hide = true)]
     Manual { folder: std::path::PathBuf },
@@ -249,7 +256,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Backup(args) => with_gateway(&connection, async |client| backup::backup(client, &args, json).await),
         Command::Restore(args) => backup::restore(&connection.config_file(), &args, Actor::new("local"), json),
         Command::Recover(args) => backup::recover(&connection.config_file(), &args, Actor::new("local"), json),
-        Command::UpgradeCheck => with_gateway(&connection, async |client| upgrade::check(client, json).await),
+        Command::Upgrade { check: _ } => with_gateway(&connection, async |client| upgrade::check(client, json).await),
         Command::SupportBundle(args) => runtime()?.block_on(support::run(&connection, &args, json)),
         Command::Completion { shell } => Ok(reference::completion(shell)),
         Command::Manual { folder } => reference::manual(&folder),

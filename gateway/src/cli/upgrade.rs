@@ -1,4 +1,4 @@
-//! `spalla upgrade-check`: with the new version of the program, and before it is installed anywhere.
+//! `spalla upgrade --check`: with the new version of the program, and before it is installed anywhere.
 
 use super::client::Client;
 use super::output::{self, cell, outln};

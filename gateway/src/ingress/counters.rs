@@ -1,24 +1,24 @@
 //! Counters of accepted and rejected requests since this gateway started.
 
+use crate::metric::Metric;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 macro_rules! counters {
-    ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
+    ($(#[doc = $help:literal] $name:ident),* $(,)?) => {
         #[derive(Default)]
         pub struct IngressCounters {
-            $($(#[$doc])* pub(super) $name: AtomicU64,)*
+            $(#[doc = $help] pub(super) $name: AtomicU64,)*
         }
 
         /// A snapshot of the counters.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
         pub struct IngressCounts {
-            $($(#[$doc])* pub $name: u64,)*
+            $(#[doc = $help] pub $name: u64,)*
         }
 
         impl IngressCounts {
-            /// Every counter with its name in `/metrics`.
-            pub fn named(&self) -> Vec<(&'static str, u64)> {
-                vec![$((concat!(stringify!($name), "_total"), self.$name),)*]
+            pub fn metrics(&self) -> Vec<Metric> {
+                vec![$(Metric::new(concat!(stringify!($name), "_total"), self.$name, $help.trim()),)*]
             }
         }
 
@@ -51,6 +51,7 @@ counters!(
     readings,
     /// Payloads that are neither JSON nor CBOR, or violate the contract.
     undecodable,
+    /// Payloads that are too large.
     oversize,
     /// Topics outside the native contract.
     unknown_topic,
@@ -60,6 +61,7 @@ counters!(
     proposals_rejected,
     /// Sessions ended because their login was changed or revoked.
     sessions_revoked,
+    /// Messages of devices that are not declared.
     unknown_device,
     /// Device commands sent by service clients.
     client_commands,
@@ -75,6 +77,7 @@ counters!(
     acks_unmatched,
     /// Presented tokens with a valid signature within their validity period.
     tokens_verified,
+    /// Presented tokens that are forged, damaged, or outside their validity period.
     tokens_rejected,
 );
 

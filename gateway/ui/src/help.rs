@@ -16,35 +16,8 @@ use std::collections::BTreeSet;
 #[folder = "../docs/"]
 struct Docs;
 
-/// The chapters, in the order of the manual.
-const CHAPTERS: [&str; 26] = [
-    "interface",
-    "getting-started",
-    "installation",
-    "first-flow",
-    "people",
-    "muster",
-    "policies",
-    "library",
-    "flows",
-    "scenarios",
-    "flow-check",
-    "devices",
-    "sites",
-    "webhooks",
-    "connectors",
-    "api",
-    "errors",
-    "security",
-    "operations",
-    "cloud",
-    "releases",
-    "compared",
-    "architecture",
-    "broker",
-    "testing",
-    "measurements",
-];
+/// The page that links to all chapters.
+const CONTENTS: &str = "README";
 /// Passages that a search shows.
 const FOUND_MAX: usize = 50;
 
@@ -59,9 +32,11 @@ struct Search {
 }
 
 async fn contents(client: Client, Query(query): Query<Search>) -> Result<Response, PageError> {
-    let chapters: Vec<Value> = CHAPTERS.iter().filter_map(|name| Some(json!({ "name": name, "title": title(&text(name)?) }))).collect();
+    // The template has the title, and the introduction is for readers of the repository.
+    let contents = text(CONTENTS).unwrap_or_default();
+    let contents = render(CONTENTS, &contents[contents.find("\n## ").unwrap_or_default()..]);
     let found = if query.search.trim().is_empty() { Vec::new() } else { search(query.search.trim()) };
-    client.page("pages/help.html", json!({ "chapters": chapters, "search": query.search, "found": found, "html": null })).await
+    client.page("pages/help.html", json!({ "contents": contents, "search": query.search, "found": found, "html": null })).await
 }
 
 async fn show(client: Client, Path(page): Path<String>) -> Result<Response, PageError> {
@@ -71,12 +46,23 @@ async fn show(client: Client, Path(page): Path<String>) -> Result<Response, Page
         return Ok((headers, picture.data.into_owned()).into_response());
     }
     let Some(text) = text(&page) else { return Ok(StatusCode::NOT_FOUND.into_response()) };
-    let values = json!({ "html": render(&text), "title": title(&text), "chapters": [], "found": [], "search": "" });
+    let values = json!({ "html": render(&page, &text), "title": title(&text), "found": [], "search": "" });
     client.page("pages/help.html", values).await
 }
 
 fn text(name: &str) -> Option<String> {
     String::from_utf8(Docs::get(&format!("{name}.md"))?.data.into_owned()).ok()
+}
+
+/// The pages that the contents link to, in their order.
+fn chapters() -> Vec<String> {
+    let mut chapters = Vec::new();
+    for event in Parser::new(&text(CONTENTS).unwrap_or_default()) {
+        if let Event::Start(Tag::Link { dest_url, .. }) = event {
+            chapters.extend(dest_url.strip_suffix(".md").map(str::to_owned));
+        }
+    }
+    chapters
 }
 
 fn title(text: &str) -> &str {
@@ -87,8 +73,8 @@ fn title(text: &str) -> &str {
 fn search(wanted: &str) -> Vec<Value> {
     let words: Vec<String> = wanted.to_lowercase().split_whitespace().map(str::to_owned).collect();
     let mut found = Vec::new();
-    for name in CHAPTERS {
-        let Some(text) = text(name) else { continue };
+    for name in chapters() {
+        let Some(text) = text(&name) else { continue };
         let mut section = String::new();
         for paragraph in text.split("\n\n") {
             if let Some(heading) = paragraph.lines().find(|line| line.starts_with('#')) {
@@ -107,7 +93,7 @@ fn search(wanted: &str) -> Vec<Value> {
 }
 
 /// Renders a chapter. Headings get the anchors that links in the documents use; links to files of the repository become plain text.
-fn render(text: &str) -> String {
+fn render(page: &str, text: &str) -> String {
     let mut events: Vec<Event> = Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH).collect();
     let mut heading = None;
     let mut words = String::new();
@@ -127,7 +113,7 @@ fn render(text: &str) -> String {
     }
     let events = events.into_iter().map(|event| match event {
         Event::Start(Tag::Link { link_type, dest_url, title, id }) => {
-            Event::Start(Tag::Link { link_type, dest_url: address(&dest_url).into(), title, id })
+            Event::Start(Tag::Link { link_type, dest_url: address(page, &dest_url).into(), title, id })
         }
         event => event,
     });
@@ -153,9 +139,14 @@ fn with_row_anchors(html: &str) -> String {
     out
 }
 
-fn address(link: &str) -> String {
+/// Where a link on `page` leads. Pages are at most one folder deep.
+fn address(page: &str, link: &str) -> String {
     let (file, anchor) = link.split_once('#').map_or((link, String::new()), |(file, anchor)| (file, format!("#{anchor}")));
-    match file.strip_suffix(".md") {
+    let path = match page.split_once('/') {
+        Some((folder, _)) => file.strip_prefix("../").map_or_else(|| format!("{folder}/{file}"), str::to_owned),
+        None => file.to_owned(),
+    };
+    match path.strip_suffix(".md") {
         _ if file.is_empty() || file.contains("://") => link.to_owned(),
         Some(name) if !name.starts_with("..") => format!("/help/{name}{anchor}"),
         // A file of the repository, which an installed gateway does not have.
@@ -176,16 +167,15 @@ mod tests {
 
     #[test]
     fn every_chapter_is_in_the_manual_and_its_links_lead_somewhere() {
-        for path in Docs::iter().filter(|path| path.ends_with(".md") && !path.contains('/')) {
-            assert!(CHAPTERS.contains(&path.trim_end_matches(".md")), "{path} is missing in CHAPTERS");
-        }
-        for name in CHAPTERS {
-            let text = text(name).unwrap_or_else(|| panic!("{name}.md does not exist"));
-            let html = render(&text);
+        let chapters = chapters();
+        for name in Docs::iter().filter_map(|path| path.strip_suffix(".md").map(str::to_owned)) {
+            let is_chapter = name != CONTENTS && (!name.contains('/') || name.starts_with("reference/"));
+            assert!(!is_chapter || chapters.contains(&name), "{name}.md is missing in README.md");
+            let html = render(&name, &text(&name).unwrap());
             for link in html.split("href=\"/help/").skip(1).map(|rest| rest.split('"').next().unwrap()) {
                 let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
                 let target = super::text(page).unwrap_or_else(|| panic!("{name}: /help/{link} does not exist"));
-                assert!(anchor.is_empty() || render(&target).contains(&format!("id=\"{anchor}\"")), "{name}: no section {link}");
+                assert!(anchor.is_empty() || render(page, &target).contains(&format!("id=\"{anchor}\"")), "{name}: no section {link}");
             }
         }
     }
@@ -193,18 +183,18 @@ mod tests {
     /// The codes of the API that pages show.
     #[test]
     fn every_error_has_an_explanation() {
-        let html = render(&text("errors").unwrap());
+        let html = render("errors", &text("errors").unwrap());
         let words = super::super::assets::text("words/en.ftl").unwrap();
         for code in words.lines().filter_map(|line| line.strip_prefix("api-")?.split(' ').next()) {
             assert!(html.contains(&format!("<tr id=\"{code}\">")), "errors.md does not explain `{code}`");
         }
-        assert!(render(&text("flow-check").unwrap()).contains("<tr id=\"bad-duration\">"));
+        assert!(render("flow-check", &text("flow-check").unwrap()).contains("<tr id=\"bad-duration\">"));
     }
 
     #[test]
     fn the_pictures_of_all_pages_exist() {
         for path in Docs::iter().filter(|path| path.ends_with(".md")) {
-            let html = render(&text(path.trim_end_matches(".md")).unwrap());
+            let html = render(&path, &text(path.trim_end_matches(".md")).unwrap());
             let folder = path.rsplit_once('/').map_or(String::new(), |(folder, _)| format!("{folder}/"));
             for picture in html.split("<img src=\"").skip(1).map(|rest| rest.split('"').next().unwrap()) {
                 assert!(Docs::get(&format!("{folder}{picture}")).is_some(), "{path}: {picture} does not exist");

@@ -1,0 +1,39 @@
+//! `errors.md` explains every error code in the source code.
+
+use super::document::repository;
+use crate::tidy::collect;
+use std::collections::BTreeSet;
+
+/// Codes of the SCIM standard, which only SCIM clients receive.
+const SCIM_CODES: [&str; 2] = ["mutability", "uniqueness"];
+
+/// The first text among the arguments after each `call`, if it looks like a code.
+fn codes_after(source: &str, call: &str) -> Vec<String> {
+    let code = |rest: &str| {
+        let (before, text) = rest.split_once('"')?;
+        let is_first = before.chars().all(|letter| letter.is_ascii_uppercase() || letter.is_whitespace() || "_,".contains(letter));
+        let code = text.split('"').next()?;
+        (is_first && !code.is_empty() && code.chars().all(|letter| letter.is_ascii_lowercase() || letter == '-')).then(|| code.to_owned())
+    };
+    source.split(call).skip(1).filter_map(code).collect()
+}
+
+#[test]
+fn every_error_code_has_a_cause_and_a_remedy() {
+    let page = std::fs::read_to_string(repository().join("gateway/docs/errors.md")).expect("the page");
+    let (of_requests, of_flows) = page.split_once("## Errors in flows").expect("two tables");
+    let mut files = Vec::new();
+    ["shared/src", "gateway"].iter().for_each(|folder| collect(&repository().join(folder), &["rs"], &mut files));
+    files.retain(|file| !file.iter().any(|part| part == "tests") && !file.to_string_lossy().ends_with("tests.rs"));
+    let sources: Vec<String> = files.iter().map(|file| std::fs::read_to_string(file).expect("UTF-8")).collect();
+    for (table, calls) in
+        [(of_requests, &["StatusCode::", "Rejection::new(", "CliError::new("][..]), (of_flows, &["Problem::spalla(", "Problem::standard("])]
+    {
+        let sources = sources.iter().filter_map(|source| source.split("\nmod tests {").next());
+        let codes: BTreeSet<String> = sources.flat_map(|source| calls.iter().flat_map(|call| codes_after(source, call))).collect();
+        assert!(codes.len() > 15, "found only {codes:?}");
+        let missing: Vec<&String> =
+            codes.iter().filter(|code| !table.contains(&format!("\n| `{code}` |")) && !SCIM_CODES.contains(&code.as_str())).collect();
+        assert!(missing.is_empty(), "errors.md does not explain {missing:?}");
+    }
+}
