@@ -1,19 +1,25 @@
 //! Identifiers. Each is a newtype, so that the compiler rejects a site id where a device id is expected.
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 use std::fmt;
-use std::sync::Arc;
 
 macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        #[serde(transparent)]
-        pub struct $name(Arc<str>);
+        #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
+        // The CBOR decoder reads more than 4 KiB of text only into a `String`.
+        #[serde(from = "String")]
+        pub struct $name(SmolStr);
 
+        impl Serialize for $name {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                serializer.serialize_str(&self.0)
+            }
+        }
         impl $name {
             pub fn new(text: impl AsRef<str>) -> Self {
-                Self(Arc::from(text.as_ref()))
+                Self(SmolStr::new(text))
             }
             pub fn as_str(&self) -> &str {
                 &self.0
@@ -171,4 +177,22 @@ pub fn derived_u64(group: &GroupId, index: u64, ordinal: u32, purpose: &str) -> 
     let mut first = [0; 8];
     first.copy_from_slice(&digest[..8]);
     u64::from_be_bytes(first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A log entry that cannot be decoded would stop every gateway.
+    #[test]
+    fn ids_and_keys_of_any_length_are_decoded() {
+        use crate::envelope::{decode, encode};
+        use crate::value::Value;
+        for text in [0, 23, 24, 5_000].map(|len| "x".repeat(len)) {
+            assert_eq!(encode(&Actor::new(&text)), encode(&text));
+            assert_eq!(decode(&encode(&text)), Ok(Actor::new(&text)));
+            let object = Value::object([(&text, Value::Null)]);
+            assert_eq!(decode(&encode(&object)), Ok(object));
+        }
+    }
 }

@@ -137,7 +137,9 @@ impl Bounded {
             let (texts, is_map): (Vec<Arc<str>>, bool) = match field(input, name) {
                 None => continue,
                 Some(Value::Array(items)) => (items.iter().map(Value::to_text).collect(), false),
-                Some(Value::Object(fields)) => (fields.iter().flat_map(|(key, value)| [key.clone(), value.to_text()]).collect(), true),
+                Some(Value::Object(fields)) => {
+                    (fields.iter().flat_map(|(key, value)| [key.clone().into(), value.to_text()]).collect(), true)
+                }
                 Some(text) => {
                     let text = text.to_text();
                     self.push(before)?;

@@ -3,15 +3,15 @@
 //! A number is an `i64`, or a finite `f64` that is not a whole number in the range of `i64` (`1.0` is `1`; no NaN, infinity or -0).
 //! Objects are ordered by the bytes of their keys. Cloning is cheap: containers are shared.
 
+mod object;
+
+pub use object::{Key, Object};
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
-
-pub type Object = BTreeMap<Arc<str>, Value>;
 
 /// Maximum nesting of a value that is deserialized. It bounds every recursion over a value.
 pub const DEPTH_MAX: usize = 128;
@@ -48,7 +48,7 @@ impl Value {
         Self::Array(Arc::new(items))
     }
     pub fn object<K: AsRef<str>>(fields: impl IntoIterator<Item = (K, Value)>) -> Self {
-        Self::Object(Arc::new(fields.into_iter().map(|(key, value)| (Arc::from(key.as_ref()), value)).collect()))
+        Self::Object(Arc::new(fields.into_iter().map(|(key, value)| (Key::new(key), value)).collect()))
     }
     pub fn empty_object() -> Self {
         Self::Object(Arc::default())
@@ -196,6 +196,11 @@ impl From<&str> for Value {
         Self::string(text)
     }
 }
+impl From<&Key> for Value {
+    fn from(key: &Key) -> Self {
+        Self::String(key.clone().into())
+    }
+}
 impl From<String> for Value {
     fn from(text: String) -> Self {
         Self::string(text)
@@ -332,9 +337,9 @@ impl<'de> Visitor<'de> for ValueSeed {
     }
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Value, A::Error> {
         let inner = self.inner()?;
-        let mut fields = Object::new();
+        let mut fields = Object::with_capacity(map.size_hint().unwrap_or(0));
         while let Some(key) = map.next_key::<String>()? {
-            fields.insert(Arc::from(key), map.next_value_seed(inner)?);
+            fields.insert(key.into(), map.next_value_seed(inner)?);
         }
         Ok(Value::Object(Arc::new(fields)))
     }

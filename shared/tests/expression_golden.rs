@@ -43,7 +43,7 @@ fn rows() -> Vec<Row> {
         }
     }
     for (flow, source) in expressions::of_flows() {
-        let names = Expression::parse(&source).expect("a flow's expression").variables();
+        let names = Expression::parse(&source).expect("a flow's expression").variables().to_vec();
         let variables = expressions::variables(&names).into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
         rows.push(Row { input: expressions::input(&source), source, variables, label: flow });
     }

@@ -294,6 +294,7 @@ async fn execute(context: &ExecutorContext, effect: &Effect) -> Option<Outcome> 
 /// `request`: the request of `effect` with the tokens of credentials.
 async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &Request) -> Option<Outcome> {
     let until = context.answer_deadline(effect)?;
+    // The futures of other systems are large, and each device command would allocate and copy that much.
     Some(match request {
         Request::DeviceCommand { device, command, args, ack_stage: stage } => {
             return match device::RunningCommand::new(context, effect, device, command, args, *stage, until) {
@@ -310,10 +311,10 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             if request.opens && !claim_only_attempt(context, effect).await {
                 return None;
             }
-            context.deps.http.run(request, &effect.key, &context.deps.secrets, until).await
+            Box::pin(context.deps.http.run(request, &effect.key, &context.deps.secrets, until)).await
         }
-        Request::Connection(request) => return connection_call::run(context, effect, request, until).await,
-        Request::Notify { to, template, data } => return notification::send(context, effect, to, template, data, until).await,
+        Request::Connection(request) => return Box::pin(connection_call::run(context, effect, request, until)).await,
+        Request::Notify { to, template, data } => return Box::pin(notification::send(context, effect, to, template, data, until)).await,
         Request::SignCredential { credential, holder, kind, valid_from, valid_until, claims } => {
             let content = credential_token::Content {
                 issuer: &context.options.issuer,

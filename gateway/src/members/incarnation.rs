@@ -22,6 +22,8 @@ use std::time::Duration;
 
 /// Interval between two checks, for as long as a group has no quorum or a gateway does not respond.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// Pause between two comparisons of the roster, which would otherwise follow every log entry.
+const COMPARISON_PAUSE: Duration = Duration::from_millis(50);
 /// Time for a gateway to report its replicas.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -50,9 +52,16 @@ impl IncarnationReconciler {
                 settled_roster = self.check_site_groups(&mesh, &roster).await.then(|| roster.clone());
             }
             drop(mesh);
+            let roster_changed = async {
+                while group.state().read().roster == roster {
+                    tokio::time::sleep(COMPARISON_PAUSE).await;
+                    applied.changed().await?;
+                }
+                Ok::<_, tokio::sync::watch::error::RecvError>(())
+            };
             tokio::select! {
                 () = tokio::time::sleep(CHECK_INTERVAL) => {}
-                changed = applied.wait_for(|_| group.state().read().roster != roster) => if changed.is_err() { return },
+                changed = roster_changed => if changed.is_err() { return },
                 changed = leadership.changed() => if changed.is_err() { return },
             }
         }

@@ -259,7 +259,7 @@ fn pairs(what: &str, fields: &Value) -> Result<Pairs, String> {
     let mut pairs = Vec::new();
     for (name, value) in object {
         let items = value.as_array().unwrap_or(std::slice::from_ref(value));
-        pairs.extend(items.iter().filter(|item| !item.is_null()).map(|item| (name.clone(), item.to_text())));
+        pairs.extend(items.iter().filter(|item| !item.is_null()).map(|item| (name.clone().into(), item.to_text())));
     }
     Ok(pairs)
 }

@@ -228,7 +228,7 @@ impl<'a> TolerantParser<'a> {
                     self.at += 1;
                     self.field = key.to_string();
                     if let Some(value) = self.value(depth + 1, b",}")? {
-                        fields.insert(key, value);
+                        fields.insert(key.into(), value);
                     }
                 }
                 None => {

@@ -115,8 +115,7 @@ impl<'a> ApplyContext<'a> {
         if class == OutboxClass::Alarm {
             self.changed(Topic::Alarms);
         }
-        let source: Arc<str> = format!("/groups/{}/outbox", self.state.group).into();
-        self.state.outbox.push(class, event, self.now, &source)
+        self.state.outbox.push(class, event, self.now, &self.state.group)
     }
 
     /// Appends a record to the audit chain, and queues it for the cloud.

@@ -50,8 +50,8 @@ pub(super) fn update_from(
     }
     for (key, value) in record.get("contact").and_then(Value::as_object).into_iter().flatten() {
         match text(value) {
-            Some(value) => _ = person.contact.insert(key.clone(), value),
-            None => _ = person.contact.remove(key),
+            Some(value) => _ = person.contact.insert(key.clone().into(), value),
+            None => _ = person.contact.remove(key.as_str()),
         }
     }
     if let Some(cards) = record.get("cards").and_then(Value::as_array) {

@@ -131,8 +131,8 @@ impl Expression {
     }
 
     /// Names of the free variables without `$`, sorted.
-    pub fn variables(&self) -> Vec<String> {
-        self.inner.free.to_vec()
+    pub fn variables(&self) -> &[String] {
+        &self.inner.free
     }
 
     /// Returns all outputs in order. Consumes `budget`, but no more than [`Budget::per_evaluation`].

@@ -144,8 +144,7 @@ fn update_at(m: &mut Machine, slot: &mut Value, path: &[Value], paid: usize, cha
                 m.charge_object(fields.len())?;
             }
             m.charge_field(key)?;
-            let inner = Arc::make_mut(fields).entry(key.clone()).or_default();
-            update_at(m, inner, rest, paid_below, change)
+            update_at(m, Arc::make_mut(fields).get_or_insert_null(key.clone().into()), rest, paid_below, change)
         }
         (Value::Array(items), Value::Int(_) | Value::Float(_)) => {
             let at = to_index(key).unwrap_or(i64::MAX);

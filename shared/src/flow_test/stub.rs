@@ -9,7 +9,6 @@ use crate::json_pointer::join;
 use crate::schema;
 use crate::time::Timestamp;
 use crate::value::Value;
-use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 #[derive(Clone, Debug, Default)]
@@ -71,7 +70,7 @@ impl EventTemplate {
     pub fn event(&self, at: Timestamp, number: u64, input: &Value) -> Result<Event, String> {
         let fields = template::fill(&self.fields, input)?;
         let text = |key: &str| fields.get(key).and_then(Value::as_str).map(Arc::<str>::from);
-        let extensions = fields.get("extensions").and_then(Value::as_object).cloned().unwrap_or_else(BTreeMap::new);
+        let extensions = fields.get("extensions").and_then(Value::as_object).into_iter().flatten();
         Ok(Event {
             id: text("id").unwrap_or_else(|| format!("flow-test-{number}").into()),
             source: text("source").unwrap_or_else(|| "/flow-test".into()),
@@ -79,7 +78,7 @@ impl EventTemplate {
             subject: text("subject"),
             time: at,
             data: fields.get("data").cloned().unwrap_or_default(),
-            extensions,
+            extensions: extensions.map(|(name, value)| (name.clone().into(), value.clone())).collect(),
         })
     }
 }

@@ -148,7 +148,7 @@ struct Event {
 
 impl Event {
     fn set(&mut self, name: &str, line: &Line) -> Result<(), String> {
-        let mut insert = |key: &str, value: Value| _ = self.fields.insert(Arc::from(key), value);
+        let mut insert = |key: &str, value: Value| _ = self.fields.insert(key.into(), value);
         match name {
             "UID" => insert("uid", line.text()),
             "SUMMARY" => insert("summary", line.text()),

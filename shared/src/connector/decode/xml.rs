@@ -87,7 +87,7 @@ impl Element {
         let value = if child.attributes.is_empty() && child.children.is_empty() {
             content.unwrap_or_else(|| Value::from(""))
         } else {
-            let children = child.children.into_iter().map(|(name, values)| (name, Value::array(values)));
+            let children = child.children.into_iter().map(|(name, values)| (name.into(), Value::array(values)));
             let text = content.map(|content| ("#text".into(), content));
             Value::object(child.attributes.into_iter().chain(children).chain(text))
         };

@@ -302,7 +302,7 @@ fn proposal(value: &Value, own_login: bool) -> Result<Proposal, String> {
     let mut parameters = BTreeMap::new();
     for (key, value) in value.get("parameters").and_then(Value::as_object).into_iter().flatten() {
         let Some(value) = value.as_str() else { return Err(format!("the proposed parameter `{key}` is not text")) };
-        parameters.insert(key.clone(), Arc::from(value));
+        parameters.insert(key.clone().into(), Arc::from(value));
     }
     Ok(Proposal { name, profile, title: text("title").unwrap_or_else(|| "".into()), parameters, own_login })
 }

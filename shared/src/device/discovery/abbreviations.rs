@@ -1,6 +1,6 @@
 //! Expands the abbreviated keys of announcements and replaces the base topic `~`.
 
-use crate::value::{Object, Value};
+use crate::value::{Key, Object, Value};
 use std::sync::Arc;
 
 /// Abbreviation -> full key, sorted by abbreviation.
@@ -69,7 +69,7 @@ pub(super) fn expand(config: &Object) -> Object {
     config.iter().filter(|(key, _)| &***key != "~").map(|(key, value)| (full_key(key), with_base(&full_key(key), value, base))).collect()
 }
 
-fn full_key(key: &Arc<str>) -> Arc<str> {
+fn full_key(key: &Key) -> Key {
     match ABBREVIATIONS.binary_search_by(|(short, _)| (*short).cmp(key)) {
         Ok(index) => ABBREVIATIONS[index].1.into(),
         Err(_) => key.clone(),

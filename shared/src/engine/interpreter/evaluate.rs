@@ -9,7 +9,7 @@ use crate::expression::Expression;
 use crate::flow::plan::{DurationSpec, FlowKey, Plan, Schema, TaskKind, Template};
 use crate::id::InstanceId;
 use crate::time::{Timestamp, parse_duration_ms};
-use crate::value::Value;
+use crate::value::{Object, Value};
 use std::sync::Arc;
 
 /// Longest wait or timeout: 100 years. Keeps timestamps within the range of dates.
@@ -57,11 +57,11 @@ impl Interpreter<'_, '_> {
                 Value::array(items.iter().map(|item| self.evaluate_template(cursor, item, input, extra)).collect::<Result<_, _>>()?)
             }
             Template::Object(fields) => {
-                let filled: Vec<(&Arc<str>, Value)> = fields
-                    .iter()
-                    .map(|(key, field)| Ok((key, self.evaluate_template(cursor, field, input, extra)?)))
-                    .collect::<Result<_, Problem>>()?;
-                Value::object(filled)
+                let mut filled = Object::with_capacity(fields.len());
+                for (key, field) in fields {
+                    filled.insert(key.clone().into(), self.evaluate_template(cursor, field, input, extra)?);
+                }
+                Value::Object(Arc::new(filled))
             }
         })
     }

@@ -44,17 +44,22 @@ impl AuditChain {
 
 /// SHA-256 over `previous` and the canonical JSON of the other fields, lower-case hex.
 pub fn record_hash(record: &AuditRecord, at: Timestamp) -> String {
-    let body = Value::object([
-        ("seq", Value::Int(i64::try_from(record.seq).unwrap_or(i64::MAX))),
-        ("at", Value::Int(at.millis())),
-        ("actor", Value::from(record.actor.as_str())),
-        ("action", Value::String(record.action.clone())),
-        ("subject", Value::String(record.subject.clone())),
-        ("data", record.data.clone()),
-    ]);
+    /// The fields are in the order of their names, as in every canonical object.
+    #[derive(Serialize)]
+    struct Body<'a> {
+        action: &'a str,
+        actor: &'a str,
+        at: i64,
+        data: &'a Value,
+        seq: i64,
+        subject: &'a str,
+    }
+    let AuditRecord { seq, actor, action, subject, data, previous, hash: _ } = record;
+    let body = Body { action, actor: actor.as_str(), at: at.millis(), data, seq: i64::try_from(*seq).unwrap_or(i64::MAX), subject };
     let mut hash = Sha256::new();
-    hash.update(record.previous.as_bytes());
-    hash.update(body.to_json());
+    hash.update(previous.as_bytes());
+    // Numbers, texts and values always have a JSON form.
+    hash.update(serde_json::to_vec(&body).unwrap_or_default());
     hex::encode(hash.finalize())
 }
 
@@ -130,6 +135,14 @@ mod tests {
     #[test]
     fn unchanged_chain_is_valid() {
         assert_eq!(check(&records()), Ok(3));
+    }
+
+    /// Auditors compute it with their own tools.
+    #[test]
+    fn the_hash_covers_the_canonical_json_of_the_record() {
+        let (record, _) = &records()[0];
+        let text = "0".repeat(64) + r#"{"action":"note","actor":"system","at":1,"data":1,"seq":1,"subject":"visit-1"}"#;
+        assert_eq!(*record.hash, hex::encode(Sha256::digest(text)));
     }
 
     #[test]

@@ -2,11 +2,10 @@
 //! them.
 
 use crate::event::Event;
-use crate::id::NodeId;
+use crate::id::{GroupId, NodeId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 mod overflow;
 
@@ -68,10 +67,10 @@ pub struct LeaseHolder {
 }
 
 impl Outbox {
-    /// Adds `event` and returns its sequence number. `source`: the source of the events that report dropped items.
-    pub(in crate::engine) fn push(&mut self, class: OutboxClass, event: Event, now: Timestamp, source: &Arc<str>) -> u64 {
+    /// Adds `event` and returns its sequence number. `group` is named in the events that report dropped items.
+    pub(in crate::engine) fn push(&mut self, class: OutboxClass, event: Event, now: Timestamp, group: &GroupId) -> u64 {
         let seq = self.append(class, event);
-        self.make_room(now, source);
+        self.make_room(now, group);
         seq
     }
 

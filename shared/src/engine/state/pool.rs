@@ -53,7 +53,7 @@ fn matching_attributes(unit: &Unit, prefer: &Value) -> usize {
     let Some(preferred) = prefer.as_object() else { return 0 };
     preferred
         .iter()
-        .filter(|(name, value)| match unit.attributes.get(*name) {
+        .filter(|(name, value)| match unit.attributes.get(name.as_str()) {
             Some(actual) => actual == *value,
             None => **value == Value::Bool(false),
         })

@@ -43,7 +43,7 @@ fn keys(m: &mut Machine, input: &Value) -> Result<Value, Stop> {
     match input {
         Value::Object(fields) => {
             m.charge_array(fields.len())?;
-            Ok(Value::array(fields.keys().cloned().map(Value::String).collect()))
+            Ok(Value::array(fields.keys().map(Value::from).collect()))
         }
         Value::Array(items) => {
             m.charge_array(items.len())?;

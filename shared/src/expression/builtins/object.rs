@@ -53,7 +53,7 @@ fn from_entries(m: &mut Machine, input: &Value) -> Result<Value, Stop> {
         };
         let value = field(m, &["value", "v", "Value", "V"])?;
         m.charge_field(&key)?;
-        result.insert(key, value);
+        result.insert(key.into(), value);
     }
     Ok(Value::Object(Arc::new(result)))
 }

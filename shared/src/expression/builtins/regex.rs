@@ -198,12 +198,12 @@ fn matches(m: &mut Machine, input: &Value, args: &[Value]) -> Result<Value, Stop
         let mut groups = Vec::with_capacity(names.len());
         for (index, name) in names.iter().enumerate() {
             let mut group = describe_match(m, &mut counter, captures.get(index + 1))?;
-            group.insert(Arc::from("name"), name.map_or(Value::Null, Value::from));
+            group.insert("name".into(), name.map_or(Value::Null, Value::from));
             m.charge_element()?;
             groups.push(Value::Object(Arc::new(group)));
         }
         let mut whole = describe_match(m, &mut counter, captures.get(0))?;
-        whole.insert(Arc::from("captures"), Value::array(groups));
+        whole.insert("captures".into(), Value::array(groups));
         found.push(Value::Object(Arc::new(whole)));
         Ok(())
     })?;
@@ -221,9 +221,9 @@ fn describe_match(m: &mut Machine, counter: &mut CharCounter, found: Option<rege
         }
         None => (-1, 0, Value::Null),
     };
-    result.insert(Arc::from("offset"), Value::Int(offset));
-    result.insert(Arc::from("length"), Value::Int(length));
-    result.insert(Arc::from("string"), text);
+    result.insert("offset".into(), Value::Int(offset));
+    result.insert("length".into(), Value::Int(length));
+    result.insert("string".into(), text);
     Ok(result)
 }
 
@@ -259,7 +259,7 @@ fn named_groups(m: &mut Machine, input: &Value) -> Result<Value, Stop> {
     let mut result = Object::new();
     for group in groups {
         if let Some(Value::String(name)) = group.get("name") {
-            result.insert(name.clone(), group.get("string").cloned().unwrap_or_default());
+            result.insert(name.clone().into(), group.get("string").cloned().unwrap_or_default());
         }
     }
     Ok(Value::Object(Arc::new(result)))
@@ -283,7 +283,7 @@ pub(in super::super) fn captures(
             let group = captures.name(name).map(|group| group.as_str());
             m.charge_field(name)?;
             m.charge_text(group.map_or(0, str::len))?;
-            result.insert(Arc::from(*name), group.map_or(Value::Null, Value::from));
+            result.insert((*name).into(), group.map_or(Value::Null, Value::from));
         }
         if let Some(whole) = captures.get(0) {
             m.charge_element()?;

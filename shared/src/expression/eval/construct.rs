@@ -39,7 +39,7 @@ pub(super) fn object(m: &mut Machine, fields: &[(Term, Option<Term>)], env: &Env
             m.charge_field(&key)?;
             m.charge_child(&value)?;
             let mut partial = partial.clone();
-            partial.insert(key.clone(), value);
+            partial.insert(key.clone().into(), value);
             object(m, rest, env, item, partial, out)
         };
         match value {

@@ -157,7 +157,7 @@ pub(super) fn iterate(m: &mut Machine, item: &Item, out: Out) -> EvalResult {
         }),
         Value::Object(fields) => fields.iter().try_for_each(|(key, value)| {
             m.charge_steps(1)?;
-            let part = item.child(m, &Value::String(key.clone()), value.clone())?;
+            let part = item.child(m, &Value::from(key), value.clone())?;
             out(m, part)
         }),
         other => Stop::raise(format!("Cannot iterate over {}", text::describe(other))),

@@ -108,7 +108,7 @@ fn eval_single_object(m: &mut Machine, fields: &[(Term, Option<Term>)], env: &En
         };
         m.charge_field(&key)?;
         m.charge_child(&value)?;
-        result.insert(key, value);
+        result.insert(key.into(), value);
     }
     Ok(Value::Object(Arc::new(result)))
 }

@@ -62,7 +62,7 @@ impl Compiler {
         self.allow_any_variable = true;
         for kind in KINDS {
             for (name, value) in self.definitions.named.get(kind).cloned().unwrap_or_default() {
-                self.check_definition(kind, &name, &value, &join(&format!("/use/{kind}"), &name));
+                self.check_definition(kind, &name.clone().into(), &value, &join(&format!("/use/{kind}"), &name));
             }
         }
         self.allow_any_variable = false;
@@ -116,11 +116,11 @@ impl Compiler {
         let named = definitions
             .named
             .iter()
-            .flat_map(|(kind, named)| named.keys().map(move |name| (*kind, name, join(&format!("/use/{kind}"), name))));
-        let secrets = definitions.secrets.iter().enumerate().map(|(at, name)| ("secrets", name, format!("/use/secrets/{at}")));
+            .flat_map(|(kind, named)| named.keys().map(move |name| (*kind, name.as_str(), join(&format!("/use/{kind}"), name))));
+        let secrets = definitions.secrets.iter().enumerate().map(|(at, name)| ("secrets", &**name, format!("/use/secrets/{at}")));
         let unused: Vec<Diagnostic> = named
             .chain(secrets)
-            .filter(|(kind, name, _)| !definitions.used.contains(&(*kind, (*name).clone())))
+            .filter(|(kind, name, _)| !definitions.used.contains(&(*kind, (*name).into())))
             .map(|(kind, name, pointer)| {
                 let warning = Diagnostic::warning("unused-definition", pointer, format!("`{name}` under `use.{kind}` is never used"));
                 let warning = warning.suggest("remove it, or correct the name where it should be used");
@@ -136,7 +136,7 @@ impl Compiler {
         let mut all: Vec<Extension> = Vec::new();
         for (index, item) in items.iter().enumerate() {
             let Some((name, definition, at)) = self.named_item(item, &join(pointer, index), "an extension") else { continue };
-            if all.iter().any(|known| known.name == *name) {
+            if all.iter().any(|known| known.name == name) {
                 self.error_on_key("duplicate-name", &at, format!("duplicate extension `{name}`"), "rename one of them");
             }
             let Some(fields) = self.object(definition, &at, "an extension", &["extend", "when", "before", "after"]) else { continue };
@@ -168,6 +168,6 @@ impl Compiler {
 
     /// Names of all definitions of one kind.
     pub(super) fn defined_names(&self, kind: &str) -> Vec<Arc<str>> {
-        self.definitions.named.get(kind).map(|named| named.keys().cloned().collect()).unwrap_or_default()
+        self.definitions.named.get(kind).map(|named| named.keys().cloned().map(Arc::from).collect()).unwrap_or_default()
     }
 }

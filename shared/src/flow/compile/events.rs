@@ -180,7 +180,7 @@ impl Compiler {
             }
             let at = join(pointer, name);
             self.check_attribute_name(name, &at);
-            all.extend(self.attribute(expected, &at, consumer).map(|expected| (name.clone(), expected)));
+            all.extend(self.attribute(expected, &at, consumer).map(|expected| (name.clone().into(), expected)));
         }
         all
     }
@@ -232,7 +232,7 @@ impl Compiler {
             let Some(fields) = self.object(definition, &at, "a correlation", &["from", "expect"]) else { continue };
             let from = self.required(fields, "from", &at, "a correlation").and_then(|from| self.expression(from, &join(&at, "from")));
             let expect = fields.get("expect").and_then(|expect| self.expected_value(expect, &join(&at, "expect")));
-            all.extend(from.map(|from| Correlation { key: key.clone(), from, expect }));
+            all.extend(from.map(|from| Correlation { key: key.clone().into(), from, expect }));
         }
         all
     }

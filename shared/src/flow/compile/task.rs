@@ -42,8 +42,8 @@ impl Compiler {
         let mut seen = BTreeSet::new();
         for (index, item) in items.iter().enumerate() {
             let Some((name, definition, at)) = self.named_item(item, &join(pointer, index), "a task") else { continue };
-            self.check_task_name(name, &at, &mut seen);
-            named.push((name.clone(), definition, at));
+            self.check_task_name(&name, &at, &mut seen);
+            named.push((name, definition, at));
         }
         let names = named.iter().map(|(name, _, _)| name.clone()).collect();
         let outer_siblings = std::mem::replace(&mut self.siblings, jumps.then_some(names));

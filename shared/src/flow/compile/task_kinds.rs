@@ -107,7 +107,7 @@ impl Compiler {
         for (index, item) in items.iter().enumerate() {
             let Some((name, definition, at)) = self.named_item(item, &join(pointer, index), "a case") else { continue };
             let Some(fields) = self.object(definition, &at, "a case", &["when", "then"]) else { continue };
-            if cases.iter().any(|case| case.name == *name) {
+            if cases.iter().any(|case| case.name == name) {
                 self.error_on_key("duplicate-name", &at, format!("duplicate case `{name}`"), "rename one of them");
             }
             let when = fields.get("when").and_then(|when| self.expression(when, &join(&at, "when")));

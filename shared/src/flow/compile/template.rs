@@ -90,7 +90,7 @@ impl Compiler {
                 Template::Array(items.iter().enumerate().map(|(index, item)| self.template(item, &join(pointer, index))).collect())
             }
             Value::Object(fields) if mentions_expression(value) => {
-                Template::Object(fields.iter().map(|(key, item)| (key.clone(), self.template(item, &join(pointer, key)))).collect())
+                Template::Object(fields.iter().map(|(key, item)| (key.clone().into(), self.template(item, &join(pointer, key)))).collect())
             }
             plain => Template::Literal(plain.clone()),
         }
@@ -135,8 +135,8 @@ impl Compiler {
                 continue;
             }
             if self.allow_any_variable
-                || ARGUMENTS.contains(&&*name)
-                || OWN_VARIABLES.contains(&&*name)
+                || ARGUMENTS.contains(&name.as_str())
+                || OWN_VARIABLES.contains(&name.as_str())
                 || self.scope.iter().any(|known| **known == *name)
             {
                 continue;

@@ -56,7 +56,7 @@ impl Compiler {
         if let Some(kind) = fields.get("type").and_then(Value::as_str) {
             self.check_error_type(kind, &join(&at, "type"));
         }
-        fields.iter().map(|(key, expected)| (key.clone(), expected.clone())).collect()
+        fields.iter().map(|(key, expected)| (key.clone().into(), expected.clone())).collect()
     }
 
     /// Warns about a type that looks like one of the specification but is not: it would never match.

@@ -56,7 +56,7 @@ impl Compiler {
     }
 
     /// An item of the form `- name: {…}`: its name, its content and the pointer to the content.
-    pub(super) fn named_item<'v>(&mut self, value: &'v Value, pointer: &str, what: &str) -> Option<(&'v Arc<str>, &'v Value, String)> {
+    pub(super) fn named_item<'v>(&mut self, value: &'v Value, pointer: &str, what: &str) -> Option<(Arc<str>, &'v Value, String)> {
         let hint = "write `- name:` and indent the content below it";
         let Some(fields) = value.as_object() else {
             self.error("bad-type", pointer, format!("{what} must be `name: …`, not {}", value.type_name()), hint);
@@ -64,7 +64,7 @@ impl Compiler {
         };
         let mut all = fields.iter();
         match (all.next(), all.next()) {
-            (Some((name, value)), None) => Some((name, value, join(pointer, name))),
+            (Some((name, value)), None) => Some((name.clone().into(), value, join(pointer, name))),
             (None, _) => {
                 self.error("missing-name", pointer, format!("{what} has no name"), hint);
                 None

@@ -225,7 +225,7 @@ impl<'t> Builder<'t> {
             }
             Some(Frame::Object { fields, key, duplicate, nodes, .. }) => {
                 if let Some(key) = key.take().filter(|_| !std::mem::take(duplicate)) {
-                    fields.insert(key, value);
+                    fields.insert(key.into(), value);
                 }
                 *nodes += count + 1;
             }

@@ -41,7 +41,7 @@ fn output_fields(task: &Task) -> Vec<Arc<str>> {
     match &task.kind {
         TaskKind::Call(Call::Function { function, .. }) => catalog::function(function)
             .and_then(|function| function.output_schema.get("properties")?.as_object())
-            .map(|fields| fields.keys().cloned().collect())
+            .map(|fields| fields.keys().cloned().map(Arc::from).collect())
             .unwrap_or_default(),
         TaskKind::Set(template) => template_fields(template),
         _ => Vec::new(),
@@ -51,7 +51,7 @@ fn output_fields(task: &Task) -> Vec<Arc<str>> {
 fn template_fields(template: &Template) -> Vec<Arc<str>> {
     match template {
         Template::Object(fields) => fields.iter().map(|(key, _)| key.clone()).collect(),
-        Template::Literal(Value::Object(fields)) => fields.keys().cloned().collect(),
+        Template::Literal(Value::Object(fields)) => fields.keys().cloned().map(Arc::from).collect(),
         _ => Vec::new(),
     }
 }

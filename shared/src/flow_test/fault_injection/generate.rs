@@ -210,7 +210,7 @@ fn fields(filter: &EventFilter, keys: &SmallMap<Arc<str>, Value>) -> Object {
     for (name, expected) in &filter.with {
         match expected {
             AttributeMatch::Equal(value) if **name == *"data" => data = value.clone(),
-            AttributeMatch::Equal(value) => _ = fields.insert(name.clone(), value.clone()),
+            AttributeMatch::Equal(value) => _ = fields.insert(name.clone().into(), value.clone()),
             AttributeMatch::Expression { expression, .. } if **name == *"data" => {
                 for (path, value) in satisfying_values(expression.source()) {
                     data = with_value_at(&data, &path, value);
@@ -275,7 +275,7 @@ fn with_value_at(data: &Value, path: &[Arc<str>], value: Value) -> Value {
     let Some((first, rest)) = path.split_first() else { return value };
     let mut fields = data.as_object().cloned().unwrap_or_default();
     let inner = with_value_at(fields.get(first).unwrap_or(&Value::Null), rest, value);
-    fields.insert(first.clone(), inner);
+    fields.insert(first.clone().into(), inner);
     Value::Object(Arc::new(fields))
 }
 

@@ -148,7 +148,7 @@ fn parse_given(value: &Value, diagnostics: &mut Vec<Diagnostic>) -> Given {
         time_zones: time_zones(value.get("timezone"), diagnostics),
         offline: texts("offline").iter().map(DeviceId::new).collect(),
         silent: texts("silent").iter().map(DeviceId::new).collect(),
-        taken: taken.map(|(pool, units)| (pool.clone(), units.as_array().map(|_| texts_of(Some(units))))).collect(),
+        taken: taken.map(|(pool, units)| (pool.clone().into(), units.as_array().map(|_| texts_of(Some(units))))).collect(),
         responses: Responses::read(value.get("responses").unwrap_or(&none), "/given/responses", diagnostics),
     }
 }
@@ -157,7 +157,7 @@ fn parse_given(value: &Value, diagnostics: &mut Vec<Diagnostic>) -> Given {
 fn time_zones(value: Option<&Value>, diagnostics: &mut Vec<Diagnostic>) -> TimeZones {
     let found: TimeZones = match value {
         Some(Value::String(all)) => [("".into(), all.clone())].into(),
-        Some(Value::Object(sites)) => sites.iter().filter_map(|(site, zone)| Some((site.clone(), zone.as_str()?.into()))).collect(),
+        Some(Value::Object(sites)) => sites.iter().filter_map(|(site, zone)| Some((site.clone().into(), zone.as_str()?.into()))).collect(),
         _ => TimeZones::new(),
     };
     for (site, time_zone) in &found {
@@ -228,7 +228,7 @@ impl Parser<'_> {
         template::check(value, pointer, &mut self.diagnostics);
         let line = |pointer: &str| self.source.position(pointer).0;
         let fields = value.as_object().into_iter().flatten().filter(|(key, _)| ***key != *"instance");
-        let mut fields: Vec<_> = fields.map(|(key, expected)| (key.clone(), expected.clone(), line(&join(pointer, key)))).collect();
+        let mut fields: Vec<_> = fields.map(|(key, expected)| (key.clone().into(), expected.clone(), line(&join(pointer, key)))).collect();
         fields.sort_by_key(|(_, _, line)| *line);
         let instance = value.get("instance").and_then(Value::as_str).map(Arc::from);
         Step { line: line(pointer), action: Action::Expect { instance, fields } }

@@ -200,7 +200,7 @@ fn pairs(fields: &Value) -> Vec<(Arc<str>, Arc<str>)> {
     let mut pairs = Vec::new();
     for (name, value) in fields.as_object().into_iter().flatten() {
         let items = value.as_array().unwrap_or(std::slice::from_ref(value));
-        pairs.extend(items.iter().filter(|item| !item.is_null()).map(|item| (name.clone(), item.to_text())));
+        pairs.extend(items.iter().filter(|item| !item.is_null()).map(|item| (name.clone().into(), item.to_text())));
     }
     pairs
 }

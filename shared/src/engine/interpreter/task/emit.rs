@@ -54,7 +54,7 @@ impl Interpreter<'_, '_> {
             data: fields.get("data").cloned().unwrap_or_default(),
             extensions: extensions
                 .filter(|(name, value)| !attributes.contains(&&***name) && !value.is_null())
-                .map(|(name, value)| (name.clone(), value.clone()))
+                .map(|(name, value)| (name.clone().into(), value.clone()))
                 .collect(),
         })
     }

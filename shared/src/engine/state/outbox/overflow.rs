@@ -3,9 +3,9 @@
 
 use super::{DroppedAudit, Outbox, OutboxClass, OutboxItem};
 use crate::event::Event;
+use crate::id::GroupId;
 use crate::time::Timestamp;
 use crate::value::Value;
-use std::sync::Arc;
 
 /// Items kept while the cloud is unreachable: about a day of a busy campus. Every gateway holds them in memory and in each snapshot.
 pub const OUTBOX_LEN_MAX: usize = 100_000;
@@ -21,7 +21,7 @@ const DROP_DIVISOR: usize = 100;
 pub const DROPPED: &str = "spalla.uplink.dropped";
 
 impl Outbox {
-    pub(super) fn make_room(&mut self, now: Timestamp, source: &Arc<str>) {
+    pub(super) fn make_room(&mut self, now: Timestamp, group: &GroupId) {
         // The epoch survives a recovery, after which the first lease is still to come.
         let has_cloud = self.first_lease_at.is_some() || self.epoch > 0;
         let len_max = if has_cloud { OUTBOX_LEN_MAX } else { OUTBOX_LEN_MAX_WITHOUT_CLOUD };
@@ -32,19 +32,19 @@ impl Outbox {
             // The newest item stays, even if it is the only state.
             if states.is_empty() {
                 // Never expected with more than one item, but `apply` must end.
-                if self.drop_audit_records(batch, now, source) == 0 {
+                if self.drop_audit_records(batch, now, group) == 0 {
                     break;
                 }
             } else {
                 let dropped: Vec<u64> = states.iter().map(|item| item.seq).collect();
-                self.append_drop_notice(now, source, &ranges(&dropped), dropped.len(), None);
+                self.append_drop_notice(now, group, &ranges(&dropped), dropped.len(), None);
             }
         }
     }
 
     /// Drops the oldest audit records, and the oldest alarms only if there are fewer than `batch` audit records. Returns their number. One range covers the dropped
     /// items and those that earlier, now dropped notices named.
-    fn drop_audit_records(&mut self, batch: usize, now: Timestamp, source: &Arc<str>) -> usize {
+    fn drop_audit_records(&mut self, batch: usize, now: Timestamp, group: &GroupId) -> usize {
         let mut dropped = self.remove_oldest(OutboxClass::Audit, batch);
         dropped.extend(self.remove_oldest(OutboxClass::Alarm, batch - dropped.len()));
         let Some(to_seq) = dropped.iter().map(|item| item.seq).max() else { return 0 };
@@ -52,7 +52,7 @@ impl Outbox {
             Some(range.map_or((seq, seq), |(from, to)| (from.min(seq), to.max(seq))))
         });
         self.dropped_audit = audit_seqs.map(|seqs| DroppedAudit { to_seq, seqs });
-        self.append_drop_notice(now, source, &[(self.acknowledged_seq + 1, to_seq)], dropped.len(), audit_seqs);
+        self.append_drop_notice(now, group, &[(self.acknowledged_seq + 1, to_seq)], dropped.len(), audit_seqs);
         dropped.len()
     }
 
@@ -71,14 +71,7 @@ impl Outbox {
         removed
     }
 
-    fn append_drop_notice(
-        &mut self,
-        now: Timestamp,
-        source: &Arc<str>,
-        ranges: &[(u64, u64)],
-        count: usize,
-        audit_seqs: Option<(u64, u64)>,
-    ) {
+    fn append_drop_notice(&mut self, now: Timestamp, group: &GroupId, ranges: &[(u64, u64)], count: usize, audit_seqs: Option<(u64, u64)>) {
         let (Some((from, _)), Some((_, to))) = (ranges.first().copied(), ranges.last().copied()) else { return };
         let mut data = vec![
             ("from", number(from)),
@@ -91,7 +84,7 @@ impl Outbox {
         }
         let event = Event {
             id: format!("dropped-{from}-{to}").into(),
-            source: source.clone(),
+            source: format!("/groups/{group}/outbox").into(),
             kind: DROPPED.into(),
             subject: None,
             time: now,
