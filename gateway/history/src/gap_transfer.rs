@@ -2,8 +2,9 @@
 //! if it ends with the record whose hash the snapshot, or the range after it, names. Instances and traces have no such proof; the other
 //! gateway is trusted.
 
-use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, find_instance, instance_row};
+use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, TaskRow, find_instance, instance_row};
 use super::schema::{signed, unsigned};
+use super::sizes::AddedSizes;
 use super::{deleted, erased_rows, trace_lines};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use spalla_shared::engine::record::AuditRecord;
@@ -38,25 +39,21 @@ pub fn import_audit_records(
         .optional()?;
     let Some(to_index) = gap else { return Ok(Err(format!("audit record {} is not the one that is missing here", last.seq))) };
     erased_rows::search_again(transaction, group)?;
-    let mut new = 0;
+    let (mut new, mut added) = (0, AddedSizes::default());
     for record in records {
         // Existing records were verified when they were added; the chain proves that they are equal.
         deleted::note_export(transaction, &record.action, &record.data)?;
-        new += transaction.prepare_cached("INSERT OR IGNORE INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")?.execute(
-            params![
-                group.as_str(),
-                signed(record.seq),
-                signed(record.index),
-                record.at.millis(),
-                record.actor.as_str(),
-                record.action,
-                record.subject,
-                record.data.to_json(),
-                record.previous,
-                record.hash
-            ],
-        )?;
+        let AuditRow { seq, index, at, actor, action, subject, previous, hash, .. } = record;
+        let data = record.data.to_json();
+        let values =
+            params![group.as_str(), signed(*seq), signed(*index), at.millis(), actor.as_str(), action, subject, data, previous, hash];
+        if transaction.prepare_cached("INSERT OR IGNORE INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")?.execute(values)? > 0
+        {
+            added.add_audit_record(group.as_str(), subject, [actor.as_str(), action, &data]);
+            new += 1;
+        }
     }
+    added.store(transaction)?;
     transaction.execute(
         "UPDATE gaps SET seq = ?3, hash = ?4 WHERE grp = ?1 AND to_index = ?2",
         params![group.as_str(), to_index, signed(first.seq.saturating_sub(1)), first.previous],
@@ -111,7 +108,7 @@ pub fn export_page(connection: &Connection, group: &GroupId, entries: (u64, u64)
         append_trace_lines(connection, group, after, &mut page, &mut budget)?;
     }
     if page.next.is_none() {
-        append_ended_instances(connection, group, received, &mut page, &mut budget)?;
+        ended_at(connection, group, received, &mut page, &mut budget)?;
     }
     Ok(Some(page))
 }
@@ -181,13 +178,7 @@ fn append_trace_lines(
     Ok(())
 }
 
-fn append_ended_instances(
-    connection: &Connection,
-    group: &GroupId,
-    received: u32,
-    page: &mut GapPage,
-    budget: &mut PageBudget,
-) -> rusqlite::Result<()> {
+fn ended_at(connection: &Connection, group: &GroupId, received: u32, page: &mut GapPage, budget: &mut PageBudget) -> rusqlite::Result<()> {
     let mut statement = connection.prepare_cached(&format!(
         "SELECT {} FROM instances WHERE grp = ?1 AND ended_index >= ?2 AND ended_index <= ?3 ORDER BY ended_index, id LIMIT -1 OFFSET ?4",
         INSTANCE_COLUMNS
@@ -224,20 +215,17 @@ fn trim_large_values(instance: &mut InstanceRow) -> usize {
 /// Imports a page. Existing rows are kept; existing instances are only completed.
 pub fn import_rows(transaction: &Transaction<'_>, group: &GroupId, page: &GapPage) -> rusqlite::Result<usize> {
     erased_rows::search_again(transaction, group)?;
-    let mut new = 0;
+    let (mut new, mut added) = (0, AddedSizes::default());
     for GapRow { instance, line } in &page.rows {
-        new += transaction.prepare_cached("INSERT OR IGNORE INTO tasks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")?.execute(params![
-            group.as_str(),
-            signed(line.index),
-            line.ordinal,
-            instance.as_str(),
-            line.at.millis(),
-            line.reference,
-            line.name,
-            line.what,
-            line.data.to_json()
-        ])?;
+        let TaskRow { index, ordinal, at, reference, name, what, data } = line;
+        let data = data.to_json();
+        let values = params![group.as_str(), signed(*index), ordinal, instance.as_str(), at.millis(), reference, name, what, data];
+        if transaction.prepare_cached("INSERT OR IGNORE INTO tasks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")?.execute(values)? > 0 {
+            added.add_trace_row(group.as_str(), instance.as_str(), [reference, name, what, &data]);
+            new += 1;
+        }
     }
+    added.store(transaction)?;
     for row in &page.instances {
         // An empty name means that only the end of the instance is known here.
         transaction

@@ -1,6 +1,6 @@
 //! History: finished and running instances, their traces and the audit trail, in a SQLite file.
 //!
-//! Derived from the log by a dedicated thread, never on the apply path:
+//! Derived from the log. The apply thread only encodes the trace lines; a dedicated thread writes everything:
 //! ```text
 //! apply -> append (bounded queue) -> writer thread: records + the index of their entry, one transaction -> history.db <- readers
 //!                                                            backfill of missing history <-- other gateways -----'
@@ -26,6 +26,7 @@ mod replay;
 mod retention;
 mod rows;
 mod schema;
+mod sizes;
 mod status;
 mod trace_lines;
 mod verify;
@@ -212,7 +213,7 @@ fn settle(job_tx: &SyncSender<Job>) {
 impl RecordSink for History {
     fn append(&self, group: &GroupId, index: u64, records: Vec<Record>) {
         // After a failure nothing is accepted. No records are lost: `flush` fails too, so the log is not purged.
-        let _ = self.inner.job_tx.send(Job::Append { group: group.clone(), index, records });
+        let _ = self.inner.job_tx.send(Job::append(group, index, records));
     }
 
     fn snapshot_installed(&self, group: &GroupId, index: u64, audit: &AuditChain, switch_point: Option<SwitchPoint>) {

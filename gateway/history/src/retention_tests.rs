@@ -185,7 +185,7 @@ fn files_without_retention_are_upgraded() {
     drop(history);
     let connection = rusqlite::Connection::open(&path).expect("opens");
     let triggers = ["tasks", "instances", "audit"]
-        .map(|table| ["added", "removed", "changed"].map(|change| format!("DROP TRIGGER {table}_{change};")).concat());
+        .map(|table| ["added", "removed", "changed"].map(|change| format!("DROP TRIGGER IF EXISTS {table}_{change};")).concat());
     let old = format!("{} DROP TABLE deleted; DROP TABLE exported; DROP TABLE sizes; PRAGMA user_version = 2;", triggers.concat());
     connection.execute_batch(&old).expect("downgrades");
     drop(connection);
@@ -194,4 +194,18 @@ fn files_without_retention_are_upgraded() {
     prune(&history);
     let connection = schema::open_for_reading(&path).expect("opens");
     assert!(prune::stored(&connection).expect("reads")[2].size > 10_000);
+}
+
+#[test]
+fn rows_are_counted_once_after_an_upgrade_from_counting_with_triggers() {
+    let folder = tempfile::tempdir().expect("folder");
+    let path = open(folder.path()).path().to_owned();
+    let trigger = |table| format!("CREATE TRIGGER {table}_added AFTER INSERT ON {table} BEGIN UPDATE sizes SET size = size + 1; END;");
+    let old = format!("{} {} PRAGMA user_version = 4;", trigger("tasks"), trigger("audit"));
+    rusqlite::Connection::open(&path).expect("opens").execute_batch(&old).expect("downgrades");
+    let history = open_with(folder.path(), retention(), || None);
+    append(&[&history], &mut AuditChain::default(), 1, 100);
+    crate::sizes::assert_exact(&path);
+    prune(&history);
+    crate::sizes::assert_exact(&path);
 }

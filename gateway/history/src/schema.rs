@@ -1,16 +1,16 @@
 //! The database schema, and functions to open the file.
 
-use super::HistoryError;
+use super::{HistoryError, sizes};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-/// `PRAGMA user_version`. Files with format 2 and 3 are upgraded; all others are rejected.
-pub const FORMAT: i64 = 4;
-/// In this format, each trace line has a row of its own, which the current one can also have.
-const SINGLE_LINES: i64 = 3;
+/// `PRAGMA user_version`. Files with format 2 to 4 are upgraded; all others are rejected.
+pub const FORMAT: i64 = 5;
+/// Formats 3 and 4 counted new rows with triggers. In format 3, each trace line has a row of its own, which the current one can also have.
+const UPGRADE_FROM_3_AND_4: &str = "DROP TRIGGER tasks_added; DROP TRIGGER audit_added;";
 /// Largest file of format 2 that is rewritten so that it can shrink; that takes a second or two. A larger one keeps its size: deleted rows
 /// leave free pages in it, which new rows use.
 const REWRITTEN_SIZE_MAX: i64 = 64 * 1024 * 1024;
@@ -88,9 +88,7 @@ CREATE INDEX tasks_by_instance ON tasks (instance, log_index, ordinal);
 // `audit_to` is the number of an audit record and `audit_hash` its hash, from which the remaining trail is verified; the times are those of
 // the newest deleted rows. `unexported_to`: the newest audit record that was deleted although it had not been exported. `exported`: the
 // newest audit record that an operator has exported and confirmed.
-//
-// `sizes`: an estimate of the disk space of each kind, kept up to date by triggers, so that no code that writes rows can forget it. Counting
-// the pages of a file of some gigabytes takes minutes on an SD card. An index repeats some columns, and pages are not completely full.
+// `sizes.rs` describes the table `sizes`.
 const RETENTION_TABLES: &str = "
 CREATE TABLE deleted (
     grp TEXT PRIMARY KEY,
@@ -125,47 +123,6 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) WITHOUT ROWID;
 ";
 
-/// The size of a row of each table, for the triggers. `{row}` is `old`, `new` or the table.
-const ROW_SIZES: [(&str, &str, &str); 3] = [
-    (
-        "traces",
-        "tasks",
-        "(octet_length({row}.data) + octet_length({row}.reference) + octet_length({row}.name) + octet_length({row}.what)
-          + 2 * octet_length({row}.instance) + 2 * octet_length({row}.grp) + 45) * 9 / 8",
-    ),
-    (
-        "instances",
-        "instances",
-        "(octet_length({row}.input) + ifnull(octet_length({row}.output), 0) + ifnull(octet_length({row}.problem), 0)
-          + 3 * octet_length({row}.id) + 2 * octet_length({row}.grp) + octet_length({row}.name) + octet_length({row}.namespace)
-          + 2 * ifnull(octet_length({row}.business_key), 0) + 90) * 9 / 8",
-    ),
-    (
-        "audit",
-        "audit",
-        "(octet_length({row}.data) + octet_length({row}.actor) + octet_length({row}.action) + 2 * octet_length({row}.subject)
-          + 3 * octet_length({row}.grp) + 128 + 60) * 9 / 8",
-    ),
-];
-
-/// Creates the triggers that keep `sizes` up to date, after counting the rows that exist already.
-fn size_triggers() -> String {
-    let of_kind = |(kind, table, size): &(&str, &str, &str)| {
-        let size_of = |row: &str| size.replace("{row}", row);
-        let (old, new, counted) = (size_of("old"), size_of("new"), size_of(table));
-        format!(
-            "INSERT INTO sizes SELECT '{kind}', ifnull(sum({counted}), 0) FROM {table};
-             CREATE TRIGGER {table}_added AFTER INSERT ON {table} BEGIN
-                 UPDATE sizes SET size = size + {new} WHERE kind = '{kind}'; END;
-             CREATE TRIGGER {table}_removed AFTER DELETE ON {table} BEGIN
-                 UPDATE sizes SET size = size - {old} WHERE kind = '{kind}'; END;
-             CREATE TRIGGER {table}_changed AFTER UPDATE ON {table} BEGIN
-                 UPDATE sizes SET size = size + {new} - {old} WHERE kind = '{kind}'; END;\n"
-        )
-    };
-    ROW_SIZES.iter().map(of_kind).collect()
-}
-
 pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let connection = Connection::open(path).map_err(file)?;
@@ -175,7 +132,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     // `auto_vacuum` has an effect on new files only.
     let settings = "PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;";
     connection.execute_batch(settings).map_err(file)?;
-    let retention = || format!("{RETENTION_TABLES} {} PRAGMA user_version = {FORMAT};", size_triggers());
+    let retention = || format!("{RETENTION_TABLES} {} PRAGMA user_version = {FORMAT};", sizes::create_triggers());
     match format(&connection).map_err(file)? {
         0 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} {} COMMIT;", retention())).map_err(file)?,
         2 => {
@@ -184,7 +141,10 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
                 connection.execute_batch("VACUUM").map_err(file)?;
             }
         }
-        SINGLE_LINES => connection.execute_batch(&format!("PRAGMA user_version = {FORMAT}")).map_err(file)?,
+        3 | 4 => {
+            let upgrade = format!("BEGIN IMMEDIATE; {UPGRADE_FROM_3_AND_4} PRAGMA user_version = {FORMAT}; COMMIT;");
+            connection.execute_batch(&upgrade).map_err(file)?;
+        }
         FORMAT => {}
         found => return Err(HistoryError::Format { path: path.into(), found }),
     }
@@ -215,7 +175,7 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
             let tables = RETENTION_TABLES.replace("CREATE TABLE", "CREATE TEMP TABLE");
             connection.execute_batch(&format!("PRAGMA temp_store = MEMORY; {tables}")).map_err(file)?;
         }
-        SINGLE_LINES | FORMAT => {}
+        3..=FORMAT => {}
         found => return Err(HistoryError::Format { path: path.into(), found }),
     }
     Ok(connection)

@@ -322,6 +322,7 @@ async fn gaps_are_filled_from_another_gateway_and_forged_audit_records_are_rejec
         assert_eq!(caught_up.import_audit_records(&mesh(), page(before).await).expect("the hash chain matches"), new, "before {before}");
     }
     assert!(caught_up.import_audit_records(&mesh(), page(27).await).is_err(), "no audit record is missing any more");
+    crate::sizes::assert_exact(caught_up.path());
     let verified = valid_trail(60, &chain);
     assert_eq!(reader.verify(mesh()).await.expect("reads"), verified);
 

@@ -5,49 +5,64 @@
 
 use super::rows::{GapRow, TaskRow, task_row};
 use super::schema::signed;
+use super::sizes::AddedSizes;
 use rusqlite::types::Type;
 use rusqlite::{OptionalExtension, Row, Transaction, params};
+use serde::Serializer;
 use spalla_shared::engine::Record;
 use spalla_shared::engine::record::{RecordBody, TaskRecord};
 use spalla_shared::id::{GroupId, InstanceId};
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::sync::Arc;
 
 /// As [`read`] expects them.
 pub const COLUMNS: &str = "log_index, ordinal, at, reference, name, what, data, instance";
 
-/// Writes the trace lines among the records of one log entry.
-pub fn insert<'r>(transaction: &Transaction<'_>, group: &GroupId, records: &'r [Record]) -> rusqlite::Result<()> {
+/// Bytes of JSON that most rows do not exceed.
+const ROW_LEN_USUAL: usize = 1024;
+
+/// A row that is not written yet.
+pub struct NewRow {
+    ordinal: u32,
+    instance: InstanceId,
+    at: Timestamp,
+    /// Reference, name and event, if the row has a single line.
+    single: Option<[Arc<str>; 3]>,
+    data: String,
+}
+
+/// The rows for the trace lines among the records of one log entry.
+pub fn rows_of<'r>(records: &'r [Record]) -> Vec<NewRow> {
     let task = |record: &'r Record| if let RecordBody::Task(task) = &record.body { Some((record, task)) } else { None };
     let lines: Vec<(&Record, &TaskRecord)> = records.iter().filter_map(task).collect();
-    for lines in lines.chunk_by(|(one, first), (other, second)| (&first.instance, one.at) == (&second.instance, other.at)) {
-        let Some((record, task)) = lines.first() else { continue };
-        let (reference, name, what, data) = match lines.len() {
-            1 => (&*task.reference, &*task.name, &*task.event, task.data.to_json()),
-            _ => {
-                let lines = lines.iter().map(|(record, task)| (record.ordinal, &*task.reference, &*task.name, &*task.event, &task.data));
-                ("", "", "", pack(lines))
-            }
+    let row = |lines: &[(&Record, &TaskRecord)]| {
+        let (record, task) = lines.first()?;
+        let (single, data) = match lines.len() {
+            1 => (Some([task.reference.clone(), task.name.clone(), task.event.clone()]), task.data.to_json()),
+            _ => (None, pack(lines.iter().map(|(record, task)| (record.ordinal, &*task.reference, &*task.name, &*task.event, &task.data)))),
         };
-        let values = params![
-            group.as_str(),
-            signed(record.index),
-            record.ordinal,
-            task.instance.as_str(),
-            record.at.millis(),
-            reference,
-            name,
-            what,
-            data
-        ];
-        transaction.prepare_cached("INSERT INTO tasks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")?.execute(values)?;
-    }
+        Some(NewRow { ordinal: record.ordinal, instance: task.instance.clone(), at: record.at, single, data })
+    };
+    lines.chunk_by(|(one, first), (other, second)| (&first.instance, one.at) == (&second.instance, other.at)).filter_map(row).collect()
+}
+
+/// Writes a row of log entry `index`.
+pub fn insert(transaction: &Transaction<'_>, group: &GroupId, index: u64, row: &NewRow, added: &mut AddedSizes) -> rusqlite::Result<()> {
+    let NewRow { ordinal, instance, at, single, data } = row;
+    let [reference, name, what] = single.as_ref().map_or([""; 3], |texts| texts.each_ref().map(|text| &**text));
+    let values = params![group.as_str(), signed(index), ordinal, instance.as_str(), at.millis(), reference, name, what, data];
+    transaction.prepare_cached("INSERT INTO tasks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")?.execute(values)?;
+    added.add_trace_row(group.as_str(), instance.as_str(), [reference, name, what, data]);
     Ok(())
 }
 
 /// Ordinal, reference, name, event and data of each line.
 fn pack<'l>(lines: impl Iterator<Item = (u32, &'l str, &'l str, &'l str, &'l Value)>) -> String {
+    let mut json = Vec::with_capacity(ROW_LEN_USUAL);
     // Numbers, texts and values always have a JSON form.
-    serde_json::to_string(&lines.collect::<Vec<_>>()).unwrap_or_default()
+    let _ = serde_json::Serializer::new(&mut json).collect_seq(lines);
+    String::from_utf8(json).unwrap_or_default()
 }
 
 /// The lines of a row with [`COLUMNS`].
@@ -111,7 +126,6 @@ mod tests {
     use crate::History;
     use spalla_consensus::RecordSink;
     use spalla_shared::erasure::Erasure;
-    use spalla_shared::time::Timestamp;
 
     /// The lines of two instances in turns, in one log entry.
     #[tokio::test(flavor = "multi_thread")]
@@ -156,5 +170,6 @@ mod tests {
         assert_eq!(tokio::task::block_in_place(|| history.erase(&erasure, at)).unwrap(), 6);
         let trace = history.reader().trace("b".into(), None, 9).await.unwrap();
         assert!(trace.rows.len() == 2 && !format!("{trace:?}").contains("Vera"), "{trace:?}");
+        [history, other].iter().for_each(|history| crate::sizes::assert_exact(history.path()));
     }
 }

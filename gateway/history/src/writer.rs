@@ -11,6 +11,7 @@ use super::deleted;
 use super::pruner::Pruner;
 use super::reader::SnapshotReader;
 use super::schema::signed;
+use super::sizes::AddedSizes;
 use super::write_error::WriteError;
 use super::{OnFailure, erased_rows, gap, gap_transfer, trace_lines};
 pub use job::{Job, RowsReply};
@@ -29,9 +30,9 @@ use tokio::sync::watch;
 /// Jobs in one transaction. Bounds the delay until readers see them, and the cost of a rollback.
 const BATCH_LEN_MAX: usize = 512;
 /// Records wait this long for others, because each transaction has its price.
-const GATHER_TIME: Duration = Duration::from_millis(50);
+const GATHER_TIME: Duration = Duration::from_millis(200);
 /// Pause after a record, so that the thread does not wake for each of many.
-const GATHER_PAUSE: Duration = Duration::from_millis(5);
+const GATHER_PAUSE: Duration = Duration::from_millis(10);
 /// Attempts to make room for one entry on a full disk.
 const ROOM_ATTEMPTS_MAX: usize = 20;
 /// Time without attempts to write after a full disk had no room for an entry.
@@ -195,7 +196,7 @@ impl Writer {
     /// Continues without writing a job.
     fn skip(&mut self, job: &Job) {
         let (group, index, audit) = match job {
-            Job::Append { group, index, records } => {
+            Job::Append { group, index, records, .. } => {
                 let last_audit_record = records.iter().rev().find_map(|record| match &record.body {
                     RecordBody::Audit(record) => Some(AuditChain { seq: record.seq, head: record.hash.clone() }),
                     _ => None,
@@ -254,11 +255,11 @@ impl Writer {
     /// Writes all jobs in one transaction. Changes nothing if it fails.
     fn try_write(&mut self, jobs: &[Job]) -> Result<Written, WriteError> {
         let mut written = Written::default();
-        let mut touched = BTreeSet::new();
+        let (mut touched, mut added) = (BTreeSet::new(), AddedSizes::default());
         let transaction = self.connection.transaction()?;
         for job in jobs {
             match job {
-                Job::Append { group, index, records } => {
+                Job::Append { group, index, records, trace_rows } => {
                     let applied = written.applied.entry(group.clone()).or_insert(self.applied.get(group).copied().unwrap_or(0));
                     // Replayed after a restart; the file has it already.
                     if *index <= *applied {
@@ -266,9 +267,11 @@ impl Writer {
                     }
                     *applied = *index;
                     for record in records {
-                        insert(&transaction, group, record)?;
+                        insert(&transaction, group, record, &mut added)?;
                     }
-                    trace_lines::insert(&transaction, group, records)?;
+                    for row in trace_rows {
+                        trace_lines::insert(&transaction, group, *index, row, &mut added)?;
+                    }
                     touched.insert(group);
                 }
                 Job::SnapshotInstalled { group, index, audit, switch_point } => {
@@ -314,6 +317,7 @@ impl Writer {
         for group in touched {
             set_applied(&transaction, group, written.applied.get(group).copied().unwrap_or_default())?;
         }
+        added.store(&transaction)?;
         transaction.commit()?;
         Ok(written)
     }
@@ -394,12 +398,14 @@ fn set_applied(transaction: &Transaction<'_>, group: &GroupId, index: u64) -> ru
     Ok(())
 }
 
-fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record) -> Result<(), WriteError> {
+fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record, added: &mut AddedSizes) -> Result<(), WriteError> {
     let at = record.at.millis();
     match &record.body {
         RecordBody::Audit(audit_record) => transaction
             .prepare_cached("INSERT INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
             .and_then(|mut statement| {
+                let data = audit_record.data.to_json();
+                added.add_audit_record(group.as_str(), &audit_record.subject, [audit_record.actor.as_str(), &audit_record.action, &data]);
                 statement.execute(params![
                     group.as_str(),
                     signed(audit_record.seq),
@@ -408,7 +414,7 @@ fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record) -> Re
                     audit_record.actor.as_str(),
                     &*audit_record.action,
                     &*audit_record.subject,
-                    audit_record.data.to_json(),
+                    data,
                     &*audit_record.previous,
                     &*audit_record.hash
                 ])
@@ -457,7 +463,7 @@ fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record) -> Re
                 ])
             })
             .map_err(WriteError::from),
-        // Together with the others of the entry: [`trace_lines::insert`].
+        // [`Job::append`] has turned these into rows.
         RecordBody::Task(_) => Ok(0),
     }
     .map(|_rows| ())

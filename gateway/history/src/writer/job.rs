@@ -5,7 +5,9 @@ use crate::erased_rows::ErasedRows;
 use crate::reader::SnapshotReader;
 use crate::retention::Order;
 use crate::rows::{AuditRow, GapPage};
+use crate::trace_lines::{self, NewRow};
 use spalla_shared::engine::Record;
+use spalla_shared::engine::record::RecordBody;
 use spalla_shared::engine::state::audit::AuditChain;
 use spalla_shared::engine::state::incarnation::SwitchPoint;
 use spalla_shared::id::GroupId;
@@ -18,7 +20,9 @@ pub enum Job {
     Append {
         group: GroupId,
         index: u64,
+        /// Without trace lines.
         records: Vec<Record>,
+        trace_rows: Vec<NewRow>,
     },
     Flush {
         group: GroupId,
@@ -69,6 +73,14 @@ pub enum Job {
 }
 
 impl Job {
+    /// Encodes the trace lines at once: their values are still in the processor's cache, and the next entry can reuse their memory.
+    pub fn append(group: &GroupId, index: u64, records: Vec<Record>) -> Self {
+        let trace_rows = trace_lines::rows_of(&records);
+        let mut others = Vec::with_capacity(records.iter().filter(|record| !matches!(record.body, RecordBody::Task(_))).count());
+        others.extend(records.into_iter().filter(|record| !matches!(record.body, RecordBody::Task(_))));
+        Self::Append { group: group.clone(), index, records: others, trace_rows }
+    }
+
     /// Whether it runs between two transactions, as the last job of its batch.
     pub(super) fn is_separate(&self) -> bool {
         matches!(self, Self::Snapshot { .. } | Self::Prune { .. } | Self::Settle { .. })

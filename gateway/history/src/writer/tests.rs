@@ -38,7 +38,7 @@ fn append_entries(job_tx: &SyncSender<Job>) -> u64 {
         let audit_record = chain.append(at, Actor::system(), "note", "s", Value::from("x".repeat(1000)));
         let records = vec![Record { index, ordinal: 0, at, body: RecordBody::Audit(audit_record) }];
         let (reply_tx, reply_rx) = sync_channel(1);
-        let result = job_tx.send(Job::Append { group: group.clone(), index, records });
+        let result = job_tx.send(Job::append(&group, index, records));
         let flushed = job_tx.send(Job::Flush { group: group.clone(), index, reply_tx });
         if result.is_err() || flushed.is_err() || !reply_rx.recv().is_ok_and(|outcome| outcome.is_ok()) {
             break;
