@@ -60,7 +60,7 @@ fn is_enabling_semantics(group: &GroupRef) -> bool {
 }
 
 /// Waits until this gateway has applied everything that was accepted before the call. The leader fires due timers anyway.
-async fn catch_up(group: &GroupRef) -> bool {
+pub async fn catch_up(group: &GroupRef) -> bool {
     group.propose(Command::TimersDue).await.is_ok()
 }
 

@@ -61,6 +61,23 @@ async fn instances_keep_their_flow_version() {
     mesh.wait_converged().await;
 }
 
+/// As behind a load balancer, where the next request reaches a gateway that has not received the deploy yet.
+#[tokio::test]
+async fn a_flow_can_be_started_at_any_gateway_right_after_its_deploy() {
+    let mut mesh = Mesh::init_linked(PROGRAM, &SITES).await;
+    mesh.start_all();
+    mesh.wait_ready().await;
+    let leader = mesh.leader().await;
+    let follower = (leader + 1) % 3;
+    mesh.isolate(&[follower]);
+    deploy(&mesh.nodes[leader].api, "1.0.0").await;
+    mesh.heal();
+    let start = async |flow: &str| mesh.nodes[follower].api.post("/instances", &json!({ "flow": flow, "input": {} })).await;
+    let started = start("it/pinned").await;
+    assert_eq!(started.status, 200, "{}", started.text);
+    assert_eq!(start("it/other").await.status, 404);
+}
+
 async fn deploy(api: &Api, version: &str) {
     let text = format!(
         "document: {{ dsl: '1.0.3', namespace: it, name: pinned, version: '{version}' }}

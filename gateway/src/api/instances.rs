@@ -231,6 +231,11 @@ pub async fn start(
         (None, Some(form)) => current_with_form(&app, &form)?,
         _ => return Err(ApiError::invalid("give either `flow` or `form`")),
     };
+    let is_known = app.group.state().read().plans.keys().any(|key| key.namespace == flow.namespace && key.name == flow.name);
+    if !is_known && !app.group.current_leadership().is_self {
+        // It may have been deployed at another gateway a moment ago.
+        crate::deploy::catch_up(&app.group).await;
+    }
     let default_group = app.group_for_flow(&flow)?;
     // With a form, people choose the building, also for a flow that runs in the mesh group.
     let is_in_mesh = is_form && default_group.id().site().is_none();
