@@ -27,7 +27,7 @@ build() {
   local target=${triples[$1]}-unknown-linux-musl
   rustup target add "$target"
   # No path of this machine in the program, and no date: mimalloc would record that of the commit at which it was last compiled.
-  SOURCE_DATE_EPOCH=0 RUSTFLAGS="--remap-path-prefix=$PWD=/spalla --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
+  SOURCE_DATE_EPOCH=0 RUSTC_WRAPPER=$packaging/rustc.sh CFLAGS="-ffile-prefix-map=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
     cargo-zigbuild zigbuild --locked --profile dist -p spalla --target "$target"
   program=$PWD/target/packages/$1/spalla
   mkdir -p "$(dirname "$program")"
