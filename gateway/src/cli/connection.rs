@@ -15,17 +15,25 @@ pub enum ConnectionCommand {
     /// List the connections to other systems.
     List,
     /// Show a connection with the functions that flows can call.
-    Show { name: String },
+    Show {
+        /// Name of the connection.
+        name: String,
+    },
     /// Connect a system with a connector of this program.
     ///
     /// Declares the connector, if it is not declared yet, and the connection. The secret must be a file in the folder `secrets` of each
     /// gateway. Example: spalla connection add tickets --connector roundup url=https://tickets.example.com --secret roundup
     Add(AddArgs),
     /// Ask each gateway whether it can use the connection.
-    Check { name: String },
+    Check {
+        /// Name of the connection.
+        name: String,
+    },
     /// Read a feed now.
     Sync {
+        /// Name of the connection.
         name: String,
+        /// Name of one of its feeds.
         feed: String,
         /// Read everything, not only what has changed.
         #[arg(long)]
@@ -34,13 +42,19 @@ pub enum ConnectionCommand {
     /// Confirm that the records which a feed no longer finds were really deleted.
     ///
     /// People among them lose their access.
-    ConfirmDeletions { name: String, feed: String },
+    ConfirmDeletions {
+        /// Name of the connection.
+        name: String,
+        /// Name of one of its feeds.
+        feed: String,
+    },
 }
 
 #[derive(clap::Args)]
 pub struct AddArgs {
     /// Name of the connection: flows call NAME.OPERATION.
     name: String,
+    /// The connector for this product; `spalla connector list` shows them.
     #[arg(long)]
     connector: String,
     /// Parameters of the connector.

@@ -20,7 +20,10 @@ pub enum ConnectorCommand {
     /// List the connectors that are part of this program.
     List,
     /// Print the file of a connector, as a start for a connector of your own.
-    Show { name: String },
+    Show {
+        /// Name of the connector.
+        name: String,
+    },
     /// Play the recorded examples of a connector, without a network.
     ///
     /// Shows the request that each example would send, and whether the result is the recorded one.

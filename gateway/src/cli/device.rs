@@ -22,11 +22,13 @@ pub enum DeviceCommand {
         /// Device profile; required for a new device. An existing device keeps all settings that are not given.
         #[arg(long)]
         profile: Option<String>,
+        /// The name that people see.
         #[arg(long)]
         title: Option<String>,
         /// Device group. May be repeated.
         #[arg(long = "group", value_name = "GROUP")]
         groups: Option<Vec<String>>,
+        /// The part of the site where the device is, e.g. `lobby`.
         #[arg(long)]
         zone: Option<String>,
         /// For a reader: the door that it controls, SITE/NAME.
@@ -84,12 +86,16 @@ pub enum DeviceCommand {
         /// Profile to use instead of the proposed one.
         #[arg(long)]
         profile: Option<String>,
+        /// The name that people see.
         #[arg(long)]
         title: Option<String>,
+        /// Device group. May be repeated.
         #[arg(long = "group", value_name = "GROUP")]
         groups: Option<Vec<String>>,
+        /// The part of the site where the device is, e.g. `lobby`.
         #[arg(long)]
         zone: Option<String>,
+        /// For a reader: the door that it controls, SITE/NAME.
         #[arg(long, value_name = "DOOR")]
         opens: Option<String>,
         /// For a lock or a barrier that announced itself: safe (opens on power loss) or secure (stays locked).

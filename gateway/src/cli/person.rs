@@ -15,13 +15,17 @@ pub enum PersonCommand {
     /// The file needs a column with the e-mail address. Name, phone, roles, cards, number plate and active are optional. What a row does not
     /// state stays as it is.
     Import {
+        /// The file to read.
         file: PathBuf,
         /// Check the file without changing anything.
         #[arg(long)]
         dry_run: bool,
     },
     /// Write all people to a spreadsheet (.xlsx) or CSV file. For the data of one person, use `spalla person data`.
-    Export { file: PathBuf },
+    Export {
+        /// The file to write.
+        file: PathBuf,
+    },
     /// Show everything that the mesh holds about a person or a visitor, for a request under the GDPR. With --json, all records.
     Data(WhoArgs),
     /// Erase a person or a visitor everywhere: in the settings, the history of all gateways, and workbooks. This cannot be undone.

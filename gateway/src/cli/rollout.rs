@@ -22,6 +22,7 @@ pub struct RolloutArgs {
     /// YAML file, folder with *.yaml and *.yml files, or `-` for standard input. May be repeated.
     #[arg(short, long = "file", required = true, value_name = "PATH")]
     file: Vec<PathBuf>,
+    /// The organisation whose meshes get the change.
     #[arg(long, value_name = "NAME")]
     organisation: String,
     /// What the change is for.

@@ -14,6 +14,7 @@ pub enum ClientCommand {
     Add {
         /// Name: lower-case letters, digits and hyphens.
         name: String,
+        /// The name that people see.
         #[arg(long)]
         title: Option<String>,
         /// Topic filter that the client may subscribe to, or group:NAME for all messages of those devices. May be repeated.
@@ -30,11 +31,20 @@ pub enum ClientCommand {
         publish_as: Option<Vec<String>>,
     },
     /// Show a service client with its permissions.
-    Show { name: String },
+    Show {
+        /// Name of the service client.
+        name: String,
+    },
     /// Set a new password and print it once. Existing sessions end within a second.
-    Rotate { name: String },
+    Rotate {
+        /// Name of the service client.
+        name: String,
+    },
     /// Remove the password. Existing sessions end within a second.
-    Revoke { name: String },
+    Revoke {
+        /// Name of the service client.
+        name: String,
+    },
 }
 
 const PERMISSIONS: [&str; 4] = ["subscribe", "publish", "commands", "publish_as"];

@@ -28,7 +28,10 @@ pub enum TokenCommand {
         hours: Option<u32>,
     },
     /// Remove an API token. It stops working at once.
-    Remove { name: String },
+    Remove {
+        /// Name of the token.
+        name: String,
+    },
 }
 
 pub async fn run(client: &Client, command: TokenCommand, json: bool) -> Result<ExitCode> {

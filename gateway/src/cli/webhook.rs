@@ -31,6 +31,7 @@ pub struct TestArgs {
     /// File with the webhook. If it contains several, the first one is used unless --name selects another.
     #[arg(value_name = "WEBHOOK")]
     file: PathBuf,
+    /// The webhook to test, if the file contains several.
     #[arg(long)]
     name: Option<String>,
     /// Body of the call: text or @FILE.

@@ -32,8 +32,7 @@ fn cell(text: &str) -> String {
 fn argument_table<'a>(arguments: impl Iterator<Item = &'a clap::Arg>) -> String {
     let row = |argument: &clap::Arg| {
         let mut meaning = argument.get_long_help().or(argument.get_help()).map(ToString::to_string).unwrap_or_default();
-        assert!(!meaning.is_empty(), "`{argument}` has no help text");
-        if !meaning.ends_with('.') {
+        if !meaning.is_empty() && !meaning.ends_with('.') {
             meaning.push('.');
         }
         let values: Vec<String> = argument.get_possible_values().iter().map(|value| value.get_name().to_owned()).collect();
@@ -74,6 +73,8 @@ fn the_reference_of_commands_is_current() {
     );
     let _ = write!(page, "\n## Options of all commands\n{}", argument_table(program.get_arguments()));
     describe_commands(&program, "##", &mut page);
+    let unexplained: Vec<&str> = page.lines().filter(|line| line.ends_with("|  |")).collect();
+    assert!(unexplained.is_empty(), "these arguments have no help text: {unexplained:#?}");
     check_page("commands", "Commands", &page);
 }
 
