@@ -34,7 +34,7 @@ struct Pair {
 
 fn compile(source: &str) -> Option<Pair> {
     let ours = Expression::parse(source).ok()?;
-    let names = ours.variables();
+    let names = ours.variables().to_vec();
     let dollar: Vec<String> = names.iter().map(|name| format!("${name}")).collect();
     let defs = jaq_core::defs().chain(jaq_std::defs()).chain(jaq_json::defs());
     let funs = jaq_core::funs().chain(jaq_std::funs()).chain(jaq_json::funs());

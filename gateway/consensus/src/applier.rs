@@ -279,14 +279,14 @@ impl Applier {
         position.last_log_id = Some(log_id);
         drop(position);
         self.view.log_len.fetch_add(len, Ordering::Relaxed);
+        // Also without records: the history keeps track of the newest index. Whoever sees that index can read the records.
+        self.sink.append(&self.group, index, records);
         self.view.applied.send_if_modified(|applied| {
             *applied = index;
             // The caller wakes the watchers.
             false
         });
         respond(response);
-        // Also without records: the history keeps track of the newest index.
-        self.sink.append(&self.group, index, records);
         Ok(())
     }
 

@@ -108,7 +108,7 @@ pub fn export_page(connection: &Connection, group: &GroupId, entries: (u64, u64)
         append_trace_lines(connection, group, after, &mut page, &mut budget)?;
     }
     if page.next.is_none() {
-        ended_at(connection, group, received, &mut page, &mut budget)?;
+        append_ended_instances(connection, group, received, &mut page, &mut budget)?;
     }
     Ok(Some(page))
 }
@@ -178,7 +178,13 @@ fn append_trace_lines(
     Ok(())
 }
 
-fn ended_at(connection: &Connection, group: &GroupId, received: u32, page: &mut GapPage, budget: &mut PageBudget) -> rusqlite::Result<()> {
+fn append_ended_instances(
+    connection: &Connection,
+    group: &GroupId,
+    received: u32,
+    page: &mut GapPage,
+    budget: &mut PageBudget,
+) -> rusqlite::Result<()> {
     let mut statement = connection.prepare_cached(&format!(
         "SELECT {} FROM instances WHERE grp = ?1 AND ended_index >= ?2 AND ended_index <= ?3 ORDER BY ended_index, id LIMIT -1 OFFSET ?4",
         INSTANCE_COLUMNS
@@ -246,7 +252,7 @@ pub fn import_rows(transaction: &Transaction<'_>, group: &GroupId, page: &GapPag
                 row.started_by.as_str(),
                 row.input.to_json()
             ])?;
-        let Some(append_ended_instances) = row.ended_at.map(Timestamp::millis) else { continue };
+        let Some(ended_at) = row.ended_at.map(Timestamp::millis) else { continue };
         transaction
             .prepare_cached(
                 "UPDATE instances SET status = ?2, ended_at = ?3, output = ?4, problem = ?5, ended_index = ?6 WHERE id = ?1 AND ended_at IS NULL",
@@ -254,7 +260,7 @@ pub fn import_rows(transaction: &Transaction<'_>, group: &GroupId, page: &GapPag
             .execute(params![
                 row.id.as_str(),
                 row.status,
-                append_ended_instances,
+                ended_at,
                 row.output.as_ref().map(Value::to_json),
                 row.problem.as_ref().map(Value::to_json),
                 row.ended_index.map(signed)

@@ -99,11 +99,14 @@ impl Writer {
                 Err(RecvTimeoutError::Timeout) => Vec::new(),
                 Err(RecvTimeoutError::Disconnected) => return,
             };
-            let until = Instant::now() + GATHER_TIME;
+            let mut until = Instant::now() + GATHER_TIME;
             while batch.len() < BATCH_LEN_MAX
                 && let Some(last) = batch.last().filter(|last| !last.is_separate())
             {
-                let wait = if last.is_awaited() { Duration::ZERO } else { until.saturating_duration_since(Instant::now()) };
+                if last.is_awaited() {
+                    until = Instant::now();
+                }
+                let wait = until.saturating_duration_since(Instant::now());
                 let Ok(next) = self.jobs.try_recv().or_else(|_| {
                     let next = self.jobs.recv_timeout(wait)?;
                     if !next.is_awaited() && !next.is_separate() {
@@ -269,7 +272,7 @@ impl Writer {
                     for record in records {
                         insert(&transaction, group, record, &mut added)?;
                     }
-                    for row in trace_rows {
+                    for row in trace_rows.iter().chain(&trace_lines::rows_of(records)) {
                         trace_lines::insert(&transaction, group, *index, row, &mut added)?;
                     }
                     touched.insert(group);
@@ -463,7 +466,7 @@ fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record, added
                 ])
             })
             .map_err(WriteError::from),
-        // [`Job::append`] has turned these into rows.
+        // Together with the others of the entry: [`trace_lines::rows_of`].
         RecordBody::Task(_) => Ok(0),
     }
     .map(|_rows| ())

@@ -231,11 +231,7 @@ pub async fn start(
         (None, Some(form)) => current_with_form(&app, &form)?,
         _ => return Err(ApiError::invalid("give either `flow` or `form`")),
     };
-    let is_known = app.group.state().read().plans.keys().any(|key| key.namespace == flow.namespace && key.name == flow.name);
-    if !is_known && !app.group.current_leadership().is_self {
-        // It may have been deployed at another gateway a moment ago.
-        crate::deploy::catch_up(&app.group).await;
-    }
+    catch_up_if_unknown(&app, &principal, &flow).await;
     let default_group = app.group_for_flow(&flow)?;
     // With a form, people choose the building, also for a flow that runs in the mesh group.
     let is_in_mesh = is_form && default_group.id().site().is_none();
@@ -349,6 +345,22 @@ fn finished_item(row: &InstanceRow) -> InstanceItem {
         // History that was copied from another gateway has null where the own one has nothing.
         output: row.output.clone().filter(|output| !output.is_null()),
         problem: row.problem.clone(),
+    }
+}
+
+/// A flow that this gateway does not know may have been deployed at another one a moment ago. Catching up costs a log entry, so only those
+/// who may start flows can cause it.
+async fn catch_up_if_unknown(app: &App, principal: &Principal, flow: &FlowSelector) {
+    let is_needed = {
+        let state = app.group.state().read();
+        let is_selected = |key: &FlowKey| {
+            key.namespace == flow.namespace && key.name == flow.name && flow.version.as_ref().is_none_or(|version| *version == key.version)
+        };
+        let may = |verb| principal.decide(&state, verb, &Place::Anywhere).is_ok();
+        !state.plans.keys().any(is_selected) && [Verb::Start, Verb::Open, Verb::Lockdown].into_iter().any(may)
+    };
+    if is_needed && !app.group.current_leadership().is_self {
+        crate::deploy::catch_up(&app.group).await;
     }
 }
 

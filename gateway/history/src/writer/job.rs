@@ -16,11 +16,15 @@ use std::sync::mpsc::SyncSender;
 /// Where an import or a deletion reports the number of its rows. The inner error means that the request was invalid.
 pub type RowsReply = SyncSender<Result<usize, String>>;
 
+/// Bytes of the trace lines of an entry that are encoded at once. Larger ones share their values with the state while they are queued, whereas
+/// their JSON could take gigabytes.
+const ENCODED_SIZE_MAX: usize = 8 * 1024;
+
 pub enum Job {
     Append {
         group: GroupId,
         index: u64,
-        /// Without trace lines.
+        /// Without the trace lines that are in `trace_rows`.
         records: Vec<Record>,
         trace_rows: Vec<NewRow>,
     },
@@ -73,8 +77,18 @@ pub enum Job {
 }
 
 impl Job {
-    /// Encodes the trace lines at once: their values are still in the processor's cache, and the next entry can reuse their memory.
+    /// Encodes small trace lines at once: their values are still in the processor's cache, and the next entry can reuse their memory.
     pub fn append(group: &GroupId, index: u64, records: Vec<Record>) -> Self {
+        let mut room = Some(ENCODED_SIZE_MAX);
+        let is_small = records.iter().all(|record| {
+            if let RecordBody::Task(task) = &record.body {
+                room = room.and_then(|room| room.checked_sub(task.reference.len() + task.name.len() + task.data.size()));
+            }
+            room.is_some()
+        });
+        if !is_small {
+            return Self::Append { group: group.clone(), index, records, trace_rows: Vec::new() };
+        }
         let trace_rows = trace_lines::rows_of(&records);
         let mut others = Vec::with_capacity(records.iter().filter(|record| !matches!(record.body, RecordBody::Task(_))).count());
         others.extend(records.into_iter().filter(|record| !matches!(record.body, RecordBody::Task(_))));

@@ -2,6 +2,7 @@ use super::*;
 use crate::disk::ReserveFile;
 use crate::{History, HistoryError, Retention, Verification, schema, verify_audit};
 use spalla_consensus::RecordSink;
+use spalla_shared::engine::record::TaskRecord;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -46,6 +47,22 @@ fn append_entries(job_tx: &SyncSender<Job>) -> u64 {
         written = index;
     }
     written
+}
+
+#[test]
+fn only_small_trace_lines_are_queued_as_json_and_all_are_written() {
+    let (folder, group) = (tempfile::tempdir().expect("folder"), GroupId::mesh());
+    let history = History::open(folder.path(), Box::new(|line| panic!("{line}"))).expect("opens");
+    for (index, len, encoded) in [(1, 100, 1), (2, 100_000, 0)] {
+        let data = Value::from("x".repeat(len));
+        let task = TaskRecord { instance: "a".into(), reference: "/do/0".into(), name: "n".into(), event: "faulted".into(), data };
+        let records = vec![Record { index, ordinal: 0, at: Timestamp(1), body: RecordBody::Task(task) }];
+        assert!(matches!(Job::append(&group, index, records.clone()), Job::Append { trace_rows, .. } if trace_rows.len() == encoded));
+        history.append(&group, index, records);
+    }
+    history.flush(&group, 2).expect("flushes");
+    let connection = Connection::open(history.path()).expect("opens");
+    assert_eq!(connection.query_row("SELECT sum(length(data)) FROM tasks", [], |row| row.get(0)), Ok(100_104));
 }
 
 #[test]
