@@ -40,4 +40,7 @@ async fn a_gateway_does_not_restart_while_the_mesh_needs_it() {
     let written = json_output(&node.cli(&["support-bundle", "--out", &file, "--json"]));
     assert!(written["content"].as_array().is_some_and(|names| names.contains(&json!("mesh.json"))), "{written}");
     assert!(std::fs::read(&file).expect("a file").starts_with(b"PK"));
+    // The gateway that is down still gives a bundle, which names what it lacks.
+    let written = json_output(&mesh.nodes[2].cli(&["support-bundle", "--out", &file, "--json"]));
+    assert!(written["missing"].as_array().is_some_and(|parts| parts.iter().any(|part| part["file"] == "mesh.json")), "{written}");
 }

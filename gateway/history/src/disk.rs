@@ -79,7 +79,13 @@ impl ReserveFile {
 /// `120 MB`, `1.5 GB`.
 pub fn format_size(bytes: u64) -> String {
     let mb = bytes / 1_000_000;
-    if mb < 1_000 { format!("{mb} MB") } else { format!("{}.{} GB", mb / 1000, mb % 1000 / 100) }
+    if mb == 0 && bytes > 0 {
+        format!("{} KB", bytes.div_ceil(1_000))
+    } else if mb < 1_000 {
+        format!("{mb} MB")
+    } else {
+        format!("{}.{} GB", mb / 1000, mb % 1000 / 100)
+    }
 }
 
 #[cfg(test)]
@@ -88,6 +94,6 @@ mod tests {
 
     #[test]
     fn sizes_are_shown_in_megabytes_or_gigabytes() {
-        assert_eq!([format_size(120_000_000), format_size(1_560_000_000)], ["120 MB", "1.5 GB"]);
+        assert_eq!([45_100, 120_000_000, 1_560_000_000].map(format_size), ["46 KB", "120 MB", "1.5 GB"]);
     }
 }

@@ -81,7 +81,9 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
             (Some(device), _) => device,
             (None, Some(_)) => Device::new(id.clone()),
             (None, None) => {
-                let message = format!("device `{id}` does not exist yet; a new device requires `profile`, e.g. `turnstile`");
+                let similar = spalla_shared::suggest::nearest(id.as_str(), state.devices.keys().map(DeviceId::as_str));
+                let hint = similar.map(|similar| format!(". Did you mean `{similar}`?")).unwrap_or_default();
+                let message = format!("device `{id}` does not exist yet; a new device requires `profile`, e.g. `turnstile`{hint}");
                 return Err(ApiError::invalid(message));
             }
         };

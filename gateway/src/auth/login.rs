@@ -32,7 +32,7 @@ pub enum LoginError {
     Wrong,
     #[error("too many wrong passwords; try again in a few seconds")]
     Delayed,
-    #[error("this login code is not valid: it was used or has expired; ask an operator for a new one")]
+    #[error("this login code is not valid: it is mistyped, was used or has expired; ask an operator for a new one")]
     InvalidCode,
     #[error("this code is not valid: it was used or has expired; start the login on the machine again")]
     InvalidMachineCode,

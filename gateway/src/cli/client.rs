@@ -77,7 +77,7 @@ impl Client {
             }
             (None, None) => {
                 bail!(usage_error(
-                    "no gateway specified, and neither ./spalla.toml nor /etc/spalla/spalla.toml exists; use --config FILE, or --api URL with --token-file FILE"
+                    "no gateway specified, and neither ./spalla.toml nor /etc/spalla/spalla.toml exists; use --config FILE or SPALLA_CONFIG, or --api URL with --token-file FILE"
                 ))
             }
         };

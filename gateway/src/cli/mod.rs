@@ -165,10 +165,10 @@ enum Command {
     /// Prepare an upgrade to this version of the program. The package manager of each machine installs it.
     Upgrade {
         /// Check whether the mesh is ready for this version. Changes nothing.
-        #[arg(long, required = true)]
+        #[arg(long)]
         check: bool,
     },
-    /// Collect what others need to understand a problem: status, settings, versions and log, without secrets and addresses.
+    /// Collect what others need to understand a problem: status, settings, versions and log, without secrets and e-mail addresses.
     SupportBundle(support::SupportArgs),
     /// Print the completion script for a shell, e.g. `spalla completion bash > /etc/bash_completion.d/spalla`.
     Completion {
@@ -256,7 +256,10 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Backup(args) => with_gateway(&connection, async |client| backup::backup(client, &args, json).await),
         Command::Restore(args) => backup::restore(&connection.config_file(), &args, Actor::new("local"), json),
         Command::Recover(args) => backup::recover(&connection.config_file(), &args, Actor::new("local"), json),
-        Command::Upgrade { check: _ } => with_gateway(&connection, async |client| upgrade::check(client, json).await),
+        Command::Upgrade { check: false } => {
+            Err(error::usage_error("run `spalla upgrade --check`, then install the new package on each machine").into())
+        }
+        Command::Upgrade { check: true } => with_gateway(&connection, async |client| upgrade::check(client, json).await),
         Command::SupportBundle(args) => runtime()?.block_on(support::run(&connection, &args, json)),
         Command::Completion { shell } => Ok(reference::completion(shell)),
         Command::Manual { folder } => reference::manual(&folder),

@@ -36,12 +36,23 @@ pub struct SupportArgs {
 pub async fn run(connection: &Connection, args: &SupportArgs, json: bool) -> Result<ExitCode> {
     let client = Client::new(connection)?;
     let about = format!("spalla {}\n{}", env!("CARGO_PKG_VERSION"), output_of("uname", &["-srm"]));
-    let mut files = vec![("about.txt", about), ("log.txt", log(args)?)];
+    let (mut files, mut missing) = (vec![("about.txt", about)], Vec::new());
+    let mut add = |name, content: Result<String>| {
+        let content = content.unwrap_or_else(|error| {
+            missing.push(json!({ "file": name, "reason": format!("{error:#}") }));
+            format!("{error:#}")
+        });
+        files.push((name, content));
+    };
+    let log = match &args.log {
+        Some(file) => Ok(String::from_utf8_lossy(&std::fs::read(file).with_context(|| file.display().to_string())?).into_owned()),
+        None => journal(),
+    };
+    add("log.txt", log.map(|text| newest_lines(&text)));
     for (name, path) in PAGES {
-        let content = client.get(path).await.map(|body| format!("{body:#}"));
-        files.push((name, content.unwrap_or_else(|error| format!("{error:#}"))));
+        add(name, client.get(path).await.map(|body| format!("{body:#}")));
     }
-    files.push(("metrics.txt", client.metrics().await.unwrap_or_else(|error| format!("{error:#}"))));
+    add("metrics.txt", client.metrics().await);
     if let Ok(text) = std::fs::read_to_string(connection.config_file()) {
         files.push(("spalla.toml", settings(&text)));
     }
@@ -53,21 +64,27 @@ pub async fn run(connection: &Connection, args: &SupportArgs, json: bool) -> Res
     }
     bundle.finish()?;
     if json {
-        output::json(&json!({ "file": path, "content": files.iter().map(|(name, _)| name).collect::<Vec<_>>() }));
+        output::json(&json!({ "file": path, "content": files.iter().map(|(name, _)| name).collect::<Vec<_>>(), "missing": missing }));
     } else {
         outln!("wrote {path}: {}", files.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", "));
         outln!("Secrets and e-mail addresses were left out. Check the log for other things that you do not want to share.");
+        for part in &missing {
+            eprintln!("warning: {} is incomplete: {}", output::cell(&part["file"]), output::cell(&part["reason"]));
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn log(args: &SupportArgs) -> Result<String> {
-    let text = match &args.log {
-        Some(file) => String::from_utf8_lossy(&std::fs::read(file).with_context(|| file.display().to_string())?).into_owned(),
-        None => output_of("journalctl", &["--unit=spalla", "--output=short-iso", "--no-pager", &format!("--lines={LOG_LINES_MAX}")]),
-    };
+fn journal() -> Result<String> {
+    let lines = format!("--lines={LOG_LINES_MAX}");
+    let output = Command::new("journalctl").args(["--unit=spalla", "--output=short-iso", "--no-pager", "--quiet", &lines]).output();
+    let text = output.ok().map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).filter(|text| !text.is_empty());
+    text.context("cannot read a journal of the service `spalla`; run this command with sudo, or name the log with --log FILE")
+}
+
+fn newest_lines(text: &str) -> String {
     let lines: Vec<&str> = text.lines().collect();
-    Ok(lines[lines.len().saturating_sub(LOG_LINES_MAX)..].join("\n"))
+    lines[lines.len().saturating_sub(LOG_LINES_MAX)..].join("\n")
 }
 
 /// The output of a program, or why there is none.

@@ -85,6 +85,9 @@ impl EventTemplate {
 
 /// Validates a file against the schema of `kind`.
 pub(in crate::flow_test) fn validate_file(schema: &Value, kind: &str, source: &SourceDocument) -> Result<(), Vec<Diagnostic>> {
+    if !source.diagnostics().is_empty() {
+        return Err(source.diagnostics().to_vec());
+    }
     schema::validate(schema, &source.value).map_err(|violations| {
         violations.into_iter().map(|violation| source.locate(crate::resource::violation_to_diagnostic(kind, violation))).collect()
     })

@@ -133,7 +133,7 @@ fn print_text(reports: &[(String, Report)], print_trace: bool) -> ExitCode {
     for (name, report) in reports {
         let result = if report.failures.is_empty() { "ok" } else { "FAILED" };
         outln!(
-            "{result:6} {name}: {} runs, {} log entries ({} steps and {} effects without faults)",
+            "{result:6} {name}: {} runs, {} log entries (without faults: steps {}, effects {})",
             report.runs,
             report.entries,
             report.steps,
@@ -146,11 +146,7 @@ fn print_text(reports: &[(String, Report)], print_trace: bool) -> ExitCode {
             let shown: Vec<&str> = report.unreached_tasks.iter().take(UNREACHED_PRINTED).map(|reference| &**reference).collect();
             let more = report.unreached_tasks.len().saturating_sub(shown.len());
             let more = if more > 0 { format!(", and {more} more") } else { String::new() };
-            outln!(
-                "  {} tasks were not reached in these runs, so they are not tested with faults: {}{more}",
-                report.unreached_tasks.len(),
-                shown.join(", ")
-            );
+            outln!("  not reached in these runs, and so not tested with faults: {}{more}", shown.join(", "));
         }
         for task in &report.blocked_at {
             outln!(

@@ -162,12 +162,13 @@ impl<'t> Builder<'t> {
         let name: Arc<str> = text.into();
         let Some(Frame::Object { fields, key, duplicate, pointer, .. }) = self.stack.last_mut() else { return Ok(()) };
         if fields.contains_key(&name) {
+            let hint = if pointer.is_empty() { "remove one of them, or separate two documents with `---`" } else { "remove one of them" };
             let pointer = join(pointer, text);
             let first = self.marks.get(&pointer).and_then(|mark| mark.key).map_or(0, |(line, _)| line);
             let message = format!("duplicate key `{text}`; the first one is on line {first}");
             (*key, *duplicate) = (Some(name), true);
             let (line, column) = position(span);
-            let error = Diagnostic::error("duplicate-key", pointer, message).suggest("remove one of them").at_line(line, column);
+            let error = Diagnostic::error("duplicate-key", pointer, message).suggest(hint).at_line(line, column);
             if self.diagnostics.len() < DIAGNOSTICS_MAX {
                 self.diagnostics.push(error);
             }

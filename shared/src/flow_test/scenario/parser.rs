@@ -254,6 +254,15 @@ mod tests {
         assert_eq!(crate::schema::check(schema()), Ok(()));
     }
 
+    /// The second one would never run.
+    #[test]
+    fn two_scenarios_without_a_separator_are_an_error() {
+        let one = "scenario: x\ngiven: { resources: [ a.yaml ] }\nwhen: [ { wait: PT1S } ]\n";
+        assert_eq!(read(&format!("{one}---\n{one}")).unwrap().len(), 2);
+        let diagnostics = read(&one.repeat(2)).unwrap_err();
+        assert_eq!((diagnostics[0].line, &*diagnostics[0].code), (4, "duplicate-key"));
+    }
+
     #[test]
     fn all_errors_are_reported_with_their_lines() {
         let text = "scenario: x\ngiven: { resources: [ a.yaml ] }\nwhen:\n  - start: { flow: a }\n    wait: PT1S\n  - wait: soon\n  \
