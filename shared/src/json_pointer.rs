@@ -18,7 +18,7 @@ pub fn find<'a>(value: &'a Value, pointer: &str) -> Option<&'a Value> {
     let mut at = value;
     for part in pointer.split('/').skip(1) {
         at = match at {
-            Value::Object(fields) => fields.get(&*part.replace("~1", "/").replace("~0", "~"))?,
+            Value::Object(fields) => fields.get(&part.replace("~1", "/").replace("~0", "~"))?,
             Value::Array(items) => items.get(part.parse::<usize>().ok()?)?,
             _ => return None,
         };
@@ -34,7 +34,7 @@ pub fn with_text_at(value: &Value, pointer: &str, text: &str) -> Value {
     match value {
         Value::Object(fields) => {
             let mut fields: Object = (**fields).clone();
-            if let Some(field) = fields.get_mut(&*key) {
+            if let Some(field) = fields.get_mut(&key) {
                 *field = with_text_at(field, remainder, text);
             }
             Value::Object(Arc::new(fields))

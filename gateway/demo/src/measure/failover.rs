@@ -23,7 +23,11 @@ pub async fn measure(environment: &Arc<Environment>) -> Result<Vec<Row>> {
         async move {
             loop {
                 let (environment, number) = (environment.clone(), number.fetch_add(1, Ordering::Relaxed));
-                tokio::spawn(async move { start_flow(&environment, &format!("gap-{number}"), number).await });
+                tokio::spawn(async move {
+                    if let Err(error) = start_flow(&environment, &format!("gap-{number}"), number).await {
+                        tracing::warn!("{error:#}");
+                    }
+                });
                 tokio::time::sleep(START_INTERVAL).await;
             }
         }

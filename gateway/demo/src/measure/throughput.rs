@@ -37,14 +37,18 @@ pub async fn measure(environment: &Arc<Environment>, loads: &[Load]) -> Result<V
         // A permit is returned when a flow has ended, so that `in_flight` flows are always running.
         let mut finished = 0;
         let mut started = 0;
+        let mut starts = tokio::task::JoinSet::new();
         while finished < total {
             while started < total
                 && let Ok(permit) = permits.clone().try_acquire_owned()
             {
                 permit.forget();
                 let (environment, number) = (environment.clone(), started);
-                tokio::spawn(async move { start_flow(&environment, &format!("ten-{in_flight}-{number}"), number).await });
+                starts.spawn(async move { start_flow(&environment, &format!("ten-{in_flight}-{number}"), number).await });
                 started += 1;
+            }
+            while let Some(start) = starts.try_join_next() {
+                start??;
             }
             let now = count_completed(environment).await?.saturating_sub(completed_before).min(total);
             permits.add_permits(usize::try_from(now - finished).unwrap_or_default());
@@ -77,14 +81,13 @@ pub(super) async fn deploy_flow(environment: &Environment) -> Result<()> {
 }
 
 /// Starts one flow with a lock at one of the sites as its target.
-pub(super) async fn start_flow(environment: &Environment, key: &str, number: u64) {
+pub(super) async fn start_flow(environment: &Environment, key: &str, number: u64) -> Result<()> {
     let locks = ["hq/lock-orion", "plant/lock-office", "depot/lock-office", "hq/lock-vega", "hq/lock-lyra"];
     let target = locks[usize::try_from(number).unwrap_or_default() % locks.len()];
     let body = json!({ "flow": "measure/ten", "input": { "target": target }, "key": key });
     let until = tokio::time::Instant::now() + TIMEOUT;
-    if let Err(error) = environment.api.anywhere(Some(&body), "/instances", until).await {
-        tracing::warn!(%error, "cannot start a flow");
-    }
+    environment.api.anywhere(Some(&body), "/instances", until).await.context("cannot start a flow")?;
+    Ok(())
 }
 
 async fn count_completed(environment: &Environment) -> Result<u64> {

@@ -69,7 +69,7 @@ impl ProfileBuilder {
 
     /// A reading with a unit is a number, even if a template makes text of it.
     fn sensor(&mut self, key: &str, config: &Object) {
-        let is_number = ["unit_of_measurement", "state_class", "suggested_display_precision"].iter().any(|hint| config.contains_key(*hint));
+        let is_number = ["unit_of_measurement", "state_class", "suggested_display_precision"].iter().any(|hint| config.contains_key(hint));
         let value = if is_number { "if type == \"string\" then tonumber else . end" } else { "." };
         self.capability(key, CapabilityKind::Sensor, config, value, Vec::new());
     }

@@ -68,7 +68,7 @@ impl Compiler {
         let keys: &[&str] = if consumer == Consumer::Task { &["one", "any", "all", "until"] } else { &["one", "any", "all"] };
         let fields = self.object(value, pointer, "an event selection", keys)?;
         let until = fields.get("until").filter(|_| consumer == Consumer::Task);
-        let modes: Vec<&str> = ["one", "any", "all"].into_iter().filter(|mode| fields.contains_key(*mode)).collect();
+        let modes: Vec<&str> = ["one", "any", "all"].into_iter().filter(|mode| fields.contains_key(mode)).collect();
         if until.is_some() && modes != ["any"] {
             self.error_on_key("bad-value", &join(pointer, "until"), "`until` can be used with `any` only", "");
         }

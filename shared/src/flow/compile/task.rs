@@ -138,7 +138,7 @@ impl Compiler {
     }
 
     pub(super) fn task_type(&mut self, fields: &Object, pointer: &str, what: &str) -> Option<&'static str> {
-        let present: Vec<(&str, &[&str])> = KINDS.into_iter().filter(|(kind, _)| fields.contains_key(*kind)).collect();
+        let present: Vec<(&str, &[&str])> = KINDS.into_iter().filter(|(kind, _)| fields.contains_key(kind)).collect();
         let (kind, extra) = match present.as_slice() {
             [one] | [one @ ("for", _), ("do", _)] => *one,
             [] => {

@@ -143,7 +143,7 @@ impl Compiler {
             }
             let known: Vec<&str> = self.scope.iter().map(|known| &**known).chain(ARGUMENTS).chain(OWN_VARIABLES).collect();
             let diagnostic = Diagnostic::error("unknown-variable", pointer, format!("unknown variable `${name}`"));
-            let hint = suggest::nearest(&name, known).map(|near| format!("did you mean `${near}`?"));
+            let hint = suggest::nearest(name, known).map(|near| format!("did you mean `${near}`?"));
             self.diagnostics.push(diagnostic.maybe_suggest(hint).at_character(before + at));
         }
     }
