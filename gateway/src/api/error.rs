@@ -129,7 +129,7 @@ pub async fn normalize_error(response: Response) -> Response {
             (status, "method-not-allowed", "this path does not support the method; see /api/v1/openapi.json".into())
         }
         // Axum distinguishes invalid JSON (400) from invalid fields (422); this API does not.
-        StatusCode::UNPROCESSABLE_ENTITY => (StatusCode::BAD_REQUEST, "invalid", text.into_owned()),
+        StatusCode::UNPROCESSABLE_ENTITY => (StatusCode::BAD_REQUEST, "invalid", invalid_field_message(&text)),
         _ if status.is_client_error() => (status, "invalid", text.into_owned()),
         _ => (status, "internal", text.into_owned()),
     };
@@ -138,6 +138,13 @@ pub async fn normalize_error(response: Response) -> Response {
         normalized.headers_mut().insert(header::ALLOW, allow.clone());
     }
     normalized
+}
+
+/// Axum's message about an invalid field without the terms of Rust. The path of the field replaces the position in the body.
+fn invalid_field_message(text: &str) -> String {
+    let text = text.strip_prefix("Failed to deserialize the JSON body into the target type: ").unwrap_or(text);
+    let text = text.rsplit_once(" at line ").map_or(text, |(message, _position)| message);
+    format!("invalid request: {}", text.replace("unknown variant", "unknown value"))
 }
 
 /// How much of an oversized body is read and discarded, bytes. A client whose connection is closed while it is still sending

@@ -373,6 +373,8 @@ fn progress_or_reachability(member: &MemberStatus) -> String {
     // Only the leader knows the progress; without a leader it is unknown.
     match (member.lag, member.last_contact_ms, &member.node_status) {
         (None, None, Some(_)) => "reachable".into(),
+        // A former leader still has the time of its last contact with a quorum.
+        (_, Some(age), _) if member.is_self && age > CONTACT_AGE_MAX_MS => format!("no contact with a leader for {}", span(age)),
         (None, None, None) => "unreachable".into(),
         (lag, last_contact_ms, _) => progress(lag, last_contact_ms),
     }
@@ -392,6 +394,26 @@ fn span(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_former_leader_does_not_call_itself_unreachable() {
+        let member = |is_self| MemberStatus {
+            node: NodeId(1),
+            site: SiteId::new("hq"),
+            address: String::new(),
+            leader: false,
+            voter: true,
+            voting: VotingPolicy::Auto,
+            lag: Some(0),
+            last_contact_ms: Some(40_000),
+            clock_skew_ms: None,
+            node_status: None,
+            is_self,
+            summary: String::new(),
+        };
+        assert_eq!(progress_or_reachability(&member(true)), "no contact with a leader for 40 s");
+        assert_eq!(progress_or_reachability(&member(false)), "unreachable for 40 s, caught up");
+    }
 
     #[test]
     fn progress_and_age_are_described_in_plain_words() {
