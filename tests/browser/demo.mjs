@@ -30,7 +30,11 @@ export class Demo {
       demo.process.stderr.on("data", read);
       demo.process.on("exit", (code) => reject(new Error(`the demo ended with code ${code}:\n${output}`)));
     });
-    demo.browser = await Demo.launch();
+    // A demo that keeps running would keep the test from ending.
+    demo.browser = await Demo.launch().catch(async (error) => {
+      await demo.stop();
+      throw error;
+    });
     return demo;
   }
 
