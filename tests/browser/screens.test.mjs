@@ -41,6 +41,9 @@ async function check(page, path, name) {
   // The policy of the pages forbids scripts of others, so axe runs outside of it.
   const found = await page.evaluate(`(() => { ${AXE}; return axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"] }); })()`);
   const violations = found.violations.map(({ id, nodes }) => `${path}: ${id}: ${nodes.slice(0, 3).map((node) => node.html.slice(0, 150)).join(" | ")}`);
+  // The manual has long words and wide tables.
+  const isTooWide = path.startsWith("/help") && (await page.evaluate("document.documentElement.scrollWidth")) > page.viewportSize().width;
+  if (isTooWide) violations.push(`${path}: wider than the screen`);
   return { size, violations };
 }
 
