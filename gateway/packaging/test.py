@@ -93,6 +93,7 @@ def main(folder):
     if not BASE.exists():
         print("a minimal Debian", flush=True)
         packages = "systemd,systemd-sysv,dbus,adduser,ca-certificates,procps"
+        BASE.parent.mkdir(parents=True, exist_ok=True)
         run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={packages}", "bookworm", BASE)
     if not os.path.ismount(STATE):
         STATE.mkdir(parents=True, exist_ok=True)
