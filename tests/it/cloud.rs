@@ -195,7 +195,7 @@ async fn devices_and_events_are_found(cloud: &Api) {
     assert_eq!((&found.data()["people"], &found.data()["refused"]), (&json!([]), &json!([])), "{}", found.text);
     let day = |offset: i64| Timestamp(wall_now().0 + offset * 86_400_000).to_rfc3339()[..10].to_owned();
     let path = format!("/events/export?from={}&until={}&audit=true", day(-1), day(1));
-    // The last events of the lockdown may arrive between two exports.
+    // The mesh is still running, so events may arrive between two exports.
     let file = until("both exports have the same number of events", async || {
         let file = cloud.get(&format!("{path}&format=csv")).await;
         let events = cloud.get(&format!("{path}&format=json")).await;

@@ -140,7 +140,7 @@ pub async fn normalize_error(response: Response) -> Response {
     normalized
 }
 
-/// Axum's message about an invalid field without the terms of Rust. The path of the field replaces the position in the body.
+/// Rewrites the message of Axum about an invalid field in plain words. Drops line and column, because the message names the field.
 fn invalid_field_message(text: &str) -> String {
     let text = text.strip_prefix("Failed to deserialize the JSON body into the target type: ").unwrap_or(text);
     let text = text.rsplit_once(" at line ").map_or(text, |(message, _position)| message);
