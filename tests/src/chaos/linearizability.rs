@@ -133,9 +133,13 @@ impl RegisterWorkload {
         Self { stop, task }
     }
 
-    pub async fn finish(&mut self) -> RegisterReport {
+    /// Completes the current register. It is a violation if that takes beyond the `deadline`.
+    pub async fn finish(&mut self, deadline: tokio::time::Instant) -> RegisterReport {
         self.stop.store(true, Ordering::Relaxed);
-        (&mut self.task).await.expect("the workload does not panic")
+        match tokio::time::timeout_at(deadline, &mut self.task).await {
+            Ok(report) => report.expect("the workload does not panic"),
+            Err(_) => RegisterReport { violations: vec!["the last register could not be completed".into()], ..RegisterReport::default() },
+        }
     }
 }
 

@@ -6,14 +6,18 @@ use crate::api::Api;
 use crate::device::{Device, Login};
 use serde_json::{Value, json};
 use spalla_broker::client::{ClientEvent, Version};
+use spalla_broker::message::{Message, Qos};
 use spalla_shared::device::{Ack, AckStatus, CommandPayload, Format};
 use spalla_shared::topic::DeviceTopic;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
 
 /// More than the pool has units, so that visits have to wait.
-const CONCURRENT_VISITS: u64 = 6;
+const CONCURRENT_VISITS: usize = 6;
 /// Between two events of a device, between two polls, and before a retry.
 const INTERVAL: Duration = Duration::from_millis(60);
 
@@ -54,89 +58,119 @@ do:
       with: { pool: bays, lease: '${ $context.lease }' }
 "#;
 
-/// Runs until [`Self::finish`], which lets events and visits that have started complete.
+/// Runs until [`Self::finish`].
 pub struct Load {
     stop: Arc<AtomicBool>,
-    tasks: Vec<tokio::task::JoinHandle<()>>,
-    door_tasks: Vec<tokio::task::JoinHandle<()>>,
+    clients: Vec<Client>,
+    doors: Vec<JoinHandle<()>>,
+}
+
+/// A task that sends events or starts visits.
+struct Client {
+    task: JoinHandle<()>,
+    /// What the task waits for, with the last response.
+    pending: watch::Receiver<String>,
+}
+
+/// What the task of a [`Client`] gets.
+struct ClientContext {
+    /// The number of the next event or visit.
+    numbers: Arc<AtomicU64>,
+    observations: Arc<Observations>,
+    stop: Arc<AtomicBool>,
+    pending: watch::Sender<String>,
 }
 
 impl Load {
     /// `sensors` publish events, `doors` execute commands; there is one of each per gateway.
     pub fn start(apis: &[Api], sensors: &[Login], doors: &[Login], observations: &Arc<Observations>) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
-        let numbers = Arc::new(AtomicU64::new(1));
-        let mut tasks: Vec<_> = sensors
-            .iter()
-            .map(|login| tokio::spawn(publish_events(login.clone(), numbers.clone(), observations.clone(), stop.clone())))
-            .collect();
-        let visits = Arc::new(AtomicU64::new(1));
-        for visitor in 0..CONCURRENT_VISITS {
-            let index = usize::try_from(visitor).unwrap_or_default();
-            let (api, door) = (apis[index % apis.len()].clone(), doors[index % doors.len()].id.clone());
-            tasks.push(tokio::spawn(start_visits(api, door, visits.clone(), observations.clone(), stop.clone())));
+        let context = |numbers: &Arc<AtomicU64>| ClientContext {
+            numbers: numbers.clone(),
+            observations: observations.clone(),
+            stop: stop.clone(),
+            pending: watch::Sender::default(),
+        };
+        let (events, visits) = (Arc::new(AtomicU64::new(1)), Arc::new(AtomicU64::new(1)));
+        let mut clients = Vec::new();
+        for login in sensors {
+            let context = context(&events);
+            clients.push(Client { pending: context.pending.subscribe(), task: tokio::spawn(publish_events(login.clone(), context)) });
         }
-        let door_tasks = doors.iter().map(|login| tokio::spawn(run_door(login.clone(), observations.clone()))).collect();
-        Self { stop, tasks, door_tasks }
+        for (api, door) in apis.iter().zip(doors).cycle().take(CONCURRENT_VISITS) {
+            let (api, door, context) = (api.clone(), door.id.clone(), context(&visits));
+            clients.push(Client { pending: context.pending.subscribe(), task: tokio::spawn(start_visits(api, door, context)) });
+        }
+        let doors = doors.iter().map(|login| tokio::spawn(run_door(login.clone(), observations.clone()))).collect();
+        Self { stop, clients, doors }
     }
 
-    /// Starts nothing new and waits until every started event and visit has been acknowledged.
-    pub async fn finish(&mut self) {
+    /// Lets each client send one last event or visit, which shows that every gateway serves its clients again, and waits until all are
+    /// acknowledged. Returns what was still pending at the `deadline`.
+    pub async fn finish(&mut self, deadline: Instant) -> Vec<String> {
         self.stop.store(true, Ordering::Relaxed);
-        for task in self.tasks.drain(..) {
-            task.await.expect("the load does not panic");
+        let mut violations = Vec::new();
+        for client in &mut self.clients {
+            match tokio::time::timeout_at(deadline, &mut client.task).await {
+                Ok(result) => result.expect("the load does not panic"),
+                Err(_) => violations.push(format!("not acknowledged after the last fault: {}", *client.pending.borrow())),
+            }
+            client.task.abort();
         }
+        violations
     }
 }
 
 impl Drop for Load {
     fn drop(&mut self) {
-        self.tasks.iter().chain(&self.door_tasks).for_each(tokio::task::JoinHandle::abort);
+        self.clients.iter().map(|client| &client.task).chain(&self.doors).for_each(JoinHandle::abort);
     }
 }
 
 /// Publishes numbered events; repeats each one until it is acknowledged.
-async fn publish_events(login: Login, numbers: Arc<AtomicU64>, observations: Arc<Observations>, stop: Arc<AtomicBool>) {
+async fn publish_events(login: Login, context: ClientContext) {
     let device = Device::start_connecting(&login, Version::V5);
     let mut events = device.events;
     tokio::spawn(async move { while events.recv().await.is_some() {} });
-    let topic = login.event_topic("passed");
-    while !stop.load(Ordering::Relaxed) {
-        let n = numbers.fetch_add(1, Ordering::Relaxed);
-        let body = json!({ "id": format!("n{n}"), "data": { "n": n } }).to_string();
-        loop {
-            let message = spalla_broker::message::Message {
-                topic: topic.as_str().into(),
-                payload: body.clone().into_bytes().into(),
-                qos: spalla_broker::message::Qos::AtLeastOnce,
-                ..Default::default()
-            };
-            if device.client.publish(message).await.is_ok() {
-                break;
-            }
+    let mut is_last = false;
+    while !is_last {
+        is_last = context.stop.load(Ordering::Relaxed);
+        let n = context.numbers.fetch_add(1, Ordering::Relaxed);
+        let message = Message {
+            topic: login.event_topic("passed"),
+            payload: json!({ "id": format!("n{n}"), "data": { "n": n } }).to_string().into(),
+            qos: Qos::AtLeastOnce,
+            ..Message::default()
+        };
+        context.pending.send_replace(format!("event {n} of {}", login.id));
+        while let Err(error) = device.client.publish(message.clone()).await {
+            context.pending.send_replace(format!("event {n} of {}: {error}", login.id));
             tokio::time::sleep(INTERVAL).await;
         }
-        observations.record_event(n);
+        context.observations.record_event(n);
         tokio::time::sleep(INTERVAL).await;
     }
 }
 
 /// Starts one visit after the other. Each has its own idempotency key, so that a retry does not start a second instance.
-async fn start_visits(api: Api, door: String, visits: Arc<AtomicU64>, observations: Arc<Observations>, stop: Arc<AtomicBool>) {
-    while !stop.load(Ordering::Relaxed) {
-        let n = visits.fetch_add(1, Ordering::Relaxed);
+async fn start_visits(api: Api, door: String, context: ClientContext) {
+    let mut is_last = false;
+    while !is_last {
+        is_last = context.stop.load(Ordering::Relaxed);
+        let n = context.numbers.fetch_add(1, Ordering::Relaxed);
         let body = json!({ "flow": "chaos/visit", "input": { "n": n, "door": door }, "key": format!("visit-{n}") });
         let id = loop {
-            if let Some(response) = api.try_post("/instances", &body).await
-                && response.status == 200
-            {
-                break response.data()["instance"].as_str().unwrap_or_default().to_owned();
-            }
+            let outcome = match api.try_post("/instances", &body).await {
+                Some(response) if response.status == 200 => break response.data()["instance"].as_str().unwrap_or_default().to_owned(),
+                Some(response) => format!("{} {}", response.status, response.message()),
+                None => "no response".to_owned(),
+            };
+            context.pending.send_replace(format!("visit {n} at {}: {outcome}", api.base));
             tokio::time::sleep(INTERVAL).await;
         };
-        observations.record_visit(n);
+        context.observations.record_visit(n);
         // The next visit starts when this one has ended, so that instances do not pile up.
-        while !stop.load(Ordering::Relaxed) {
+        while !context.stop.load(Ordering::Relaxed) {
             let row = api.try_get(&format!("/instances/{id}")).await;
             if row.is_some_and(|row| matches!(row.data()["status"].as_str(), Some("completed" | "faulted" | "cancelled"))) {
                 break;
@@ -153,7 +187,7 @@ async fn run_door(login: Login, observations: Arc<Observations>) {
         match event {
             ClientEvent::Connected { .. } => {
                 let (client, topic) = (device.client.clone(), login.command_topic());
-                tokio::spawn(async move { client.subscribe(&topic, spalla_broker::message::Qos::AtLeastOnce).await });
+                tokio::spawn(async move { client.subscribe(&topic, Qos::AtLeastOnce).await });
             }
             ClientEvent::Message(message) => {
                 let Ok((format, command)) = Format::read::<CommandPayload>(&message.payload) else { continue };
@@ -167,10 +201,8 @@ async fn run_door(login: Login, observations: Arc<Observations>) {
                 let ack = Ack { id: command.id, status: AckStatus::Done, detail: spalla_shared::value::Value::Null };
                 let (client, topic) = (device.client.clone(), DeviceTopic::Ack(login.device()).to_string());
                 let payload = format.write(&ack);
-                let qos = spalla_broker::message::Qos::AtLeastOnce;
-                tokio::spawn(async move {
-                    client.publish(spalla_broker::message::Message { topic, payload: payload.into(), qos, ..Default::default() }).await
-                });
+                let qos = Qos::AtLeastOnce;
+                tokio::spawn(async move { client.publish(Message { topic, payload: payload.into(), qos, ..Default::default() }).await });
             }
             ClientEvent::Disconnected { .. } => {}
         }

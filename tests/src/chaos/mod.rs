@@ -41,6 +41,9 @@ const SITES: [&str; 3] = ["hq", "plant", "depot"];
 /// Time for a gateway with a bad disk to notice it. Under load it writes within that time, unless it is isolated.
 const DISK_FAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Time for the load to complete once all gateways are ready again. Includes the linearizability check of the last register.
+const LOAD_END_TIMEOUT: Duration = Duration::from_secs(120);
+
 /// When to stop injecting faults.
 #[derive(Clone, Copy, Debug)]
 pub enum Until {
@@ -52,6 +55,9 @@ pub enum Until {
 pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> Verdict {
     let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
     let mut world = World::start(program, &cloud).await;
+    // Keeps the folders if the test panics.
+    world.mesh.folder.disable_cleanup(true);
+    log(&format!("the gateways' folders are in {}", world.mesh.folder.path().display()));
     let observations = Arc::new(Observations::default());
     let (sensors, doors) = world.add_devices().await;
     let apis: Vec<_> = world.mesh.nodes.iter().map(|node| node.api.clone()).collect();
@@ -70,11 +76,11 @@ pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> 
     }
     log("no more faults; waiting until the load has completed");
     world.mesh.wait_ready().await;
-    load.finish().await;
-    let report = registers.finish().await;
-    // Keeps the folders if the checks below panic.
-    world.mesh.folder.disable_cleanup(true);
-    log(&format!("the gateways' folders are in {}", world.mesh.folder.path().display()));
+    let deadline = tokio::time::Instant::now() + LOAD_END_TIMEOUT;
+    let (pending, report) = tokio::join!(load.finish(deadline), registers.finish(deadline));
+    // At once, because the checks below may then time out.
+    pending.iter().chain(&report.violations).for_each(|violation| log(violation));
+    world.violations.extend(pending);
     let mut verdict = Verdict::of(&world.mesh, &observations, report, &cloud, steps).await;
     verdict.violations.append(&mut world.violations);
     verdict.lost_bytes = world.lost_bytes;

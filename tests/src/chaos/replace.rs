@@ -68,11 +68,14 @@ impl World {
         let mut node = self.mesh.invite_and_join(inviter, &site, &["--site", &site], ports).await;
         std::mem::swap(&mut node, &mut self.mesh.nodes[index]);
         self.violations.extend(node.panics());
+        // The load keeps its API clients, so the new gateway takes over the token.
+        self.mesh.nodes[index].api = node.api.clone();
         let ids: Vec<(usize, u64)> = self.mesh.nodes.iter().map(|node| node.id).enumerate().collect();
         let links = &self.links;
         self.mesh.configure(index, |config| {
             config.peers.listen = mesh_address;
             config.cloud = cloud;
+            std::fs::write(&config.api.token_file, &node.api.token).expect("the token file of the new gateway");
             for gateway in &mut config.peers.gateways {
                 let to = ids.iter().find(|(_, id)| *id == gateway.node.0).map(|(to, _)| (index, *to));
                 if let Some(link) = to.and_then(|ends| links.get(&ends)) {
