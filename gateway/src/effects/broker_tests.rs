@@ -46,8 +46,14 @@ async fn gateway() -> Gateway {
     });
     let (acks, telemetry) = (Arc::new(AckRouter::default()), Arc::new(Telemetry::default()));
     let key = signed_claims::signing_key(&"07".repeat(32)).unwrap();
-    let options =
-        IngressOptions { node: NODE, boot: 1, allow_anonymous: false, events_per_day: 200_000, isolation_timeout: Duration::from_secs(60) };
+    let options = IngressOptions {
+        node: NODE,
+        boot: 1,
+        joined: false,
+        allow_anonymous: false,
+        events_per_day: 200_000,
+        isolation_timeout: Duration::from_secs(60),
+    };
     let ingress = Ingress::new(options, group.clone(), None, telemetry.clone(), acks.clone());
     let config = BrokerConfig { tcp: Some("127.0.0.1:0".parse().unwrap()), ..BrokerConfig::default() };
     let broker = Broker::start(config, ingress.clone()).await.unwrap();

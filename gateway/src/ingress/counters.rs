@@ -33,7 +33,7 @@ macro_rules! counters {
 counters!(
     /// Logins with an unknown name or a wrong password.
     bad_credentials,
-    /// Logins rejected because too many password checks were pending.
+    /// Logins rejected for now: too many password checks were pending, or the gateway was new and catching up.
     logins_deferred,
     /// Events committed to a log.
     events_committed,

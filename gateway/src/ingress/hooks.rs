@@ -23,6 +23,11 @@ const ANONYMOUS: &str = "anonymous";
 #[async_trait]
 impl Hooks for Ingress {
     async fn authenticate(&self, credentials: &Credentials) -> Result<Principal, AuthError> {
+        // In the part of the log that a new gateway has applied so far, a login may not exist yet, or not be revoked yet.
+        if self.options.joined && self.mesh.state().read().roster.predates(self.options.node) {
+            count(&self.counters.logins_deferred);
+            return Err(AuthError::Unavailable);
+        }
         let principal = |name: String| Principal { client_id: credentials.client_id.as_str().into(), name: name.into() };
         let Some(password) = &credentials.password else {
             if let Some(login) = self.login_by_certificate(credentials) {

@@ -71,6 +71,8 @@ pub struct IngressOptions {
     pub node: NodeId,
     /// Boot number of this gateway. Makes session numbers unique across restarts.
     pub boot: u64,
+    /// This gateway joined a running mesh, so it first has to apply the log from before its time.
+    pub joined: bool,
     /// Accepts clients without a password as the device that they name. For test setups only.
     pub allow_anonymous: bool,
     /// Events of one device per day; a device that sends more is slowed down.

@@ -29,6 +29,10 @@ pub(super) struct Fixture {
 }
 
 pub(super) fn fixture() -> Fixture {
+    fixture_of_gateway(false)
+}
+
+fn fixture_of_gateway(joined: bool) -> Fixture {
     let group = LocalGroup::new(1, &[READER, "hq/door-1"]);
     group.change(|state| {
         let hash = argon2::Argon2::default().hash_password(b"sesame").unwrap().to_string();
@@ -39,8 +43,14 @@ pub(super) fn fixture() -> Fixture {
     let key = signed_claims::signing_key(&"07".repeat(32)).unwrap();
     let public = spalla_shared::engine::state::identity::SigningKey { node: NODE, since: Timestamp(0) };
     group.change(|state| _ = state.identity.signing_keys.insert(signed_claims::public_key(&key).into(), public));
-    let options =
-        IngressOptions { node: NODE, boot: 3, allow_anonymous: false, events_per_day: 200_000, isolation_timeout: Duration::from_secs(60) };
+    let options = IngressOptions {
+        node: NODE,
+        boot: 3,
+        joined,
+        allow_anonymous: false,
+        events_per_day: 200_000,
+        isolation_timeout: Duration::from_secs(60),
+    };
     let (telemetry, acks) = (Arc::new(Telemetry::default()), Arc::new(AckRouter::default()));
     let ingress = Ingress::new(options, group.clone(), None, telemetry.clone(), acks.clone());
     Fixture { ingress, group, telemetry, acks, key }
@@ -65,16 +75,32 @@ pub(super) fn events(group: &LocalGroup) -> Vec<(Event, bool)> {
         .collect()
 }
 
-#[tokio::test]
-async fn only_a_declared_device_with_its_password_can_log_in() {
-    let fixture = fixture();
-    let login = |username: Option<&str>, password: Option<&str>| Credentials {
+fn login(username: Option<&str>, password: Option<&str>) -> Credentials {
+    Credentials {
         client_id: "anything".into(),
         username: username.map(str::to_owned),
         password: password.map(|text| text.as_bytes().to_vec()),
         certificate_name: None,
         address: "127.0.0.1:1".parse().unwrap(),
-    };
+    }
+}
+
+/// In the part of the log that it has applied so far, a password may not exist yet, or not be revoked yet.
+#[tokio::test]
+async fn a_new_gateway_defers_logins_until_it_has_applied_its_own_admission() {
+    let fixture = fixture_of_gateway(true);
+    for password in ["sesame", "a newer one"] {
+        assert_eq!(fixture.ingress.authenticate(&login(Some(READER), Some(password))).await, Err(AuthError::Unavailable));
+    }
+    let counters = fixture.ingress.counters();
+    assert_eq!((counters.logins_deferred, counters.bad_credentials), (2, 0));
+    fixture.group.change(|state| state.roster.newest_id = NODE);
+    assert!(fixture.ingress.authenticate(&login(Some(READER), Some("sesame"))).await.is_ok());
+}
+
+#[tokio::test]
+async fn only_a_declared_device_with_its_password_can_log_in() {
+    let fixture = fixture();
     let good = fixture.ingress.authenticate(&login(Some(READER), Some("sesame"))).await.unwrap();
     assert_eq!(&*good.name, "device:hq/reader-1");
     for (username, password, refusal) in [

@@ -351,7 +351,8 @@ impl TargetMembers {
 /// group does not depend on a gateway that is not ready; removed gateways lose their votes regardless.
 fn next_site_change(own: NodeId, site: &SiteId, roster: &Roster, members: &[Member], leading: Duration) -> Option<MembershipChange> {
     let target = TargetMembers::of(site, roster, members, leading);
-    if target.voters.is_empty() {
+    // A new gateway can lead the site group before it has caught up with the mesh group.
+    if roster.predates(own) || target.voters.is_empty() {
         return None;
     }
     let is_member = |node: &NodeId| members.iter().any(|member| member.node == *node);

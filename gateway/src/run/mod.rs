@@ -127,6 +127,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     let ingress_options = IngressOptions {
         node: config.node,
         boot: mesh.boot(),
+        joined: config.peers.joined,
         allow_anonymous: config.devices.allow_anonymous,
         events_per_day,
         isolation_timeout,

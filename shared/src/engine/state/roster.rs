@@ -45,6 +45,11 @@ impl Roster {
         self.members.insert(node, member);
     }
 
+    /// Whether `node` joined after this state of the roster. A new gateway sees such states while it applies the log from before its time.
+    pub fn predates(&self, node: NodeId) -> bool {
+        node > self.newest_id
+    }
+
     /// Whether the id was a member's (or was skipped), so that it is never assigned again.
     pub fn is_removed(&self, node: NodeId) -> bool {
         node <= self.newest_id && !self.members.contains_key(&node)
