@@ -9,6 +9,8 @@ use std::sync::Arc;
 /// Maximum size of an event's `data`, in [`Value::size`] bytes. An event is a message, not a file.
 pub const DATA_SIZE_MAX: usize = 64 * 1024;
 
+/// Beginning of the type of an event of a device, followed by its name in the profile.
+pub const DEVICE_EVENTS: &str = "spalla.device.";
 /// Beginning of the type of a reading, followed by the property.
 pub const TELEMETRY: &str = "spalla.telemetry.";
 /// Beginning of the type of a change of a reading, followed by the property.

@@ -147,18 +147,19 @@ impl<'a> Declared<'a> {
             return Certainty::Maybe;
         }
         let has_filter = !scope.areas.is_empty() || !scope.doors.is_empty() || !scope.sites.is_empty();
-        match with.filter(|_| has_filter).map(|with| argument(with, "area")) {
+        match with.filter(|_| has_filter).map(|with| with.literal_field("area")) {
             None => Certainty::Yes,
-            Some(Some(Value::String(area))) => self.area_matches(policy, &area),
+            Some(Some(Value::String(area))) => self.area_matches(policy, area),
             Some(_) => Certainty::Maybe,
         }
     }
 
     /// `endLockdown`, or another release command of the flow that started the lockdown.
     fn ends_lockdown(&self, plan: &Plan, with: &Template) -> bool {
-        let command = argument(with, "command");
-        let Some(command) = command.as_ref().and_then(Value::as_str).filter(|command| is_release(command)) else { return false };
-        let locks = |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { with, .. }) if argument(with, "command") == Some("lockdown".into()));
+        let Some(command) = with.literal_field("command").and_then(Value::as_str).filter(|command| is_release(command)) else {
+            return false;
+        };
+        let locks = |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { with, .. }) if with.literal_field("command") .and_then(Value::as_str) == Some("lockdown"));
         command == "endLockdown" || plan.tasks.iter().any(locks)
     }
 
@@ -203,17 +204,17 @@ impl<'a> Declared<'a> {
             if &**function != "human.approval" {
                 return false;
             }
-            let offers_choice = match argument(with, "choices") {
+            let offers_choice = match with.literal_field("choices") {
                 Some(Value::Array(choices)) => {
                     choices.iter().filter_map(Value::as_str).any(|choice| required.choices.iter().any(|approving| **approving == *choice))
                 }
                 _ => true,
             };
-            let may_approve = match argument(with, "to") {
+            let may_approve = match with.literal_field("to") {
                 Some(Value::String(to)) => {
                     required.by.is_empty()
-                        || required.by.contains(&to)
-                        || self.people.values().any(|person| is(person, &to) && required.by.iter().any(|rule| is(person, rule)))
+                        || required.by.contains(to)
+                        || self.people.values().any(|person| is(person, to) && required.by.iter().any(|rule| is(person, rule)))
                 }
                 _ => true,
             };
@@ -227,18 +228,6 @@ fn is(person: &Person, rule: &str) -> bool {
     match rule.strip_prefix("role:") {
         Some(role) => person.roles.iter().any(|own| **own == *role),
         None => rule.strip_prefix("user:") == Some(&*person.id),
-    }
-}
-
-/// The value of an argument, if the document contains it.
-fn argument(with: &Template, name: &str) -> Option<Value> {
-    match with {
-        Template::Literal(value) => value.get(name).cloned(),
-        Template::Object(fields) => fields.iter().find(|(field, _)| **field == *name).and_then(|(_, value)| match value {
-            Template::Literal(value) => Some(value.clone()),
-            _ => None,
-        }),
-        _ => None,
     }
 }
 

@@ -2,6 +2,10 @@
 //!
 //! A plan is never stored. Each replica compiles it from the canonical JSON in the log.
 
+mod events;
+
+pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
+
 use crate::expression::Expression;
 use crate::id::{GroupId, SiteId};
 use crate::value::Value;
@@ -190,6 +194,20 @@ pub enum Template {
     Object(Vec<(Arc<str>, Template)>),
 }
 
+impl Template {
+    /// The value of a field of an object, unless an expression computes it.
+    pub fn literal_field(&self, name: &str) -> Option<&Value> {
+        match self {
+            Self::Literal(value) => value.get(name),
+            Self::Object(fields) => match fields.iter().find(|(field, _)| **field == *name)? {
+                (_, Self::Literal(value)) => Some(value),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub enum DurationSpec {
     Millis(u64),
@@ -335,72 +353,6 @@ pub struct ForEach {
     pub body: Vec<TaskId>,
     pub output: OutputSpec,
     pub export: Option<ExportSpec>,
-}
-
-#[derive(Clone, Debug)]
-pub enum EventSelection {
-    One(EventFilter),
-    All(Vec<EventFilter>),
-    /// Without `until`, the first match completes it. An empty list matches every event.
-    Any {
-        filters: Vec<EventFilter>,
-        until: Option<Until>,
-    },
-}
-
-#[derive(Clone, Debug)]
-pub enum Until {
-    Condition(Expression),
-    Event(Box<EventSelection>),
-}
-
-#[derive(Clone, Debug)]
-pub struct EventFilter {
-    /// Conditions on attributes of the event. The input of an expression is the attribute.
-    pub with: Vec<(Arc<str>, AttributeMatch)>,
-    /// `from` is evaluated on the event, `expect` on the input of the waiting task and `$context`. Without `expect`, the first event
-    /// determines the value.
-    pub correlate: Vec<Correlation>,
-    /// Set if the type is `spalla.changed.<property>`.
-    pub change: Option<ReadingChange>,
-}
-
-/// The change of a reading that a filter waits for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReadingChange {
-    /// Source of the expression on the data that must become true; empty: each other value is a change.
-    pub condition: Arc<str>,
-    /// For a state that must last.
-    pub lasted_ms: Option<u64>,
-}
-
-impl ReadingChange {
-    /// Attributes of the events: they tell apart the events for different filters.
-    pub const CONDITION: &str = "condition";
-    pub const LASTED_MS: &str = "lastedms";
-
-    pub fn is_reported_by(&self, attributes: &Value) -> bool {
-        let lasted_ms = attributes.get(Self::LASTED_MS).and_then(Value::as_i64);
-        let is_same = attributes.get(Self::CONDITION).and_then(Value::as_str) == Some(&*self.condition);
-        is_same && lasted_ms.and_then(|millis| u64::try_from(millis).ok()) == self.lasted_ms
-    }
-}
-
-#[derive(Clone, Debug)]
-pub struct Correlation {
-    pub key: Arc<str>,
-    pub from: Expression,
-    pub expect: Option<Expression>,
-}
-
-#[derive(Clone, Debug)]
-pub enum AttributeMatch {
-    Equal(Value),
-    /// Matches if the expression returns a truthy value for the attribute. `uses_instance`: the expression uses variables of the instance.
-    Expression {
-        expression: Expression,
-        uses_instance: bool,
-    },
 }
 
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use crate::engine::access_control::{self, DoorHandling};
 use crate::engine::command::{Accepted, Rejection, Reply};
 use crate::engine::entry_budget::EntryBudget;
 use crate::engine::state::instance::{Frame, ListenProgress, TaskProgress};
-use crate::engine::state::interests::{attribute_matches, filters_of, matches_statically, may_match_without_type, type_of, until_filters};
+use crate::engine::state::interests::{attribute_matches, matches_statically, may_match_without_type};
 use crate::engine::state::{EarlyEvent, State};
 use crate::engine::{dedupe, muster, reading_changes};
 use crate::event::{CHANGED, DATA_SIZE_MAX, Event};
@@ -122,8 +122,8 @@ impl Interpreter<'_, '_> {
 
     /// Offers the states that a `listen` waits for and that have lasted long enough already.
     pub fn offer_lasting_states(&mut self, id: &InstanceId, number: u32, subscription: u32, listen: &Listen) {
-        for filter in filters_of(&listen.to).iter().chain(until_filters(&listen.to)) {
-            let kind = type_of(filter);
+        for filter in listen.to.filters().iter().chain(listen.to.until_filters()) {
+            let kind = filter.literal_type().cloned();
             let property = kind.as_deref().and_then(|kind| kind.strip_prefix(CHANGED));
             let Some((property, change)) = property.zip(filter.change.as_ref()) else { continue };
             for event in reading_changes::lasting_states(self.context, property, change) {
@@ -178,14 +178,14 @@ impl Interpreter<'_, '_> {
             return false;
         }
         let key = (instance.flow.clone(), frame.task);
-        let until_filters = until_filters(&listen.to);
+        let until_filters = listen.to.until_filters();
         let static_matches = cache.get(&key).cloned().unwrap_or_else(|| {
-            let filters = filters_of(&listen.to).iter().chain(until_filters);
+            let filters = listen.to.filters().iter().chain(until_filters);
             filters.map(|filter| evaluate_static_match(&mut self.budget, filter, attributes)).collect()
         });
         cache.insert(key, static_matches.clone());
-        let accepts_any = filters_of(&listen.to).is_empty() && may_match_without_type(attributes);
-        let filters = filters_of(&listen.to).iter().chain(until_filters);
+        let accepts_any = listen.to.filters().is_empty() && may_match_without_type(attributes);
+        let filters = listen.to.filters().iter().chain(until_filters);
         let possible = |(filter, found): (&EventFilter, &StaticMatch)| found.may_match(filter, &listening.keys);
         if !accepts_any && !filters.zip(static_matches.iter()).any(possible) {
             return false;
@@ -195,12 +195,12 @@ impl Interpreter<'_, '_> {
         scope.token.frames.truncate(frame_index.saturating_add(1));
         // Released before the instance is modified; otherwise the modification would copy it.
         drop(instance);
-        let (own_matches, until_matches) = static_matches.split_at(filters_of(&listen.to).len().min(static_matches.len()));
+        let (own_matches, until_matches) = static_matches.split_at(listen.to.filters().len().min(static_matches.len()));
         let candidates = Candidates { filters: until_filters, static_matches: until_matches, matched: &listening.until_matched };
         if let Some((index, keys)) = self.first_match(&scope, &candidates, &listening.keys, attributes) {
             return self.receive_until_event(id, number, frame_index, &listen.to, index, keys);
         }
-        let candidates = Candidates { filters: filters_of(&listen.to), static_matches: own_matches, matched: &listening.matched };
+        let candidates = Candidates { filters: listen.to.filters(), static_matches: own_matches, matched: &listening.matched };
         match self.first_match(&scope, &candidates, &listening.keys, attributes) {
             Some((index, keys)) => self.receive_event(id, number, frame_index, listen, Some(index), keys, attributes),
             None if accepts_any => self.receive_event(id, number, frame_index, listen, None, listening.keys.clone(), attributes),

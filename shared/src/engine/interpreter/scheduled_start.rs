@@ -4,7 +4,7 @@ use super::{Interpreter, NewInstance};
 use crate::engine::entry_budget::EntryBudget;
 use crate::engine::schedule;
 use crate::engine::state::PartialMatch;
-use crate::engine::state::interests::{filters_of, matches_statically, may_match_without_type};
+use crate::engine::state::interests::{matches_statically, may_match_without_type};
 use crate::event::Event;
 use crate::flow::plan::{EventFilter, EventSelection, FlowKey, Plan, Schedule};
 use crate::id::{Actor, InstanceId};
@@ -78,7 +78,7 @@ impl Interpreter<'_, '_> {
 
     /// Returns the events to start the flow with, once the strategy is satisfied.
     fn collect(&mut self, flow: &FlowKey, selection: &EventSelection, attributes: &Value) -> Option<Vec<Value>> {
-        let filters = filters_of(selection);
+        let filters = selection.filters();
         let matching: Vec<usize> = (0..filters.len())
             .filter(|index| filters.get(*index).is_some_and(|filter| matches_statically(&mut self.budget, filter, attributes)))
             .collect();

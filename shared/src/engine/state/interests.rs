@@ -44,13 +44,13 @@ impl Interests {
     }
 
     fn add(&mut self, selection: &EventSelection, retention_ms: Option<u64>) {
-        let filters = filters_of(selection);
+        let filters = selection.filters();
         if filters.is_empty() {
             self.any_type.push(Interest { filter: EventFilter { with: Vec::new(), correlate: Vec::new(), change: None }, retention_ms });
         }
         for filter in filters {
             let interest = Interest { filter: filter.clone(), retention_ms };
-            match type_of(filter) {
+            match filter.literal_type().cloned() {
                 Some(kind) => self.by_type.entry(kind).or_default().push(interest),
                 None => self.any_type.push(interest),
             }
@@ -140,29 +140,6 @@ impl State {
         }
         newest.into_values().cloned().collect()
     }
-}
-
-/// The filters of an event selection, without those of its `until`.
-pub(in crate::engine) fn filters_of(selection: &EventSelection) -> &[EventFilter] {
-    match selection {
-        EventSelection::One(filter) => std::slice::from_ref(filter),
-        EventSelection::All(filters) | EventSelection::Any { filters, .. } => filters,
-    }
-}
-
-pub(in crate::engine) fn until_filters(selection: &EventSelection) -> &[EventFilter] {
-    match selection {
-        EventSelection::Any { until: Some(Until::Event(until)), .. } => filters_of(until),
-        _ => &[],
-    }
-}
-
-/// The literal `type` of a filter.
-pub(in crate::engine) fn type_of(filter: &EventFilter) -> Option<Arc<str>> {
-    filter.with.iter().find_map(|(name, expected)| match expected {
-        AttributeMatch::Equal(Value::String(kind)) if &**name == "type" => Some(kind.clone()),
-        _ => None,
-    })
 }
 
 /// Prefix of the lifecycle event types.

@@ -2,7 +2,6 @@
 //! its own credential; the index finds the one that an event is for. Derived from the instances, not stored.
 
 use super::instance::{Frame, Instance, ListenProgress, TaskProgress};
-use super::interests::{filters_of, type_of, until_filters};
 use crate::expression::Expression;
 use crate::flow::plan::{FlowKey, Listen, Plan, TaskKind};
 use crate::id::InstanceId;
@@ -112,8 +111,8 @@ impl ListenerIndex {
 fn keys(listen: &Listen, listening: &ListenProgress) -> Vec<(Arc<str>, Key)> {
     let mut all = Vec::new();
     for kind in &listening.types {
-        let filters = filters_of(&listen.to).iter().chain(until_filters(&listen.to));
-        let of_kind = filters.filter(|filter| type_of(filter).as_deref() == Some(&**kind));
+        let filters = listen.to.filters().iter().chain(listen.to.until_filters());
+        let of_kind = filters.filter(|filter| filter.literal_type() == Some(kind));
         let keys: Vec<Key> = of_kind
             .map(|filter| {
                 let fixed =

@@ -1,9 +1,8 @@
 //! A flow that starts with each reading that fulfils a condition. Devices repeat their readings, so one opened door starts it many times.
 
 use super::super::diagnostic::{Diagnostic, Diagnostics};
-use super::super::plan::{AttributeMatch, EventFilter, EventSelection, Plan, Schedule};
+use super::super::plan::{EventFilter, Plan, Schedule};
 use crate::event::{CHANGED, TELEMETRY};
-use crate::value::Value;
 
 pub(super) fn run(plan: &Plan, diagnostics: &mut Diagnostics) {
     let Some(Schedule::On(selection)) = &plan.schedule else { return };
@@ -11,11 +10,7 @@ pub(super) fn run(plan: &Plan, diagnostics: &mut Diagnostics) {
     if plan.singleton.is_some() {
         return;
     }
-    let filters = match selection {
-        EventSelection::One(filter) => std::slice::from_ref(filter),
-        EventSelection::All(filters) | EventSelection::Any { filters, .. } => filters,
-    };
-    let Some(property) = filters.iter().find_map(property_with_condition) else { return };
+    let Some(property) = selection.filters().iter().find_map(property_with_condition) else { return };
     let message = format!("the flow starts with each reading of `{property}` that fulfils the condition, even if nothing has changed");
     let fix = format!("write `type: {CHANGED}{property}` to start it when the condition becomes true");
     diagnostics.push(Diagnostic::warning("every-reading", "/schedule/on", message).suggest(fix).on_key());
@@ -23,8 +18,5 @@ pub(super) fn run(plan: &Plan, diagnostics: &mut Diagnostics) {
 
 fn property_with_condition(filter: &EventFilter) -> Option<&str> {
     filter.with.iter().find(|(attribute, _)| &**attribute == "data")?;
-    filter.with.iter().find_map(|(attribute, expected)| match expected {
-        AttributeMatch::Equal(Value::String(kind)) if &**attribute == "type" => kind.strip_prefix(TELEMETRY),
-        _ => None,
-    })
+    filter.literal_type()?.strip_prefix(TELEMETRY)
 }

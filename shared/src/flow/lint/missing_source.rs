@@ -1,12 +1,11 @@
 //! A flow that opens doors on events of any sender. Then every device, webhook or flow that can send the event can open these doors.
 
 use super::super::diagnostic::{Diagnostic, Diagnostics, Severity};
-use super::super::plan::{AttributeMatch, Call, EventFilter, EventSelection, Plan, Schedule, TaskKind, Template, Until};
+use super::super::plan::{Call, EventFilter, EventSelection, Plan, Schedule, TaskKind, Until};
+use crate::event::DEVICE_EVENTS;
 use crate::value::Value;
 use crate::webhook::is_reserved;
 
-/// Events that only devices send.
-const DEVICE_EVENTS: &str = "spalla.device.";
 /// Beginnings of the names of commands that open something, in lower case. The class of a command is in the profile, which is unknown here.
 const OPENING_COMMANDS: [&str; 6] = ["open", "unlock", "unlatch", "release", "raise", "stayopen"];
 
@@ -31,7 +30,7 @@ fn opens(kind: &TaskKind) -> bool {
     let name = function.split(':').next().unwrap_or_default();
     match name {
         "access.grant" => true,
-        "device.command" => command(with).is_none_or(|command| {
+        "device.command" => with.literal_field("command").and_then(Value::as_str).is_none_or(|command| {
             let command = command.to_ascii_lowercase();
             OPENING_COMMANDS.iter().any(|opening| command.starts_with(opening))
         }),
@@ -39,27 +38,11 @@ fn opens(kind: &TaskKind) -> bool {
     }
 }
 
-/// The name of the command, unless an expression computes it.
-fn command(with: &Template) -> Option<&str> {
-    match with {
-        Template::Literal(arguments) => arguments.get("command").and_then(Value::as_str),
-        Template::Object(fields) => fields.iter().find(|(key, _)| &**key == "command").and_then(|(_, value)| match value {
-            Template::Literal(Value::String(name)) => Some(&**name),
-            _ => None,
-        }),
-        _ => None,
-    }
-}
-
 fn check(plan: &Plan, selection: &EventSelection, pointer: &str, verb: &str, diagnostics: &mut Diagnostics) {
-    let filters = match selection {
-        EventSelection::One(filter) => std::slice::from_ref(filter),
-        EventSelection::All(filters) | EventSelection::Any { filters, .. } => filters,
-    };
     if let EventSelection::Any { until: Some(Until::Event(until)), .. } = selection {
         check(plan, until, pointer, verb, diagnostics);
     }
-    let Some(kind) = filters.iter().find_map(event_of_any_sender) else { return };
+    let Some(kind) = selection.filters().iter().find_map(event_of_any_sender) else { return };
     let (senders, hint) = match kind.starts_with(DEVICE_EVENTS) {
         true => ("device", "add `source: /sites/SITE/devices/NAME`, or an expression such as `${ endswith(\"/devices/fire-panel\") }`"),
         false => ("webhook or flow", "add `source: webhook:NAME`, or the source of the flow that emits it"),
@@ -75,10 +58,5 @@ fn event_of_any_sender(filter: &EventFilter) -> Option<&str> {
     if filter.with.iter().any(|(attribute, _)| matches!(&**attribute, "source" | "subject")) {
         return None;
     }
-    filter.with.iter().find_map(|(attribute, expected)| match expected {
-        AttributeMatch::Equal(Value::String(kind)) if &**attribute == "type" && (kind.starts_with(DEVICE_EVENTS) || !is_reserved(kind)) => {
-            Some(&**kind)
-        }
-        _ => None,
-    })
+    filter.literal_type().map(AsRef::as_ref).filter(|kind| kind.starts_with(DEVICE_EVENTS) || !is_reserved(kind))
 }

@@ -141,16 +141,7 @@ fn collect_paths(prefix: &str, value: &Value, found: &mut Vec<Vec<Arc<str>>>) {
 
 /// Whether a filter selects events of the type `kind`.
 pub fn filters_type(consume: &EventSelection, kind: &str) -> bool {
-    let filters = match consume {
-        EventSelection::One(filter) => std::slice::from_ref(filter),
-        EventSelection::All(filters) | EventSelection::Any { filters, .. } => filters,
-    };
-    filters.iter().any(|filter| {
-        filter
-            .with
-            .iter()
-            .any(|(name, expected)| matches!(expected, AttributeMatch::Equal(Value::String(text)) if **name == *"type" && **text == *kind))
-    })
+    consume.filters().iter().filter_map(EventFilter::literal_type).any(|selected| **selected == *kind)
 }
 
 /// Generates events for the listening tasks of all instances, oldest instance first.

@@ -6,7 +6,6 @@
 use crate::engine::interpreter::{Cursor, Interpreter, Step, VALUE_SIZE_MAX, check_size};
 use crate::engine::problem::Problem;
 use crate::engine::state::instance::{ListenProgress, NextStep, TaskList, TaskProgress, Wait};
-use crate::engine::state::interests::{filters_of, type_of, until_filters};
 use crate::engine::trace;
 use crate::flow::plan::{EventFilter, EventSelection, Listen, ListenRead, Plan, TaskKind, Until};
 use crate::id::InstanceId;
@@ -20,7 +19,7 @@ const EVENTS_MAX: usize = 4096;
 impl Interpreter<'_, '_> {
     pub fn start_listen(&mut self, mut cursor: Cursor, listen: &Listen, input: &Value) -> Step {
         let mut keys = SmallMap::default();
-        let filters = || filters_of(&listen.to).iter().chain(until_filters(&listen.to));
+        let filters = || listen.to.filters().iter().chain(listen.to.until_filters());
         for correlation in filters().flat_map(|filter| &filter.correlate) {
             if let Some(expect) = &correlation.expect
                 && !keys.contains_key(&correlation.key)
@@ -32,8 +31,9 @@ impl Interpreter<'_, '_> {
             }
         }
         let any: Arc<str> = "".into();
-        let mut types: Vec<Arc<str>> = filters().map(|filter: &EventFilter| type_of(filter).unwrap_or_else(|| any.clone())).collect();
-        if filters_of(&listen.to).is_empty() {
+        let mut types: Vec<Arc<str>> =
+            filters().map(|filter: &EventFilter| filter.literal_type().cloned().unwrap_or_else(|| any.clone())).collect();
+        if listen.to.filters().is_empty() {
             types.push(any);
         }
         types.sort();
@@ -42,8 +42,8 @@ impl Interpreter<'_, '_> {
         let listening = ListenProgress {
             subscription,
             types,
-            matched: vec![false; filters_of(&listen.to).len()],
-            until_matched: vec![false; until_filters(&listen.to).len()],
+            matched: vec![false; listen.to.filters().len()],
+            until_matched: vec![false; listen.to.until_filters().len()],
             keys,
             ..ListenProgress::default()
         };
