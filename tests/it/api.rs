@@ -60,6 +60,29 @@ async fn a_change_of_an_outdated_version_is_refused() {
     assert_eq!((missing.status, missing.message()), (404, "device `hq/door-1` is not declared"));
 }
 
+/// A flow with a misspelled event is valid, and would never start.
+#[tokio::test]
+async fn a_flow_that_names_an_unknown_event_is_deployed_with_a_warning() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let node = &mesh.nodes[0];
+    let profile = "{ kind: profile, name: panel, version: 1, capabilities: [ { id: fire, type: alarm, events: { fire-confirmed: {} } } ] }";
+    assert_eq!(node.api.apply(profile).await.status, 200);
+    let flow = "document: { dsl: '1.0.3', namespace: a, name: fire, version: '1.0.0' }\n\
+                schedule: { on: { one: { with: { type: spalla.device.fire-confimed } } } }\n\
+                do: [ { note: { set: { fire: true } } } ]";
+    let checked = node.api.send(node.api.request("POST", "/api/v1/flows/check").body(flow)).await.expect("a response");
+    let warning = &checked.data()["diagnostics"][0];
+    assert_eq!((&warning["code"], &warning["line"]), (&json!("undeclared-event"), &json!(2)), "{}", checked.text);
+
+    let file = mesh.folder.path().join("fire.yaml");
+    std::fs::write(&file, flow).expect("written");
+    for options in [&["--dry-run"][..], &[]] {
+        let output = node.cli_async(&[&["apply", "-f", &file.display().to_string()], options].concat()).await;
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && text.contains("did you mean `fire-confirmed`?"), "{options:?}: {text}");
+    }
+}
+
 async fn http_errors(node: &Node, anna: &Api) {
     let api = &node.api;
     let send = async |request| api.send(request).await.expect("a response");

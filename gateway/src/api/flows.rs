@@ -77,6 +77,7 @@ pub async fn check(State(app): State<App>, Query(query): Query<CheckQuery>, text
         let connections = state.connections.values();
         connections.map(|connection| (connection.name.clone(), state.connector(&connection.connector).cloned())).collect()
     };
+    let names = flow::DeclaredNames::new(&app.group.state().read(), &[]);
     let check = move || match flow::check(&text) {
         Ok(checked) => {
             let calls = flow::check_connection_calls(&checked.document, &checked.plan, &connections);
@@ -84,8 +85,9 @@ pub async fn check(State(app): State<App>, Query(query): Query<CheckQuery>, text
                 let findings: Vec<_> = locate(&text, calls).into_iter().chain(checked.warnings).collect();
                 return json!({ "data": { "ok": false, "diagnostics": findings } });
             }
-            let unraised = flow::check_caught_errors(&checked.plan, &connections);
-            let warnings: Vec<_> = locate(&text, unraised).into_iter().chain(checked.warnings).collect();
+            let mut warnings = flow::check_caught_errors(&checked.plan, &connections);
+            warnings.extend(names.check(&checked.plan));
+            let warnings: Vec<_> = locate(&text, warnings).into_iter().chain(checked.warnings).collect();
             let svg = query.diagram.then(|| diagram::svg(&checked.plan, None));
             let document = query.document.then_some(&checked.document);
             json!({ "data": {

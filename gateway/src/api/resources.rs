@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use spalla_shared::change_control::required_approvals;
 use spalla_shared::engine::state::pending_change::Change;
 use spalla_shared::engine::{self, local_time};
+use spalla_shared::flow::DeclaredNames;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::DeviceId;
 use spalla_shared::permission::Place;
@@ -85,6 +86,7 @@ pub async fn apply(
         })
         .collect();
     let policies = policy_findings(&app.group.state().read(), &resources);
+    let mut findings = missing_names(&app, &resources);
     if query.dry_run {
         // Compiles the flows, which must not happen while the state is locked.
         let deployment = Deployment::check(resources.clone())?;
@@ -92,9 +94,9 @@ pub async fn apply(
         check(&state, &resources)?;
         let changed = differing(&state, &resources);
         deployment.command(&state, by)?;
-        return Ok(Json(
-            json!({ "data": { "declared": declared, "changed": changed, "secrets": secrets, "policies": policies, "dry_run": true } }),
-        ));
+        return Ok(Json(json!({ "data": {
+            "declared": declared, "changed": changed, "findings": findings, "secrets": secrets, "policies": policies, "dry_run": true,
+        } })));
     }
     let flows: Vec<FlowKey> = resources
         .iter()
@@ -120,12 +122,26 @@ pub async fn apply(
         let state = app.group.state().read();
         flows.iter().filter_map(|flow| local_time::describe_schedule(&state, state.plans.get(flow)?)).collect()
     };
-    let findings = missing_egress(&app, &devices);
+    findings.extend(missing_egress(&app, &devices));
     Ok(Json(json!({ "data": {
         "declared": declared, "changed": deployed.changed, "schedules": schedules, "findings": findings, "secrets": secrets,
         "policies": policies, "pending": deployed.pending,
         "index": deployed.index,
     } })))
+}
+
+/// The device events and roles that the flows among `resources` name, and that the mesh will not have.
+fn missing_names(app: &App, resources: &[Resource]) -> Vec<String> {
+    let flows = resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow) } else { None });
+    let mut names = None;
+    let mut findings = Vec::new();
+    for plan in flows.filter_map(|flow| Plan::compile(&flow.document).ok()) {
+        let names = names.get_or_insert_with(|| DeclaredNames::new(&app.group.state().read(), resources));
+        for warning in names.check(&plan) {
+            findings.push(format!("flow {}: {}; {}", plan.key, warning.message, warning.suggestion.unwrap_or_default()));
+        }
+    }
+    findings
 }
 
 /// Flows that policies block, and the approvals that policies in the mode `monitor` would require for this deploy.

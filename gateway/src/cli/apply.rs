@@ -74,8 +74,8 @@ pub async fn run(client: &Client, ApplyArgs { file: paths, dry_run, reason, emer
     } else {
         outln!("{declared} applied, {} changed", changed.len());
         changed.iter().for_each(|name| outln!("  {name}"));
-        print_findings(&body["data"]);
     }
+    print_findings(&body["data"]);
     for line in
         ["schedules", "secrets", "policies"].iter().flat_map(|key| body["data"][key].as_array()).flatten().filter_map(|line| line.as_str())
     {
