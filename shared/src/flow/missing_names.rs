@@ -1,4 +1,4 @@
-//! Device events and roles that a flow names and the mesh does not have. The flow is valid, but it would wait for ever.
+//! Device events and roles that a flow names and the mesh does not have. The flow is valid, but it would wait forever.
 //!
 //! These are warnings, because the profile or the person can be declared later.
 
@@ -80,7 +80,8 @@ impl DeclaredNames {
 }
 
 fn hint(name: &str, known: &BTreeSet<Arc<str>>, remedy: &str) -> String {
-    nearest(name, known.iter().map(AsRef::as_ref)).map_or_else(|| remedy.to_owned(), |near| format!("did you mean `{near}`?"))
+    nearest(name, known.iter().map(AsRef::as_ref))
+        .map_or_else(|| remedy.to_owned(), |near| format!("did you mean `{near}`? If not, {remedy}"))
 }
 
 #[cfg(test)]
@@ -116,7 +117,7 @@ mod tests {
             warnings(&format!("schedule: {{ on: {misspelled} }}\ndo: [ {tasks} ]")),
             [
                 "/schedule/on: warning[undeclared-event]: no profile has the event `fire-confimed`, so `spalla.device.fire-confimed` never \
-                 arrives; did you mean `fire-confirmed`?",
+                 arrives; did you mean `fire-confirmed`? If not, apply the profile of the device",
                 "/do/1/b/listen/to: warning[undeclared-event]: no profile has the event `reset`, so `spalla.device.reset` never arrives; \
                  apply the profile of the device",
             ]
@@ -128,7 +129,7 @@ mod tests {
         let ask = |to: &str| {
             warnings(&format!("do: [ {{ ask: {{ call: human.task, with: {{ to: '{to}', title: '${{ .title }}' }} }} }} ]")).join("")
         };
-        assert!(ask("role:gaurd").ends_with("the role `gaurd`, so its work items reach nobody; did you mean `guard`?"));
+        assert!(ask("role:gaurd").contains("the role `gaurd`, so its work items reach nobody; did you mean `guard`?"));
         assert!(ask("role:stores").ends_with("give the role to a person"), "lea has left");
         for known in ["role:guard", "user:someone", "${ \"role:\" + .role }"] {
             assert_eq!(ask(known), "", "{known}");
