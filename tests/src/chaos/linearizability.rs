@@ -103,7 +103,8 @@ impl History {
 /// Tests one register after the other until [`Self::finish`].
 pub struct RegisterWorkload {
     stop: Arc<AtomicBool>,
-    task: tokio::task::JoinHandle<RegisterReport>,
+    report: Arc<Mutex<RegisterReport>>,
+    task: tokio::task::JoinHandle<()>,
 }
 
 #[derive(Debug, Default, serde::Serialize)]
@@ -119,27 +120,31 @@ impl RegisterWorkload {
     pub fn start(apis: &[Api]) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let (apis, stopped): (Arc<[Api]>, _) = (apis.into(), stop.clone());
+        let report = Arc::new(Mutex::new(RegisterReport::default()));
+        let shared_report = report.clone();
         let task = tokio::spawn(async move {
-            let mut report = RegisterReport::default();
-            while !stopped.load(Ordering::Relaxed) {
-                report.registers += 1;
-                let history = run_register(&apis, report.registers, &stopped).await;
-                report.operations += history.operations;
-                report.unknown += history.unknown;
-                report.violations.extend(find_violation(history).await.map(|why| format!("register {}: {why}", report.registers)));
+            for number in (1..).take_while(|_| !stopped.load(Ordering::Relaxed)) {
+                let history = run_register(&apis, number, &stopped).await;
+                let (operations, unknown) = (history.operations, history.unknown);
+                let violation = find_violation(history).await;
+                let mut report = lock(&shared_report);
+                report.registers = number;
+                report.operations += operations;
+                report.unknown += unknown;
+                report.violations.extend(violation.map(|why| format!("register {number}: {why}")));
             }
-            report
         });
-        Self { stop, task }
+        Self { stop, report, task }
     }
 
-    /// Completes the current register. It is a violation if that takes beyond the `deadline`.
+    /// Completes the current register. It is a violation if that is not done by the `deadline`.
     pub async fn finish(&mut self, deadline: tokio::time::Instant) -> RegisterReport {
         self.stop.store(true, Ordering::Relaxed);
         match tokio::time::timeout_at(deadline, &mut self.task).await {
-            Ok(report) => report.expect("the workload does not panic"),
-            Err(_) => RegisterReport { violations: vec!["the last register could not be completed".into()], ..RegisterReport::default() },
+            Ok(result) => result.expect("the workload does not panic"),
+            Err(_) => lock(&self.report).violations.push("the last register could not be completed".into()),
         }
+        std::mem::take(&mut *lock(&self.report))
     }
 }
 
@@ -261,8 +266,8 @@ async fn read(api: &Api, id: &str, start: &Value) -> Option<Outcome> {
     Some(Outcome::Refused)
 }
 
-fn lock(history: &Mutex<History>) -> MutexGuard<'_, History> {
-    history.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
