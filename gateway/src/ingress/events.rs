@@ -21,7 +21,7 @@ use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, Profile
 use spalla_shared::engine::access_control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
 use spalla_shared::engine::command::SiteCommand;
 use spalla_shared::engine::{ClientAuditAction, Command, access_control, interlock, muster, site_group};
-use spalla_shared::event::Event;
+use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
@@ -379,7 +379,7 @@ fn from_device(origin: &Origin, name: &str, reported: ReportedEvent, alarm: bool
     let event = Event {
         id: reported.id.unwrap_or_else(|| origin.id.clone()),
         source: source(origin.device),
-        kind: format!("spalla.device.{name}").into(),
+        kind: format!("{DEVICE_EVENTS}{name}").into(),
         subject: Some(origin.device.as_str().into()),
         time,
         data: reported.data,

@@ -21,7 +21,7 @@ use super::state::effect::Owner;
 use super::state::outbox::OutboxClass;
 use super::state::precedence::{self, CommandRequest, Mode, Priority};
 use crate::device::{Bound, CommandClass, Profile};
-use crate::event::Event;
+use crate::event::{DEVICE_EVENTS, Event};
 use crate::id::{Actor, CredentialId, DeviceId, GrantId};
 use crate::semantics::EMERGENCIES;
 use crate::time::Timestamp;
@@ -94,7 +94,7 @@ pub fn needs_event(state: &State, event: &Event) -> bool {
 }
 
 fn is_alarm(state: &State, event: &Event) -> bool {
-    let Some(name) = event.kind.strip_prefix("spalla.device.") else { return false };
+    let Some(name) = event.kind.strip_prefix(DEVICE_EVENTS) else { return false };
     let device = event.source_device().and_then(|device| state.devices.get(&device));
     let profile = device.and_then(|device| state.profiles.get(&device.device.profile));
     profile.is_some_and(|profile| profile.is_alarm(name))

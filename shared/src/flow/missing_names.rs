@@ -24,18 +24,20 @@ impl DeclaredNames {
     /// The names in `state` once `resources` are declared.
     pub fn new(state: &State, resources: &[Resource]) -> Self {
         let mut profiles: BTreeMap<&str, &Profile> = state.profiles.iter().map(|(name, profile)| (&**name, &**profile)).collect();
-        let mut people: BTreeMap<&str, &Person> = state.people.iter().map(|(id, person)| (&**id, person)).collect();
+        let mut new_people: BTreeMap<&str, &Person> = BTreeMap::new();
         for resource in resources {
             match resource {
                 Resource::Profile(profile) => _ = profiles.insert(&profile.name, profile),
-                Resource::Person(person) => _ = people.insert(&person.id, person),
+                Resource::Person(person) => _ = new_people.insert(&person.id, person),
                 _ => {}
             }
         }
+        let kept_people = state.people.values().filter(|person| !new_people.contains_key(&*person.id));
+        let people = kept_people.chain(new_people.values().copied()).filter(|person| person.is_active());
         let capabilities = profiles.values().flat_map(|profile| &profile.capabilities);
         Self {
             events: capabilities.flat_map(|capability| capability.events.keys()).cloned().collect(),
-            roles: people.values().filter(|person| person.is_active()).flat_map(|person| &person.roles).cloned().collect(),
+            roles: people.flat_map(|person| &person.roles).cloned().collect(),
         }
     }
 

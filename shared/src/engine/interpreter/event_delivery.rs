@@ -123,8 +123,7 @@ impl Interpreter<'_, '_> {
     /// Offers the states that a `listen` waits for and that have lasted long enough already.
     pub fn offer_lasting_states(&mut self, id: &InstanceId, number: u32, subscription: u32, listen: &Listen) {
         for filter in listen.to.filters().iter().chain(listen.to.until_filters()) {
-            let kind = filter.literal_type().cloned();
-            let property = kind.as_deref().and_then(|kind| kind.strip_prefix(CHANGED));
+            let property = filter.literal_type().and_then(|kind| kind.strip_prefix(CHANGED));
             let Some((property, change)) = property.zip(filter.change.as_ref()) else { continue };
             for event in reading_changes::lasting_states(self.context, property, change) {
                 self.offer(id, number, subscription, &event.to_value(), &mut StaticMatches::new());
