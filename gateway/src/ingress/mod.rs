@@ -71,7 +71,7 @@ pub struct IngressOptions {
     pub node: NodeId,
     /// Boot number of this gateway. Makes session numbers unique across restarts.
     pub boot: u64,
-    /// This gateway joined a running mesh, so it first has to apply the log from before its time.
+    /// This gateway joined a running mesh, so it first has to apply the older entries of the log.
     pub joined: bool,
     /// Accepts clients without a password as the device that they name. For test setups only.
     pub allow_anonymous: bool,

@@ -87,7 +87,7 @@ fn login(username: Option<&str>, password: Option<&str>) -> Credentials {
 
 /// In the part of the log that it has applied so far, a password may not exist yet, or not be revoked yet.
 #[tokio::test]
-async fn a_new_gateway_defers_logins_until_it_has_applied_its_own_admission() {
+async fn a_new_gateway_defers_logins_until_it_has_applied_its_own_join() {
     let fixture = fixture_of_gateway(true);
     for password in ["sesame", "a newer one"] {
         assert_eq!(fixture.ingress.authenticate(&login(Some(READER), Some(password))).await, Err(AuthError::Unavailable));

@@ -75,7 +75,7 @@ impl DeclaredNames {
         let TaskKind::Call(Call::Function { function, with }) = &task.kind else { return None };
         let to = with.literal_field("to").filter(|_| matches!(&**function, "human.approval" | "human.task"))?;
         let role = to.as_str()?.strip_prefix("role:").filter(|role| !self.roles.contains(*role))?;
-        let message = format!("no person has the role `{role}`, so its work items reach nobody");
+        let message = format!("no person has the role `{role}`, so no one receives its work items");
         let warning = Diagnostic::warning("unassigned-role", format!("{}/with/to", task.reference), message);
         Some(warning.suggest(hint(role, &self.roles, "give the role to a person")))
     }
@@ -131,7 +131,7 @@ mod tests {
         let ask = |to: &str| {
             warnings(&format!("do: [ {{ ask: {{ call: human.task, with: {{ to: '{to}', title: '${{ .title }}' }} }} }} ]")).join("")
         };
-        assert!(ask("role:gaurd").contains("the role `gaurd`, so its work items reach nobody; did you mean `guard`?"));
+        assert!(ask("role:gaurd").contains("the role `gaurd`, so no one receives its work items; did you mean `guard`?"));
         assert!(ask("role:stores").ends_with("give the role to a person"), "lea has left");
         for known in ["role:guard", "user:someone", "${ \"role:\" + .role }"] {
             assert_eq!(ask(known), "", "{known}");

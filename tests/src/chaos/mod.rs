@@ -78,7 +78,7 @@ pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> 
     world.mesh.wait_ready().await;
     let deadline = tokio::time::Instant::now() + LOAD_END_TIMEOUT;
     let (pending, report) = tokio::join!(load.finish(deadline), registers.finish(deadline));
-    // At once, because the checks below may then time out.
+    // Logged now, because the checks below may time out before there is a verdict.
     pending.iter().chain(&report.violations).for_each(|violation| log(violation));
     world.violations.extend(pending);
     let mut verdict = Verdict::of(&world.mesh, &observations, report, &cloud, steps).await;

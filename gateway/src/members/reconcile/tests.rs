@@ -171,7 +171,7 @@ fn replaced_leader_transfers_leadership_before_it_is_removed() {
 
 /// Regression: it added the gateway that it replaced to the group again, and gave the leadership away until it had caught up.
 #[test]
-fn new_gateway_that_has_not_applied_its_own_admission_changes_nothing() {
+fn new_gateway_that_has_not_applied_its_own_join_changes_nothing() {
     let outdated = Roster { newest_id: NodeId(3), ..auto_roster(&[(1, "hq"), (2, "plant"), (3, "depot")]) };
     assert_eq!(next_of_hq(4, &outdated, &members(&[2, 4], &[3], &[])), None);
     assert_eq!(next_of_hq(4, &outdated, &members(&[2, 4], &[1, 3], &[1])), None);

@@ -45,7 +45,7 @@ impl Roster {
         self.members.insert(node, member);
     }
 
-    /// Whether `node` joined after this state of the roster. A new gateway sees such states while it applies the log from before its time.
+    /// Whether `node` joined after this state of the roster. A new gateway sees such states while it catches up.
     pub fn predates(&self, node: NodeId) -> bool {
         node > self.newest_id
     }
