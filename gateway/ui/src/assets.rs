@@ -1,13 +1,21 @@
 //! The files of the web interface (`gateway/ui/assets`). Release builds contain them; development builds read them from the folder, so that an
 //! edit is visible after a reload.
 
+use super::Ui;
+use axum::Router;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use tower_http::compression::CompressionLayer;
 
 #[derive(rust_embed::RustEmbed)]
 #[folder = "assets/"]
 struct Files;
+
+pub fn routes() -> Router<Ui> {
+    Router::new().route("/ui/{*path}", get(serve).layer(CompressionLayer::new()))
+}
 
 /// The text of a file, for templates, catalogues and icons.
 pub fn text(path: &str) -> Option<String> {
@@ -25,7 +33,8 @@ pub async fn serve(Path(path): Path<String>, headers: HeaderMap) -> Response {
     let Some((file, kind)) = public_type(&path).and_then(|kind| Some((Files::get(&path)?, kind))) else {
         return StatusCode::NOT_FOUND.into_response();
     };
-    let etag = format!("\"{}\"", hex::encode(&file.metadata.sha256_hash()[..16]));
+    // Weak, because the compressed file has the same one.
+    let etag = format!("W/\"{}\"", hex::encode(&file.metadata.sha256_hash()[..16]));
     let known = headers.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == etag.as_bytes());
     let headers = [(header::CONTENT_TYPE, kind.to_owned()), (header::ETAG, etag), (header::CACHE_CONTROL, "no-cache".to_owned())];
     if known { (StatusCode::NOT_MODIFIED, headers).into_response() } else { (headers, file.data.into_owned()).into_response() }
@@ -40,5 +49,44 @@ fn public_type(path: &str) -> Option<&'static str> {
         "png" => Some("image/png"),
         "webmanifest" => Some("application/manifest+json"),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::SESSION_COOKIE;
+    use crate::test_support::with_api;
+    use axum::body::Body;
+    use axum::extract::Request;
+    use tower::ServiceExt;
+
+    async fn load(path: &str, name: header::HeaderName, value: &str) -> Response {
+        let request = Request::builder().uri(path).header(header::COOKIE, format!("{SESSION_COOKIE}=olga")).header(name, value);
+        with_api(Router::new(), &[]).oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn only_files_and_chapters_of_the_manual_are_compressed() {
+        for (path, accepted, status, is_compressed) in [
+            ("/ui/style.css", "gzip, br", 200, true),
+            ("/ui/style.css", "identity", 200, false),
+            ("/help/devices", "gzip", 200, true),
+            ("/help/unknown", "gzip", 404, false),
+            ("/help?search=door", "gzip", 200, false),
+            ("/style", "gzip", 200, false),
+        ] {
+            let response = load(path, header::ACCEPT_ENCODING, accepted).await;
+            assert_eq!(response.status(), status, "{path}");
+            assert_eq!(response.headers().contains_key(header::CONTENT_ENCODING), is_compressed, "{path} with {accepted}");
+            assert!(response.headers().contains_key(header::CONTENT_TYPE), "{path} is empty");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_file_that_the_browser_has_is_not_sent_again() {
+        let first = load("/ui/style.css", header::ACCEPT_ENCODING, "gzip").await;
+        let second = load("/ui/style.css", header::IF_NONE_MATCH, first.headers()[header::ETAG].to_str().unwrap()).await;
+        assert_eq!(second.status(), StatusCode::NOT_MODIFIED);
     }
 }

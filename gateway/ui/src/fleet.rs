@@ -49,7 +49,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .route("/account/password", post(change_password))
         .merge(session::login_routes())
         .merge(help::routes())
-        .route("/ui/{*path}", get(assets::serve))
+        .merge(assets::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
         .layer(middleware::from_fn(browser_security::protect))

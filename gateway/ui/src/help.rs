@@ -11,6 +11,7 @@ use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd, html};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use tower_http::compression::CompressionLayer;
 
 #[derive(rust_embed::RustEmbed)]
 #[folder = "../docs/"]
@@ -22,7 +23,9 @@ const CONTENTS: &str = "README";
 const FOUND_MAX: usize = 50;
 
 pub fn routes() -> Router<Ui> {
-    Router::new().route("/help", get(contents)).route("/help/{*page}", get(show))
+    // Chapters are the only compressed pages. Others show personal data next to text from the address, such as a search, so their compressed
+    // size could reveal that data (BREACH).
+    Router::new().route("/help", get(contents)).route("/help/{*page}", get(show).layer(CompressionLayer::new()))
 }
 
 #[derive(Deserialize)]

@@ -103,7 +103,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(visit_import::routes())
         .merge(visits::routes())
         .merge(work_items::routes())
-        .route("/ui/{*path}", get(assets::serve))
+        .merge(assets::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
         .layer(middleware::from_fn(browser_security::protect))
