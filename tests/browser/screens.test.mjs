@@ -28,14 +28,17 @@ before(async () => {
 });
 after(() => demo?.stop());
 
+// Runs in the page: the bytes that were transferred to load it, with headers. Live updates, which use `fetch`, are not part of that.
+function loadedBytes() {
+  const [navigation] = performance.getEntriesByType("navigation");
+  const files = performance.getEntriesByType("resource").filter((file) => file.initiatorType !== "fetch" && file.startTime <= navigation.loadEventStart);
+  return [navigation, ...files].reduce((sum, entry) => sum + entry.transferSize, 0);
+}
+
 async function check(page, path, name) {
-  let size = 0;
-  const count = (response) => response.body().then((body) => (size += body.length), () => {});
-  page.on("response", count);
   const response = await page.open(path);
   assert.ok(response.ok(), `${path}: ${response.status()}`);
-  // Later responses are updates of an open page.
-  page.off("response", count);
+  const size = await page.evaluate(loadedBytes);
   await page.waitForTimeout(300);
   await page.screenshot({ path: `${FOLDER}${name}.png`, fullPage: true });
   // The policy of the pages forbids scripts of others, so axe runs outside of it.
@@ -48,19 +51,27 @@ async function check(page, path, name) {
 }
 
 for (const [view, options] of Object.entries(VIEWS)) {
-  test(`every page: ${view}`, async () => {
+  test(`every page: ${view}`, async (t) => {
     const page = await demo.as("olga", options);
+    // Any page can be the first one that a person opens.
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Network.enable");
+    await devtools.send("Network.setCacheDisabled", { cacheDisabled: true });
     await until("a visit", async () => (await demo.api("/visits")).data.length > 0, 60_000);
     await demo.forceDoor();
     const visit = (await demo.api("/visits")).data[0];
     const violations = [];
+    const sizes = [];
     for (const path of [...PATHS, `/visits/${visit.id}`, `/flows/instances/${visit.id}`]) {
       const name = `${path.slice(1).replace(visit.id, "one").replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}-${view}`;
       const result = await check(page, path, name);
       violations.push(...result.violations);
       const hasPicture = path.includes("edit") || path.includes(visit.id);
-      assert.ok(hasPicture || result.size < PAGE_LEN_MAX, `${path} loads ${result.size} bytes`);
+      if (!hasPicture) sizes.push({ size: result.size, text: `${path} loads ${result.size} bytes` });
     }
+    sizes.sort((one, other) => other.size - one.size);
+    t.diagnostic(sizes.slice(0, 5).map(({ text }) => text).join("; "));
+    violations.push(...sizes.filter(({ size }) => size >= PAGE_LEN_MAX).map(({ text }) => text));
     assert.deepEqual([...violations, ...page.problems], []);
     await page.context().close();
   });
