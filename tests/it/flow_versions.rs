@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use spalla_tests::{Api, Mesh, Node, until};
 
 const COUNT: usize = 3;
+const ONE_TASK: &str = "do: [ { result: { set: { done: true } } } ]";
 
 #[tokio::test]
 async fn instances_keep_their_flow_version() {
@@ -69,13 +70,23 @@ async fn a_flow_can_be_started_at_any_gateway_right_after_its_deploy() {
     mesh.wait_ready().await;
     let leader = mesh.leader().await;
     let follower = (leader + 1) % 3;
-    mesh.isolate(&[follower]);
-    deploy(&mesh.nodes[leader].api, "1.0.0").await;
-    mesh.heal();
-    let start = async |flow: &str| mesh.nodes[follower].api.post("/instances", &json!({ "flow": flow, "input": {} })).await;
-    let started = start("it/pinned").await;
-    assert_eq!(started.status, 200, "{}", started.text);
-    assert_eq!(start("it/other").await.status, 404);
+    let api = mesh.nodes[follower].api.clone();
+    for (name, declared, start) in [
+        ("named", "", json!({ "flow": "it/named" })),
+        ("tagged", "tags: { form: drill }", json!({ "form": "drill" })),
+        ("local", "metadata: { spalla/scope: site }", json!({ "flow": "it/local" })),
+    ] {
+        mesh.isolate(&[follower]);
+        let flow = format!("document: {{ dsl: '1.0.3', namespace: it, name: {name}, version: '1.0.0', {declared} }}\n{ONE_TASK}");
+        let deployed = mesh.nodes[leader].api.apply(&flow).await;
+        assert_eq!(deployed.status, 200, "{}", deployed.text);
+        mesh.heal();
+        let started = api.post("/instances", &start).await;
+        assert_eq!(started.status, 200, "{name}: {}", started.text);
+    }
+    for unknown in [json!({ "flow": "it/other" }), json!({ "form": "other" }), json!({ "flow": "it/local:2.0.0" })] {
+        assert_eq!(api.post("/instances", &unknown).await.status, 404, "{unknown}");
+    }
 }
 
 async fn deploy(api: &Api, version: &str) {

@@ -1,23 +1,23 @@
-//! Flow instances: list, start, show with trace, and the operator actions (cancel, suspend, resume, retry, skip, set-context). Running
+//! Flow instances: list, show with trace, and the operator actions (cancel, suspend, resume, retry, skip, set-context). Running
 //! instances come from the applied state, finished ones from the history database.
 
 use super::group_selection::GroupQuery;
+use super::instance_start::require_start;
 use super::instance_trace::entry_json;
 use super::pagination::{Page, first_sorted};
-use super::{ApiError, App, PAGE_LEN_MAX, flows, propose_to, with_freshness_of};
+use super::{ApiError, App, PAGE_LEN_MAX, propose_to, with_freshness_of};
 use crate::auth::Principal;
 use crate::history::{InstanceFilter, InstanceRow};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_consensus::GroupRef;
+use spalla_shared::engine::Command;
 use spalla_shared::engine::command::{FlowSelector, OperatorAction};
 use spalla_shared::engine::record::InstanceStatus;
 use spalla_shared::engine::state::instance::{Incident, Instance, Position};
-use spalla_shared::engine::{Accepted, Command};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{GroupId, InstanceId, SiteId};
+use spalla_shared::id::{GroupId, InstanceId};
 use spalla_shared::permission::Place;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value as FlowValue;
@@ -198,56 +198,6 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
     Ok(with_freshness_of(&group, data))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewInstance {
-    /// `namespace/name` (the current version) or `namespace/name:version`.
-    #[serde(default)]
-    flow: Option<String>,
-    /// Instead of `flow`: its tag `form`, for example `lockdown`.
-    #[serde(default)]
-    form: Option<String>,
-    #[schema(value_type = Object)]
-    #[serde(default)]
-    input: FlowValue,
-    /// Idempotency key: a repeated key returns the instance that the first request started.
-    key: Option<String>,
-}
-
-/// Starts a flow. A flow with site scope starts at the site of this gateway unless `group` or `site` is given.
-#[utoipa::path(post, path = "/api/v1/instances", request_body = NewInstance,
-    params(("group" = Option<String>, Query, description = "mesh (default) or site:<name>"), ("site" = Option<String>, Query, description = "Site name; short for group=site:<name>")),
-    responses((status = 200, description = "{instance, index}", body = serde_json::Value), (status = 404, description = "No such flow")))]
-pub async fn start(
-    State(app): State<App>,
-    Query(query): Query<GroupQuery>,
-    principal: Principal,
-    Json(new): Json<NewInstance>,
-) -> Result<Json<Value>, ApiError> {
-    let by = principal.actor.clone();
-    let is_form = new.form.is_some();
-    let flow = match (new.flow, new.form) {
-        (Some(flow), None) => parse_selector(&flow)?,
-        (None, Some(form)) => current_with_form(&app, &form)?,
-        _ => return Err(ApiError::invalid("give either `flow` or `form`")),
-    };
-    catch_up_if_unknown(&app, &principal, &flow).await;
-    let default_group = app.group_for_flow(&flow)?;
-    // With a form, people choose the building, also for a flow that runs in the mesh group.
-    let is_in_mesh = is_form && default_group.id().site().is_none();
-    let group = if query.is_empty() || is_in_mesh { default_group } else { app.requested_group(&query)? };
-    require_start(&app, &principal, &group, &flow, &new.input)?;
-    let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
-    let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
-    let command = Command::StartInstance { flow, input: new.input, key: key.into(), by, on_behalf_of };
-    let (receipt, accepted) = propose_to(&group, command).await?;
-    let instance = match accepted {
-        Accepted::Started { instance } => Some(instance),
-        _ => None,
-    };
-    Ok(Json(json!({ "data": { "instance": instance, "index": receipt.index, "group": group.id() } })))
-}
-
 #[derive(Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
@@ -345,72 +295,6 @@ fn finished_item(row: &InstanceRow) -> InstanceItem {
         // History that was copied from another gateway has null where the own one has nothing.
         output: row.output.clone().filter(|output| !output.is_null()),
         problem: row.problem.clone(),
-    }
-}
-
-/// A flow that this gateway does not know may have been deployed at another one a moment ago. Catching up costs a log entry, so only those
-/// who may start flows can cause it.
-async fn catch_up_if_unknown(app: &App, principal: &Principal, flow: &FlowSelector) {
-    let is_needed = {
-        let state = app.group.state().read();
-        let is_selected = |key: &FlowKey| {
-            key.namespace == flow.namespace && key.name == flow.name && flow.version.as_ref().is_none_or(|version| *version == key.version)
-        };
-        let may = |verb| principal.decide(&state, verb, &Place::Anywhere).is_ok();
-        !state.plans.keys().any(is_selected) && [Verb::Start, Verb::Open, Verb::Lockdown].into_iter().any(may)
-    };
-    if is_needed && !app.group.current_leadership().is_self {
-        crate::deploy::catch_up(&app.group).await;
-    }
-}
-
-/// Requires what the flow needs to be started with `input`. A flow that opens or locks doors needs it at every site that the input names.
-fn require_start(app: &App, principal: &Principal, group: &GroupRef, flow: &FlowSelector, input: &FlowValue) -> Result<(), ApiError> {
-    let permission = {
-        let state = group.state().read();
-        let versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
-        // The version that starts is chosen later, so the strictest permission of all versions is required.
-        versions.map(|(_, plan)| plan.permission).max()
-    };
-    let Some(verb) = permission else {
-        let title = format!("{}/{}", flow.namespace, flow.name);
-        return Err(ApiError::not_found(format!("no flow `{title}` is deployed; if it was deployed just now, try again in a moment")));
-    };
-    if let Some(site) = group.id().site() {
-        return principal.require(app, verb, &Place::Site(site));
-    }
-    if verb == Verb::Start {
-        return principal.require(app, verb, &Place::Anywhere);
-    }
-    let text = |key: &str| input.get(key).and_then(FlowValue::as_str);
-    let of_devices = ["device", "door"].into_iter().filter_map(text).map(|device| device.split_once('/').map_or(device, |(site, _)| site));
-    let sites: BTreeSet<SiteId> = text("site").into_iter().chain(of_devices).map(SiteId::new).collect();
-    if sites.is_empty() {
-        return principal.require(app, verb, &Place::Everywhere);
-    }
-    sites.into_iter().try_for_each(|site| principal.require(app, verb, &Place::Site(site)))
-}
-
-/// The enabled flow with this value of the tag `form`.
-fn current_with_form(app: &App, form: &str) -> Result<FlowSelector, ApiError> {
-    let current = app.group.state().read().current_flows.clone();
-    let flow = flows::with_form(app, form).into_iter().find(|flow| current.contains(flow));
-    let FlowKey { namespace, name, .. } =
-        flow.ok_or_else(|| ApiError::not_found(format!("no enabled flow has the tag `form: {form}`; apply one, e.g. from the library")))?;
-    Ok(FlowSelector { namespace, name, version: None })
-}
-
-/// Parses `namespace/name[:version]`.
-fn parse_selector(text: &str) -> Result<FlowSelector, ApiError> {
-    let (path, version) = match text.split_once(':') {
-        Some((path, version)) => (path, Some(version.into())),
-        None => (text, None),
-    };
-    match path.split_once('/') {
-        Some((namespace, name)) if !namespace.is_empty() && !name.is_empty() => {
-            Ok(FlowSelector { namespace: namespace.into(), name: name.into(), version })
-        }
-        _ => Err(ApiError::invalid(format!("invalid flow `{text}`; use NAMESPACE/NAME or NAMESPACE/NAME:VERSION, e.g. `spalla/visitor`"))),
     }
 }
 

@@ -32,6 +32,7 @@ mod flow_tests;
 mod flows;
 mod group_selection;
 mod history;
+mod instance_start;
 mod instance_trace;
 mod instances;
 pub mod live_feed;
@@ -163,7 +164,7 @@ pub fn router(app: App) -> Router {
         .route("/flows/{namespace}/{name}/{version}", delete(flows::remove))
         .route("/flows/{namespace}/{name}/{version}/diagram", get(diagrams::flow))
         .route("/flows/{namespace}/{name}/{version}/{action}", post(flows::set_enabled))
-        .route("/instances", get(instances::list).post(instances::start))
+        .route("/instances", get(instances::list).post(instance_start::start))
         .route("/instances/{id}", get(instances::show))
         .route("/instances/{id}/diagram", get(diagrams::instance))
         .route("/instances/{id}/timeline", get(diagrams::timeline))

@@ -54,7 +54,7 @@ use utoipa::OpenApi;
         super::diagrams::flow,
         super::instances::list,
         super::instances::show,
-        super::instances::start,
+        super::instance_start::start,
         super::instances::operate,
         super::diagrams::instance,
         super::diagrams::timeline,
