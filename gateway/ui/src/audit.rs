@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 pub const TERMS_MAX: usize = 8;
 pub const TEXTS_MAX: usize = 50;
 
-/// Records on one page.
-const PAGE_LEN: usize = 100;
+/// Records on one page. Each one adds about 700 bytes, and a page should stay below 100 KB.
+const PAGE_LEN: usize = 50;
 /// People, visits and devices whose names replace their ids.
 const NAMES_MAX: usize = 1_000;
 
