@@ -81,12 +81,12 @@ async fn acknowledged_messages_survive_sigkill_and_are_delivered_once() {
         assert_eq!(present, round > 0, "session present for the publisher, round {round}");
         // Several messages at once, so that the kill interrupts some of them at every stage.
         for burst in 0..20 {
+            publisher.publish(1, &format!("kept/{round}"), 0, &burst.to_string().into_bytes()).await;
             let first = next;
             for _ in 0..8 {
                 publisher.publish(2, "work/1", (next % 60_000 + 1) as u16, &next.to_be_bytes()).await;
                 next += 1;
             }
-            publisher.publish(1, &format!("kept/{round}"), 0, &burst.to_string().into_bytes()).await;
             if burst == 19 {
                 break;
             }
