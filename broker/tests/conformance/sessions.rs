@@ -59,8 +59,10 @@ async fn session_is_resumed_until_a_clean_start_ends_it() {
         wire.end().await;
         let (mut wire, present) = Wire::join_with(&broker, version, "s", RESUME, 100).await;
         assert!(!present, "v5 [MQTT-4.1.0-2] a session with expiry interval 0 ends with its connection");
+        wire.subscribe("last", 0).await;
         wire.publish(0, "t", 0, b"x").await;
-        wire.expect_nothing("v3.1.1 [MQTT-3.1.2-6] the subscriptions end with the session").await;
+        wire.publish(0, "last", 0, b"x").await;
+        wire.expect_publish(0, "last", 0, b"x", "v3.1.1 [MQTT-3.1.2-6] the subscriptions end with the session").await;
         wire.end().await;
         Wire::join(&broker, version, "s").await.end().await;
     }

@@ -16,7 +16,8 @@ async fn suback_and_unsuback_have_one_code_per_filter_in_order() {
         let codes: &[u8] = if version == 5 { &[0, 0x11, 0] } else { &[] };
         let statement = "v3.1.1 [MQTT-3.10.4-4], v3.1.1 [MQTT-3.10.4-5], v3.1.1 [MQTT-3.10.4-6], v5 [MQTT-3.10.4-4], v5 [MQTT-3.10.4-5], v5 [MQTT-3.10.4-6], v5 [MQTT-3.11.3-1]";
         wire.expect(&packet(0xB0, &[&[0x12, 0x35], none, codes]), statement).await;
-        for topic in ["a", "b", "c"] {
+        // Messages keep their order, so the others have been routed when the last one arrives.
+        for topic in ["a", "c", "b"] {
             wire.publish(0, topic, 0, b"x").await;
         }
         wire.expect_publish(
@@ -102,9 +103,11 @@ async fn no_local_excludes_the_publisher() {
     let broker = broker().await;
     let mut wire = Wire::join(&broker, 5, "wire").await;
     wire.subscribe("t", 4).await;
-    wire.publish(0, "t", 0, b"own").await;
-    wire.expect_nothing("v5 [MQTT-3.8.3-3] No Local excludes the client's own messages").await;
     let mut other = Wire::join(&broker, 5, "other").await;
+    other.subscribe("t", 0).await;
+    wire.publish(0, "t", 0, b"own").await;
+    other.expect_publish(0, "t", 0, b"own", "the message has been routed").await;
+    wire.expect_nothing("v5 [MQTT-3.8.3-3] No Local excludes the client's own messages").await;
     other.publish(0, "t", 0, b"other's").await;
     wire.expect_publish(0, "t", 0, b"other's", "v5 [MQTT-3.8.3-3] messages of other clients are delivered").await;
 }

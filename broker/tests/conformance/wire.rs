@@ -151,7 +151,7 @@ impl Wire {
         self.expect_end(statement).await;
     }
 
-    /// Expects no packet: the response to a ping must be the next one.
+    /// Expects no packet: the response to a ping must be the next one. A ping can overtake a message that is still being routed.
     pub async fn expect_nothing(&mut self, statement: &str) {
         self.send(b"\xC0\x00").await;
         self.expect(b"\xD0\x00", statement).await;
