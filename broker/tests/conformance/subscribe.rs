@@ -142,6 +142,8 @@ async fn shared_subscription_delivers_each_message_to_one_member() {
         wire.expect_nothing("v5 [MQTT-4.8.2-3] no further copies").await;
     }
     one.end().await;
+    // The socket closes a moment before the session ends. A clean start is acknowledged only after that.
+    Wire::join(&broker, 4, "one").await.end().await;
     publisher.publish(2, "w/1", 6, &[6]).await;
     two.expect_publish(2, "w/1", 3, &[6], "the remaining member receives the message").await;
 }
