@@ -74,13 +74,7 @@ impl App {
 
     /// The group in which a flow starts: the mesh group, or the group of this gateway's site for a flow with site scope.
     pub(super) fn group_for_flow(&self, flow: &FlowSelector) -> Result<GroupRef, ApiError> {
-        let has_site_scope = {
-            let state = self.group.state().read();
-            let versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
-            let mut selected =
-                versions.filter(|(key, _)| flow.version.as_ref().map_or_else(|| state.current_flows.contains(*key), |v| key.version == *v));
-            selected.any(|(_, plan)| plan.scope == Scope::Site)
-        };
+        let has_site_scope = scope_of(&self.group, flow) == Some(Scope::Site);
         if has_site_scope { self.local_group(&GroupId::of_site(&self.config.site)) } else { Ok(self.group.clone()) }
     }
 
@@ -108,4 +102,13 @@ impl App {
         };
         self.local_groups().iter().map(summary).collect()
     }
+}
+
+/// The scope of the selected version of a flow, or else of its current one. `None` if the group does not have that version.
+pub(super) fn scope_of(group: &GroupRef, flow: &FlowSelector) -> Option<Scope> {
+    let state = group.state().read();
+    let mut versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
+    let selected =
+        versions.find(|(key, _)| flow.version.as_ref().map_or_else(|| state.current_flows.contains(*key), |v| key.version == *v));
+    selected.map(|(_, plan)| plan.scope)
 }

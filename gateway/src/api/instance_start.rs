@@ -1,6 +1,6 @@
 //! Starts a flow instance: finds the flow and the group in which it runs, and checks the permission.
 
-use super::group_selection::GroupQuery;
+use super::group_selection::{GroupQuery, scope_of};
 use super::{ApiError, App, flows, propose_to};
 use crate::auth::Principal;
 use axum::Json;
@@ -18,7 +18,7 @@ use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long a start waits for a site group to receive a flow that the mesh group has.
+/// How long a start waits for a site group to receive a flow that the mesh group has. Leaves time for an election and a retry.
 const MIRROR_TIME_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Deserialize, utoipa::ToSchema)]
@@ -52,17 +52,18 @@ pub async fn start(
     let flow = match (new.flow, new.form) {
         (Some(flow), None) => {
             let flow = parse_selector(&flow)?;
-            if !has_flow(&app.group, &flow) {
+            if scope_of(&app.group, &flow).is_none() {
                 catch_up(&app, &principal).await;
             }
             flow
         }
-        (None, Some(form)) => {
-            if current_with_form(&app, &form).is_err() {
+        (None, Some(form)) => match current_with_form(&app, &form) {
+            Ok(flow) => flow,
+            Err(_) => {
                 catch_up(&app, &principal).await;
+                current_with_form(&app, &form)?
             }
-            current_with_form(&app, &form)?
-        }
+        },
         _ => return Err(ApiError::invalid("give either `flow` or `form`")),
     };
     let default_group = app.group_for_flow(&flow)?;
@@ -73,7 +74,7 @@ pub async fn start(
     if is_site_flow {
         // Returns at once, except in the moment after a deploy.
         let mut applied = group.applied();
-        drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| has_flow(&group, &flow))).await);
+        drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| scope_of(&group, &flow).is_some())).await);
     }
     require_start(&app, &principal, &group, &flow, &new.input)?;
     let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
@@ -85,13 +86,6 @@ pub async fn start(
         _ => None,
     };
     Ok(Json(json!({ "data": { "instance": instance, "index": receipt.index, "group": group.id() } })))
-}
-
-/// Whether the group has the selected version, or else a current one.
-fn has_flow(group: &GroupRef, flow: &FlowSelector) -> bool {
-    let state = group.state().read();
-    let mut versions = state.plans.keys().filter(|key| key.namespace == flow.namespace && key.name == flow.name);
-    versions.any(|key| flow.version.as_ref().map_or_else(|| state.current_flows.contains(key), |version| *version == key.version))
 }
 
 /// A flow that this gateway does not know may have been deployed at another one a moment ago. Catching up costs a log entry, so only those
