@@ -21,7 +21,7 @@ use crate::value::Value;
 /// The version at the start of every log. Never changes: an old log must replay to the same state.
 pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
-pub const VERSION: u32 = 2;
+pub const VERSION: u32 = 3;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
 pub const EMERGENCIES: u32 = 2;
 /// The command `RevokeSigningKeys`.
