@@ -329,7 +329,7 @@ pub struct Notify {
     /// File with the secret that signs these requests, 24 to 64 bytes in base64. The signature follows Standard Webhooks.
     #[serde(default)]
     pub secret_file: Option<PathBuf>,
-    /// Sends messages to everybody with an e-mail address. The webhook gets the others.
+    /// Sends messages to everybody with an e-mail address, in place of the mail server of the mesh. The webhook gets the others.
     #[serde(default)]
     pub mail: Option<Mail>,
 }

@@ -30,6 +30,8 @@ pub mod deploy;
 mod disk_alarm;
 mod file_replacement;
 mod latency;
+pub mod mail_server;
+pub mod mesh_secrets;
 pub mod metric;
 mod notification_webhook;
 mod open_file_limit;

@@ -55,6 +55,7 @@ pub fn references(state: &State, resource: &ResourceKey) -> Vec<String> {
                 state.webhooks.get(name).into_iter().flat_map(|hook| hook.events.iter().map(|event| event.kind.clone())).collect();
             Box::new(move |key, text| key == "type" && types.contains(text))
         }
+        ResourceKind::Organisation => return found,
         ResourceKind::Profile | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Connector => return found,
     };
     let flows = used_flows(state).into_iter().filter_map(|key| Some((key, state.flows.get(key)?)));
@@ -136,6 +137,7 @@ fn declared_references(state: &State, resource: &ResourceKey) -> Vec<String> {
             found.extend(policies_naming(state, &format!("role:{name}")));
         }
         ResourceKind::Site => found.extend(site_references(state, name)),
+        ResourceKind::Organisation => {}
         ResourceKind::Pool | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Webhook | ResourceKind::Connection => {}
     }
     found

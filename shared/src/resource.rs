@@ -4,6 +4,8 @@
 mod cards;
 mod egress;
 mod key;
+mod organisation;
+mod picture;
 pub mod policy;
 mod read;
 
@@ -22,6 +24,8 @@ use std::sync::Arc;
 pub use cards::check_cards;
 pub use egress::egress_warning;
 pub use key::{ResourceKey, ResourceKind};
+pub use organisation::{LOGO_SIZE_MAX, MailEncryption, MailServer, Organisation, SettingError, VISITS_KEPT_DAYS_DEFAULT};
+pub use picture::Picture;
 pub use policy::Policy;
 pub(crate) use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
@@ -37,6 +41,7 @@ pub enum Resource {
     Person(Person),
     Client(Client),
     Site(Site),
+    Organisation(Organisation),
     Role(Role),
     Policy(Policy),
     Webhook(Webhook),
@@ -230,12 +235,30 @@ pub struct Site {
     /// IANA name.
     #[serde(default = "utc")]
     pub time_zone: Arc<str>,
+    /// The postal address, in several lines. A declaration without it keeps the current one; an empty one removes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<Arc<str>>,
     /// The floor plans, lowest floor first. A declaration without them keeps the current ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub floors: Option<Vec<Floor>>,
     /// The rules of the time zone. The gateway that declares the site adds them; files never contain them.
     #[serde(default)]
     pub rules: Arc<TimeZoneRules>,
+}
+
+impl Site {
+    /// Characters of an address: it must fit on a pass.
+    pub const ADDRESS_LEN_MAX: usize = 500;
+
+    /// A site with a time zone and nothing else.
+    pub fn new(name: impl Into<Arc<str>>, time_zone: impl Into<Arc<str>>) -> Self {
+        Self { name: name.into(), title: "".into(), time_zone: time_zone.into(), address: None, floors: None, rules: Arc::default() }
+    }
+
+    /// The lines of the address that are not empty.
+    pub fn address_lines(&self) -> impl Iterator<Item = &str> {
+        self.address.as_deref().unwrap_or_default().lines().map(str::trim).filter(|line| !line.is_empty())
+    }
 }
 
 /// The plan of a floor, with its doors.
@@ -377,6 +400,7 @@ impl Resource {
             Self::Person(person) => ("person", person.id.to_string()),
             Self::Client(client) => ("client", client.name.to_string()),
             Self::Site(site) => ("site", site.name.to_string()),
+            Self::Organisation(_) => ("organisation", Organisation::NAME.to_owned()),
             Self::Role(role) => ("role", role.name.to_string()),
             Self::Policy(policy) => ("policy", policy.name.to_string()),
             Self::Webhook(webhook) => ("webhook", webhook.name.to_string()),

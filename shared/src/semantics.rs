@@ -46,6 +46,8 @@ pub const SEPARATE_KEY_LIMITS: u32 = 2;
 pub const LARGE_MESHES: u32 = 2;
 /// The command `SkipEntry`.
 pub const SKIPPED_ENTRIES: u32 = 2;
+/// The command `Secret`.
+pub const MESH_SECRETS: u32 = 3;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -61,10 +63,12 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("device", "watched_by", 2),
     ("flow", "grant=urn:ietf:params:oauth:grant-type:jwt-bearer", 2),
     ("function", "visit.update*", 2),
+    ("organisation", "*", 3),
     ("person", "active", 2),
     ("person", "certificates", 2),
     ("policy", "*", 2),
     ("role", "allows=passes", 2),
+    ("site", "address", 3),
     ("site", "floors", 2),
     ("site", "picture", 2),
     ("site", "places", 2),

@@ -126,6 +126,7 @@ fn check_alone(resource: &Resource) -> Result<u32, String> {
         }
         Resource::Role(role) if role.name.is_empty() => return Err("a role needs a name".into()),
         Resource::Role(_) => {}
+        Resource::Organisation(organisation) => organisation.check().map_err(|error| error.to_string())?,
         Resource::Site(site) if is_level(&site.name) => {
             time_zone::resolve(&site.time_zone, Timestamp::default()).map_err(|unknown| unknown.to_string())?;
         }

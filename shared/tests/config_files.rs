@@ -100,6 +100,7 @@ fn resources_refer_only_to_declared_resources() {
             Resource::Flow(_)
             | Resource::Client(_)
             | Resource::Connection(_)
+            | Resource::Organisation(_)
             | Resource::Connector(_)
             | Resource::Policy(_)
             | Resource::Role(_)

@@ -28,6 +28,7 @@ mod isolated_site;
 mod listeners;
 mod membership;
 mod mesh;
+mod mesh_settings;
 mod monitoring;
 mod muster;
 mod no_quorum;

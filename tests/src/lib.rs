@@ -15,6 +15,7 @@ pub mod mosquitto;
 pub mod node;
 pub mod postgres;
 pub mod raw_client;
+pub mod smtp_server;
 pub mod stats;
 pub mod tools;
 pub mod wait;

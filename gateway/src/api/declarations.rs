@@ -22,7 +22,7 @@ use spalla_shared::verb::Verb;
 
 /// One declared resource as a document for `apply`, without its password. The header `ETag` contains its version.
 #[utoipa::path(get, path = "/api/v1/resources/{kind}/{name}",
-    params(("kind" = String, Path, description = "flow, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
+    params(("kind" = String, Path, description = "flow, profile, device, pool, area, person, role, policy, client, site, organisation, webhook, connector or connection"),
         ("name" = String, Path, description = "Name or id; write `/` as `%2F`: `hq%2Fdoor-1`, `spalla%2Fvisitor:1.0.0`")),
     responses((status = 200, description = "The resource, with its version in the header `ETag`", body = serde_json::Value)))]
 pub async fn show(
@@ -33,6 +33,7 @@ pub async fn show(
     // The same permissions as for `/devices/{site}/{name}`, `/clients/{name}` and `/webhooks`.
     match kind.as_str() {
         "device" => principal.require(&app, Verb::View, &Place::Site(DeviceId::new(&name).site()))?,
+        "organisation" => principal.require(&app, Verb::Mesh, &Place::Everywhere)?,
         "person" => principal.require(&app, Verb::People, &Place::Anywhere)?,
         "client" | "webhook" | "connection" | "connector" => principal.require(&app, Verb::Connections, &Place::Everywhere)?,
         _ => {}
@@ -94,14 +95,16 @@ pub(super) fn differing(state: &engine::State, resources: &[Resource]) -> Vec<St
     for resource in resources {
         let ((kind, name), mut wanted) = (resource.kind_and_name(), to_document(resource));
         // What a file leaves out here stays as it is.
-        let kept = match resource {
-            Resource::Person(_) => "active",
-            Resource::Site(_) => "floors",
-            _ => "",
+        let kept: &[&str] = match resource {
+            Resource::Person(_) => &["active"],
+            Resource::Site(_) => &["address", "floors"],
+            _ => &[],
         };
         let declared = document(state, kind, &name);
-        if let Some(value) = declared.as_ref().and_then(|declared| declared.get(kept)).filter(|_| wanted.get(kept).is_none()) {
-            wanted[kept] = value.clone();
+        for key in kept {
+            if let Some(value) = declared.as_ref().and_then(|declared| declared.get(key)).filter(|_| wanted.get(key).is_none()) {
+                wanted[key] = value.clone();
+            }
         }
         if declared != Some(wanted) {
             differing.push(format!("{kind} {name}"));

@@ -37,9 +37,11 @@ mod instance_trace;
 mod instances;
 pub mod live_feed;
 mod machine_logins;
+mod mail;
 mod mesh;
 mod muster;
 mod openapi;
+mod organisation;
 mod pagination;
 mod passkeys;
 mod passwords;
@@ -47,6 +49,7 @@ mod pending_changes;
 mod people;
 mod permissions;
 mod personal_data;
+mod pictures;
 mod policies;
 pub mod remote_devices;
 mod request_span;
@@ -58,6 +61,7 @@ mod server;
 mod service_clients;
 mod sessions;
 mod single_sign_on;
+mod sites;
 mod status;
 mod tokens;
 mod trusted_hosts;
@@ -81,7 +85,7 @@ use crate::members::Members;
 use crate::tls_reload::TlsReloader;
 use crate::ui;
 use axum::extract::DefaultBodyLimit;
-use axum::routing::{delete, get, post};
+use axum::routing::{delete, get, post, put};
 use axum::{Json, Router, middleware};
 use serde_json::{Value, json};
 use spalla_consensus::{Freshness, GroupRef, Receipt};
@@ -187,6 +191,11 @@ pub fn router(app: App) -> Router {
         .route("/devices/{site}/{name}/check", get(commissioning::check).post(commissioning::record))
         .route("/devices/{site}/{name}/still", get(cameras::still))
         .route("/devices/{site}/{name}/{action}", post(devices::operate))
+        .route("/organisation", get(organisation::show).post(organisation::change))
+        .route("/organisation/logo", put(organisation::set_logo).delete(organisation::remove_logo))
+        .route("/mail", get(mail::show).put(mail::set).delete(mail::remove))
+        .route("/mail/test", post(mail::test))
+        .route("/sites/{site}", get(sites::show).post(sites::change))
         .route("/sites/{site}/floors", get(floors::list))
         .route("/sites/{site}/floors/{number}/picture", get(floors::picture))
         .route("/clients", get(service_clients::list).post(service_clients::add))
@@ -239,6 +248,8 @@ pub fn router(app: App) -> Router {
         .nest("/api/v1", authenticated)
         .nest("/scim/v2", scim::routes().layer(middleware::from_fn_with_state(app.clone(), auth::authorize)))
         .route("/api/v1/openapi.json", get(openapi::document))
+        .route("/api/v1/organisation/brand", get(organisation::brand))
+        .route("/api/v1/organisation/logo", get(organisation::logo))
         .route("/api/v1/login", get(single_sign_on::ways).post(sessions::login))
         .route("/api/v1/login/passkey", post(passkeys::log_in))
         .route("/api/v1/login/passkey/options", post(passkeys::login_options))
@@ -276,6 +287,33 @@ pub fn limit_bodies(routes: Router) -> Router {
         .layer(DefaultBodyLimit::max(BODY_SIZE_MAX))
         .layer(middleware::from_fn(error::reject_oversized_body))
         .layer(middleware::from_fn(body_timeout::limit))
+}
+
+/// The typed body of a read.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+pub struct Read<T> {
+    data: T,
+    #[schema(value_type = Object)]
+    freshness: Freshness,
+}
+
+/// The typed body of the response to a write.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+pub struct Changed<T> {
+    data: T,
+}
+
+impl<T> Read<T> {
+    /// `data` is from the mesh group.
+    fn json(app: &App, data: T) -> Json<Self> {
+        Json(Self { data, freshness: app.group.freshness() })
+    }
+}
+
+impl<T> Changed<T> {
+    fn json(data: T) -> Json<Self> {
+        Json(Self { data })
+    }
 }
 
 /// The body of every read: `{data, freshness}`.

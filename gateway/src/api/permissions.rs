@@ -21,6 +21,7 @@ impl Principal {
                 .try_for_each(|site| self.require_in(app, state, Verb::Devices, &Place::Site(site))),
             Resource::Site(site) => self.require_in(app, state, Verb::Devices, &Place::Site(SiteId::new(&site.name))),
             Resource::Profile(_) | Resource::Pool(_) | Resource::Area(_) => everywhere(Verb::Devices),
+            Resource::Organisation(_) => everywhere(Verb::Mesh),
             Resource::Flow(_) => everywhere(Verb::Flows),
             // Policies limit flows, so the authors of flows cannot change them.
             Resource::Policy(_) => everywhere(Verb::People),

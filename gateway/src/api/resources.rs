@@ -6,6 +6,7 @@ use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use crate::connector_library;
+use crate::effects::check_sender;
 use crate::home_assistant_templates;
 use crate::secrets::SecretFolder;
 use axum::Json;
@@ -22,12 +23,11 @@ use spalla_shared::id::DeviceId;
 use spalla_shared::permission::Place;
 use spalla_shared::policy_impact;
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{self, Person, Resource};
+use spalla_shared::resource::{self, MailServer, Person, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::validation::Deployment;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 #[derive(Deserialize)]
 pub struct ApplyQuery {
@@ -77,6 +77,7 @@ pub async fn apply(
             home_assistant_templates::check_profile(profile).map_err(ApiError::invalid)?;
         }
     }
+    let lost_password = complete_organisation(&app.group.state().read(), &mut resources)?;
     let secrets = check_secrets(&app, &resources).await?;
     let declared: Vec<String> = resources
         .iter()
@@ -87,6 +88,7 @@ pub async fn apply(
         .collect();
     let policies = policy_findings(&app.group.state().read(), &resources);
     let mut findings = missing_names(&app, &resources);
+    findings.extend(lost_password);
     if query.dry_run {
         // Compiles the flows, which must not happen while the state is locked.
         let deployment = Deployment::check(resources.clone())?;
@@ -128,6 +130,19 @@ pub async fn apply(
         "policies": policies, "pending": deployed.pending,
         "index": deployed.index,
     } })))
+}
+
+/// Adds the current settings that a declared organisation leaves out: people set them in the browser. Returns a finding if the mail server
+/// will have no password.
+fn complete_organisation(state: &engine::State, resources: &mut [Resource]) -> Result<Option<String>, ApiError> {
+    let found = resources.iter_mut().find_map(|resource| if let Resource::Organisation(one) = resource { Some(one) } else { None });
+    let Some(organisation) = found else { return Ok(None) };
+    *organisation = organisation.clone().or(&state.organisation.clone().unwrap_or_default());
+    let Some(server) = &organisation.mail else { return Ok(None) };
+    check_sender(server).map_err(|error| ApiError::invalid(format!("organisation: {error}")))?;
+    let stored = state.secrets.stored.get(MailServer::SECRET).map(|stored| &*stored.sealed.destination);
+    let is_missing = server.destination().is_some_and(|destination| stored != Some(&destination));
+    Ok(is_missing.then(|| format!("no password is stored for the mail server {}; enter it with `spalla mail set --password`", server.host)))
 }
 
 /// The device events and roles that the flows among `resources` name, and that the mesh will not have.
@@ -196,15 +211,13 @@ pub async fn list(State(app): State<App>, principal: Principal) -> Json<Value> {
 
 /// The declared sites, and those with gateways. `time_zone` and `local_time` are null for a site that is not declared.
 fn sites(state: &engine::State, now: Timestamp) -> Vec<Value> {
-    let names: BTreeSet<Arc<str>> =
-        state.sites.keys().cloned().chain(state.nodes.values().map(|node| Arc::from(node.site.as_str()))).collect();
-    let to_json = |name: Arc<str>| match state.sites.get(&name) {
+    let to_json = |name: &str| match state.sites.get(name) {
         Some(site) => json!({
             "name": name, "title": site.title, "time_zone": site.time_zone, "local_time": site.rules.to_wall(now).to_iso8601(),
         }),
         None => json!({ "name": name, "title": null, "time_zone": null, "local_time": null }),
     };
-    names.into_iter().map(to_json).collect()
+    super::sites::names(state).into_iter().map(to_json).collect()
 }
 
 /// `all`: with contact data and card numbers, which are enough to copy simple cards.

@@ -115,6 +115,17 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::POST, "/devices/{site}/{name}/check", Needs(Verb::Devices, Scope::Site)),
     // For the people who decide whether a door is opened.
     (Method::GET, "/devices/{site}/{name}/still", Needs(Verb::Open, Scope::Site)),
+    (Method::GET, "/organisation", Needs(Verb::View, Scope::Any)),
+    (Method::POST, "/organisation", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::PUT, "/organisation/logo", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::DELETE, "/organisation/logo", Needs(Verb::Mesh, Scope::Mesh)),
+    // Whoever chooses the mail server can read the links with which people log in and approve.
+    (Method::GET, "/mail", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::PUT, "/mail", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::DELETE, "/mail", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::POST, "/mail/test", Needs(Verb::Mesh, Scope::Mesh)),
+    (Method::GET, "/sites/{site}", Needs(Verb::View, Scope::Site)),
+    (Method::POST, "/sites/{site}", Needs(Verb::Devices, Scope::Site)),
     (Method::GET, "/sites/{site}/floors", Needs(Verb::View, Scope::Site)),
     (Method::GET, "/sites/{site}/floors/{number}/picture", Needs(Verb::View, Scope::Site)),
     (Method::POST, "/devices/{site}/{name}/{action}", Needs(Verb::Devices, Scope::Site)),
@@ -183,7 +194,8 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// Authenticated in another way, or public.
-    const PUBLIC: [&str; 15] = [
+    const PUBLIC: [&str; 16] = [
+        "/api/v1/organisation/brand",
         "/api/v1/links/{token}",
         "/api/v1/passes/{token}",
         "/api/v1/login",
@@ -215,7 +227,8 @@ mod tests {
         let mut documented = BTreeSet::new();
         for (path, operations) in document["paths"].as_object().unwrap() {
             for method in operations.as_object().unwrap().keys().filter(|key| ["get", "post", "put", "delete"].contains(&key.as_str())) {
-                if !PUBLIC.contains(&path.as_str()) {
+                let is_public_read = method == "get" && path == "/api/v1/organisation/logo";
+                if !PUBLIC.contains(&path.as_str()) && !is_public_read {
                     documented.insert((method.to_uppercase(), path.clone()));
                 }
             }

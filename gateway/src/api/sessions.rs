@@ -100,7 +100,7 @@ pub async fn logout(State(app): State<App>, principal: Principal, Query(query): 
 
 /// The caller, with their roles and permissions, and the buildings.
 #[utoipa::path(get, path = "/api/v1/whoami", responses((status = 200,
-    description = "{actor, person, name, roles, permissions, expires_at, open_work_items, organisation, mesh, site, sites, lockdowns, open_alarms}", body = serde_json::Value)))]
+    description = "{actor, person, name, roles, permissions, expires_at, open_work_items, brand, organisation, mesh, site, sites, lockdowns, open_alarms}", body = serde_json::Value)))]
 pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value> {
     let lockdowns = lockdowns(&app);
     let open_alarms = open_alarms(&app);
@@ -113,6 +113,7 @@ pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value>
     Json(json!({ "data": {
         "actor": principal.actor, "person": principal.person(), "name": person.map(|person| &person.name),
         "roles": person.map(|person| &person.roles), "permissions": permissions, "expires_at": expires_at,
+        "brand": super::organisation::Brand::of(&state),
         "organisation": app.config.organisation, "mesh": app.config.mesh, "site": app.config.site, "sites": sites(&state, &local),
         "lockdowns": lockdowns, "open_alarms": open_alarms, "open_work_items": open_work_items,
     }}))

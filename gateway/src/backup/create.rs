@@ -1,7 +1,7 @@
 //! Creates a backup of all groups and the history of this gateway, while it runs.
 
 use super::BackupError;
-use super::file::{BackupFile, ERASURES, FORMAT, GroupEntry, Manifest, Part};
+use super::file::{BackupFile, ERASURES, FORMAT, GroupEntry, Manifest, Part, SECRETS};
 use super::restore::check_history;
 use crate::config::Config;
 use crate::disk::disk_space;
@@ -57,10 +57,11 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     // A restore of an older backup erases these people again.
     let mesh = snapshots.iter().find(|snapshot| snapshot.group == GroupId::mesh());
     if let Some(mesh) = mesh.filter(|mesh| !mesh.state.erasures.is_empty()) {
-        let file = path.with_file_name(ERASURES);
-        let list = serde_json::to_vec(&mesh.state.erasures).map_err(|error| BackupError::Failed(error.to_string()))?;
-        std::fs::write(&file, list).map_err(|error| BackupError::File { path: file.clone(), error })?;
-        files.push((ERASURES.to_owned(), file));
+        files.push(write_part(path, ERASURES, &mesh.state.erasures)?);
+    }
+    // A restore checks that it can decrypt them before it writes anything.
+    if let Some(mesh) = mesh.filter(|mesh| !mesh.state.secrets.stored.is_empty()) {
+        files.push(write_part(path, SECRETS, &mesh.state.secrets.stored)?);
     }
     let mut parts = Vec::with_capacity(files.len());
     for (name, file) in &files {
@@ -94,6 +95,14 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     }
     let paths: Vec<&Path> = files.iter().map(|(_, file)| file.as_path()).collect();
     BackupFile::write(path, &manifest, &paths, &keys)
+}
+
+/// Writes JSON into a file next to `backup`. Returns the name of the part and the file.
+fn write_part(backup: &Path, name: &str, content: &impl serde::Serialize) -> Result<(String, PathBuf), BackupError> {
+    let file = backup.with_file_name(name);
+    let json = serde_json::to_vec(content).map_err(|error| BackupError::Failed(error.to_string()))?;
+    std::fs::write(&file, json).map_err(|error| BackupError::File { path: file.clone(), error })?;
+    Ok((name.to_owned(), file))
 }
 
 /// Disk space needed to create a backup: each part is stored as a file of its own, and again in the backup file.

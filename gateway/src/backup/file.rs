@@ -20,6 +20,8 @@ const MAGIC: &[u8; 8] = b"SPALLABK";
 pub const FORMAT: u32 = 1;
 /// The part with the list of people who were erased, if there are any. JSON.
 pub const ERASURES: &str = "erasures";
+/// Name of the part with the encrypted secrets of the mesh.
+pub const SECRETS: &str = "secrets";
 /// Newer backups that are opened to find the newest list.
 const NEWER_MAX: usize = 3;
 /// The manifest lists the parts, with some hundred bytes each.

@@ -1,6 +1,6 @@
 //! Backup and restore of a mesh in one file, and recovery from the data folder of the last gateway. A backup is verified after it is
 //! downloaded from a gateway's API, and again before it is restored. It contains no secrets from the configuration, but it contains
-//! password hashes. A gateway with public keys in its configuration verifies and encrypts the backup itself.
+//! password hashes, and the encrypted secrets of the mesh. A gateway with public keys in its configuration verifies and encrypts the backup itself.
 //!
 //! ```text
 //! api: snapshots of all groups + history at the same moment -> create -> file
@@ -12,11 +12,13 @@ mod create;
 mod encryption;
 mod file;
 mod restore;
+mod secrets;
 
 pub use create::{create, remove_leftovers};
 pub use encryption::{is_encrypted, parse_public_key};
 pub use file::{BackupFile, GroupEntry, Manifest};
 pub use restore::{RecoveredMesh, RecoveryRequest, check_audit, inspect, recover, restore};
+pub use secrets::AuthorityFolder;
 
 use crate::disk::format_size;
 

@@ -1,6 +1,7 @@
 //! Restores a mesh from a backup into an empty data folder, or recovers it from the data folder of the last gateway. Works on files while
 //! no gateway is running. Both operations are recorded in the audit trail.
 
+use super::secrets::{AuthorityFolder, BackupSecrets};
 use super::{BackupError, BackupFile, GroupEntry};
 use crate::config::Config;
 use crate::history::{FILE_NAME, History, Verification, archive_groups, archive_suffix, verify_audit};
@@ -35,10 +36,17 @@ pub struct RecoveredMesh {
     pub audit_records: u64,
     /// People who were erased again, because a newer backup lists them.
     pub erased: usize,
+    /// Names of the secrets that could not be decrypted, and must be entered again.
+    pub lost_secrets: Vec<Arc<str>>,
 }
 
 /// Restores `backup` into the empty data folder of `config`, which must be the only gateway of its mesh.
-pub async fn restore(config: &Config, backup: &BackupFile, request: RecoveryRequest) -> Result<RecoveredMesh, BackupError> {
+pub async fn restore(
+    config: &Config,
+    backup: &BackupFile,
+    authority: &AuthorityFolder,
+    request: RecoveryRequest,
+) -> Result<RecoveredMesh, BackupError> {
     request.check()?;
     let others = config.peers.gateways.iter().filter(|gateway| gateway.node != config.node).count();
     if others > 0 {
@@ -63,11 +71,13 @@ pub async fn restore(config: &Config, backup: &BackupFile, request: RecoveryRequ
     }
     let group = GroupId::mesh();
     check_audit(backup, &group)?;
+    let secrets = BackupSecrets::read(backup, authority)?;
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
     extract_files(config, backup)?;
     // People who were erased after this backup was made.
     let erasures = backup.later_erasures();
-    recover_mesh(config, request, erasures).await
+    let recovered = recover_mesh(config, request, erasures, secrets.commands(config)?).await?;
+    Ok(RecoveredMesh { lost_secrets: secrets.lost(), ..recovered })
 }
 
 /// Extracts the history and the snapshots of the groups. The voters of the site groups no longer exist: each site group continues from
@@ -121,7 +131,7 @@ pub async fn inspect(config: &Config) -> Result<RecoveryPoint, BackupError> {
 pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<RecoveredMesh, BackupError> {
     request.check()?;
     check_data_folder(&config.data)?;
-    recover_mesh(config, request, Vec::new()).await
+    recover_mesh(config, request, Vec::new(), Vec::new()).await
 }
 
 fn check_data_folder(data: &Path) -> Result<(), BackupError> {
@@ -131,7 +141,12 @@ fn check_data_folder(data: &Path) -> Result<(), BackupError> {
     Err(BackupError::Refused(format!("{} is not the data folder of a gateway; check `data` in the configuration file", data.display())))
 }
 
-async fn recover_mesh(config: &Config, request: RecoveryRequest, erasures: Vec<Erasure>) -> Result<RecoveredMesh, BackupError> {
+async fn recover_mesh(
+    config: &Config,
+    request: RecoveryRequest,
+    erasures: Vec<Erasure>,
+    secrets: Vec<Command>,
+) -> Result<RecoveredMesh, BackupError> {
     let survivor = survivor(config)?;
     let history = open_history(config)?;
     let sink: Arc<dyn RecordSink> = Arc::new(history.clone());
@@ -144,12 +159,12 @@ async fn recover_mesh(config: &Config, request: RecoveryRequest, erasures: Vec<E
     });
     let erased = erasures.len();
     let erasures = erasures.into_iter().map(|erasure| Command::Erase { erasure, by: request.by.clone() });
-    let commands = std::iter::once(command).chain(erasures).collect();
+    let commands = std::iter::once(command).chain(erasures).chain(secrets).collect();
     let group = GroupId::mesh();
     let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), sink).await?;
     drop(history);
     match verify_audit(&config.data.join(FILE_NAME), &group)? {
-        Verification::Verified { count, .. } => Ok(RecoveredMesh { at, audit_records: count, erased }),
+        Verification::Verified { count, .. } => Ok(RecoveredMesh { at, audit_records: count, erased, lost_secrets: Vec::new() }),
         Verification::Broken { seq, reason } => Err(BackupError::Failed(format!(
             "the mesh is recovered, but its audit trail is broken at record {seq} ({reason}): earlier records are lost or were changed"
         ))),

@@ -29,6 +29,10 @@ pub struct RestoreArgs {
     /// File with the private key of an encrypted backup, as `age-keygen` writes it.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
+    /// The folder `mesh-ca` of the old mesh, whose key decrypts its secrets, such as the password of the mail server. Default: the one next to
+    /// the backup, or next to the folder of the gateway.
+    #[arg(long, value_name = "DIR")]
+    ca: Option<PathBuf>,
 }
 
 #[derive(clap::Args)]
@@ -94,12 +98,16 @@ pub async fn backup(client: &Client, args: &BackupArgs, json: bool) -> Result<Ex
 }
 
 pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Result<ExitCode> {
+    let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];
+    let authority = args.ca.clone().map_or_else(|| backup::AuthorityFolder::Usual(usual.into()), backup::AuthorityFolder::Named);
     let config = Config::load(config)?;
     let file = BackupFile::open(&args.file, args.key_file.as_deref())?;
-    let recovered = runtime()?.block_on(backup::restore(&config, &file, RecoveryRequest { reason: args.reason.clone(), by }))?;
+    let recovered =
+        runtime()?.block_on(backup::restore(&config, &file, &authority, RecoveryRequest { reason: args.reason.clone(), by }))?;
     if json {
         output::json(
-            &json!({ "node": config.node, "index": recovered.at.index, "audit_records": recovered.audit_records, "erased": recovered.erased, "manifest": file.manifest }),
+            &json!({ "node": config.node, "index": recovered.at.index, "audit_records": recovered.audit_records, "erased": recovered.erased,
+                "lost_secrets": recovered.lost_secrets, "manifest": file.manifest }),
         );
         return Ok(ExitCode::SUCCESS);
     }
@@ -112,6 +120,13 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
     );
     if recovered.erased > 0 {
         outln!("{} people were erased again, as listed in a newer backup in the same folder", recovered.erased);
+    }
+    if !recovered.lost_secrets.is_empty() {
+        outln!(
+            "warning: secrets that cannot be decrypted without the folder mesh-ca of the old mesh: {}. Enter them again, or empty the data \
+             folder and restore again with --ca",
+            recovered.lost_secrets.join(", ")
+        );
     }
     outln!("Next: start the gateway, then add the others with `spalla mesh invite` and `spalla mesh join`.");
     Ok(ExitCode::SUCCESS)

@@ -143,6 +143,14 @@ impl Client {
         self.send(self.http.post(format!("{}/api/v1{path}", self.base)).header("content-type", "application/yaml").body(body)).await
     }
 
+    pub async fn put(&self, path: &str, body: &Value) -> Result<Value> {
+        self.send(self.http.put(format!("{}/api/v1{path}", self.base)).json(body)).await
+    }
+
+    pub async fn put_file(&self, path: &str, file: Vec<u8>) -> Result<Value> {
+        self.send(self.http.put(format!("{}/api/v1{path}", self.base)).header("content-type", "application/octet-stream").body(file)).await
+    }
+
     pub async fn delete(&self, path: &str) -> Result<Value> {
         self.send(self.http.delete(format!("{}/api/v1{path}", self.base))).await
     }

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 #[derive(clap::Args)]
 pub struct DeleteArgs {
-    /// profile, device, pool, area, person, role, policy, client, site, webhook, connector, connection or flow.
+    /// profile, device, pool, area, person, role, policy, client, site, organisation, webhook, connector, connection or flow.
     kind: String,
     /// Name or id: hq/door-1, anna@example.com, spalla/visitor:1.0.0.
     name: String,

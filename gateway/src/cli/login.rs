@@ -90,7 +90,7 @@ fn new_password() -> Result<String> {
     Ok(password)
 }
 
-fn read_password(prompt: &str) -> Result<String> {
+pub(super) fn read_password(prompt: &str) -> Result<String> {
     if std::io::stdin().is_terminal() {
         return rpassword::prompt_password(prompt).context("cannot read the password");
     }

@@ -257,6 +257,7 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
     if !lost_history.is_empty() {
         outln!("history lost on all gateways: {}", describe_missing(&lost_history));
     }
+    data["mail_warnings"].as_array().into_iter().flatten().for_each(|warning| outln!("{}", cell(warning)));
     let (invitations, epoch) = (data["invitations"].as_u64().unwrap_or(0), data["epoch"].as_u64().unwrap_or(0));
     if invitations > 0 {
         outln!("{invitations} open invitations");

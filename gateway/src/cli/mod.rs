@@ -22,7 +22,9 @@ mod init;
 mod input;
 mod instance;
 mod login;
+mod mail;
 mod mesh;
+mod organisation;
 mod output;
 mod person;
 mod person_list;
@@ -114,9 +116,15 @@ enum Command {
     /// Manage devices and their logins.
     #[command(subcommand)]
     Device(device::DeviceCommand),
-    /// List the sites and their time zones.
+    /// List the sites, and set their titles, time zones and addresses.
     #[command(subcommand)]
     Site(site::SiteCommand),
+    /// Show and set the name and logo of the organisation, and how long visits are kept.
+    #[command(subcommand)]
+    Organisation(organisation::OrganisationCommand),
+    /// Show, set and test the mail server of the mesh.
+    #[command(subcommand)]
+    Mail(mail::MailCommand),
     /// Show the QR codes of credentials.
     #[command(subcommand)]
     Credential(credential::CredentialCommand),
@@ -240,6 +248,8 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Visit(command) => with_gateway(&connection, async |client| visit::run(client, command, json).await),
         Command::Device(command) => with_gateway(&connection, async |client| device::run(client, command, json).await),
         Command::Site(command) => with_gateway(&connection, async |client| site::run(client, command, json).await),
+        Command::Organisation(command) => with_gateway(&connection, async |client| organisation::run(client, command, json).await),
+        Command::Mail(command) => with_gateway(&connection, async |client| mail::run(client, command, json).await),
         Command::Credential(command) => with_gateway(&connection, async |client| credential::run(client, command, json).await),
         Command::Credentials(command) => with_gateway(&connection, async |client| rotation::rotate_secrets(client, command, json).await),
         Command::Area(command) => with_gateway(&connection, async |client| area::run(client, command, json).await),

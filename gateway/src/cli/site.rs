@@ -1,7 +1,7 @@
-//! `spalla site list`: the buildings and their time zones.
+//! `spalla site`: the buildings with their titles, time zones and addresses.
 
-use super::client::Client;
-use super::output::{self, Column, cell};
+use super::client::{Client, encoded};
+use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use serde_json::json;
 use std::process::ExitCode;
@@ -10,15 +10,45 @@ use std::process::ExitCode;
 pub enum SiteCommand {
     /// List sites with their time zones, which schedules, validity periods and device times use.
     List,
+    /// Change a site, or declare it. What is left out stays as it is, and so do the floor plans.
+    #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
+    Set {
+        /// The first part of the ids of its devices: hq.
+        name: String,
+        /// The name that people read.
+        #[arg(long, group = "change")]
+        title: Option<String>,
+        /// IANA name, such as Europe/London. Required if the site has none yet.
+        #[arg(long, value_name = "ZONE", group = "change")]
+        time_zone: Option<String>,
+        /// The postal address, printed on passes. Repeat it for each line; '' removes the address.
+        #[arg(long, value_name = "LINE", group = "change")]
+        address: Vec<String>,
+    },
 }
 
 pub async fn run(client: &Client, command: SiteCommand, json: bool) -> Result<ExitCode> {
-    let SiteCommand::List = command;
+    let SiteCommand::Set { name, title, time_zone, address } = command else { return list(client, json).await };
+    let change = json!({ "title": title, "time_zone": time_zone, "address": (!address.is_empty()).then(|| address.join("\n")) });
+    let body = client.post(&format!("/sites/{}", encoded(&name)), &change).await?;
+    if json {
+        output::json(&body);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let site = &body["data"];
+    outln!("site       {name}");
+    outln!("title      {}", cell(&site["title"]));
+    outln!("time zone  {}", cell(&site["time_zone"]));
+    outln!("address    {}", cell(&site["address"].as_str().unwrap_or_default().replace('\n', ", ").into()));
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column; 4] = [
         ("SITE", |site| cell(&site["name"])),
         ("TITLE", |site| cell(&site["title"])),
         ("TIME ZONE", |site| {
-            site["time_zone"].as_str().map_or_else(|| "not declared; apply `kind: site` with `time_zone`".into(), str::to_owned)
+            site["time_zone"].as_str().map_or_else(|| "not declared; use `spalla site set NAME --time-zone ZONE`".into(), str::to_owned)
         }),
         ("LOCAL TIME", |site| cell(&site["local_time"])),
     ];

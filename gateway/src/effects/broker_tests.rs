@@ -64,7 +64,7 @@ async fn gateway() -> Gateway {
         issuer: "acme/three".into(),
         public_url: "https://hq.example.com".into(),
         webhook: None,
-        mailer: None,
+        mail: None,
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
     let deps = ExecutorDeps {

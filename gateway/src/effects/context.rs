@@ -2,12 +2,12 @@
 
 use super::connection::Connections;
 use super::http::HttpClient;
-use super::mail::Mailer;
 use super::workbook::Workbooks;
 use crate::ack_router::AckRouter;
 use crate::auth::GatewayKey;
 use crate::device_codecs::DeviceCodecs;
 use crate::device_telemetry::Telemetry;
+use crate::mail_server::MailSettings;
 use crate::notification_webhook::Webhook;
 use crate::secrets::SecretFolder;
 use async_trait::async_trait;
@@ -35,9 +35,10 @@ pub struct ExecutorOptions {
     pub issuer: String,
     /// Address of the web interface, for links in messages.
     pub public_url: String,
-    /// Receives notifications for recipients without an e-mail address, and all of them without a `mailer`.
+    /// Receives notifications for recipients without an e-mail address, and all of them without a mail server.
     pub webhook: Option<Webhook>,
-    pub mailer: Option<Mailer>,
+    /// `None`: no mail is sent.
+    pub mail: Option<MailSettings>,
     /// How long to wait for the answer to an opening that an earlier boot of this gateway attempted, before its outcome is
     /// `unknown`.
     pub takeover_wait: Duration,

@@ -1,12 +1,19 @@
-//! Sends the notifications of flows by e-mail. A repeated call can send a message twice, but never loses one.
+//! Sends e-mail: the notifications of flows, and prepared letters. A repeated call can send a message twice, but never loses one.
 
+mod letter;
+
+pub use letter::{Attachment, Letter};
+
+use super::context::ExecutorContext;
 use crate::diagram::sentence_case;
+use crate::mail_server::{MailSettings, ServerInForce};
 use crate::secrets::SecretFolder;
-use lettre::message::{Mailbox, header};
+use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use spalla_shared::engine::{Problem, State};
 use spalla_shared::flow::plan::AuthenticationScheme;
+use spalla_shared::resource::{MailEncryption, MailServer, SettingError};
 use spalla_shared::value::Value;
 use std::fmt::Write;
 use std::time::Duration;
@@ -17,44 +24,60 @@ const RECIPIENTS_MAX: usize = 200;
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after a temporary error.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+/// Status of a problem after which another attempt may succeed.
+const TEMPORARY: i64 = 503;
 /// Fields of the data that are listed in a message without a text of its own.
 const FIELDS_MAX: usize = 50;
 
-/// The settings in `[notify.mail]`.
-#[derive(Clone, Debug)]
+/// Sends through one mail server.
+#[derive(Clone)]
 pub struct Mailer {
-    /// `smtps://HOST`, or `smtp://HOST:PORT?tls=required`.
-    pub server: String,
-    /// `Name <address>`.
-    pub from: String,
-    /// Secret with `username` and `password`. `None`: the server accepts messages without a login.
-    pub login: Option<String>,
+    server: ServerInForce,
+    /// For the login in `[notify.mail]`.
+    secrets: SecretFolder,
+}
+
+type Transport = AsyncSmtpTransport<Tokio1Executor>;
+
+/// The mailer in force for an executor. `None`: neither the configuration file nor the mesh has a mail server.
+pub(super) fn mailer(context: &ExecutorContext) -> Option<Mailer> {
+    Mailer::of(context.options.mail.as_ref()?, &context.deps.secrets)
 }
 
 impl Mailer {
-    /// Sends the message to each recipient by itself, so that one invalid address does not keep it from the others. `id` is the same when the
-    /// call is repeated. Fails if no recipient gets it.
-    pub async fn send(
-        &self,
-        id: &str,
-        recipients: Vec<Address>,
-        template: &str,
-        data: &Value,
-        secrets: &SecretFolder,
-        until: Instant,
-    ) -> Result<(), Problem> {
-        let mut transport = AsyncSmtpTransport::<Tokio1Executor>::from_url(&self.server)
-            .map_err(|error| configuration(format!("`server` in [notify.mail]: {error}")))?
-            .timeout(Some(TIMEOUT));
-        if let Some(login) = &self.login {
-            transport = transport.credentials(credentials(login, secrets).await?);
+    /// `None`: there is no mail server.
+    pub fn of(settings: &MailSettings, secrets: &SecretFolder) -> Option<Self> {
+        Some(Self { server: settings.in_force()?, secrets: secrets.clone() })
+    }
+
+    /// Sends one letter to one address, and repeats after temporary errors, such as greylisting, until the deadline. `id` becomes the
+    /// Message-ID: it is the same when the call is repeated, and different for each letter. Returns the response of the server.
+    pub async fn send_letter(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, Problem> {
+        let (transport, message) = (self.transport().await?, self.message(id, to, letter)?);
+        loop {
+            match attempt(&transport, message.clone(), until).await {
+                Err(problem) if problem.status == TEMPORARY && Instant::now() + RETRY_DELAY < until => {
+                    tokio::time::sleep(RETRY_DELAY).await
+                }
+                result => return result,
+            }
         }
-        let transport = transport.build();
+    }
+
+    /// As [`Self::send_letter`], with one attempt.
+    pub async fn send_once(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, Problem> {
+        attempt(&self.transport().await?, self.message(id, to, letter)?, until).await
+    }
+
+    /// Sends a notification to each recipient by itself, so that one invalid address does not keep it from the others. Fails if no recipient
+    /// gets it.
+    pub async fn send(&self, id: &str, recipients: Vec<Address>, template: &str, data: &Value, until: Instant) -> Result<(), Problem> {
+        let (subject, text) = text(template, data);
+        let letter = Letter { subject, text, ..Letter::default() };
         let (mut problem, mut is_delivered) = (None, false);
         for recipient in recipients {
-            let message = self.message(id, recipient, template, data)?;
-            match deliver(&transport, message, until).await {
-                Ok(()) => is_delivered = true,
+            match self.send_letter(id, recipient, &letter, until).await {
+                Ok(_) => is_delivered = true,
                 Err(failure) => {
                     tracing::warn!(template, problem = failure.detail.as_deref().unwrap_or_default(), "an e-mail was not accepted");
                     problem = Some(failure);
@@ -64,32 +87,76 @@ impl Mailer {
         problem.filter(|_| !is_delivered).map_or(Ok(()), Err)
     }
 
-    fn message(&self, id: &str, recipient: Address, template: &str, data: &Value) -> Result<Message, Problem> {
-        let from: Mailbox = self.from.parse().map_err(|error| configuration(format!("`from` in [notify.mail]: {error}")))?;
-        let (subject, text) = text(template, data);
-        let domain = from.email.domain().to_owned();
-        let builder = Message::builder().from(from).to(Mailbox::new(None, recipient)).subject(subject);
-        let builder = builder.message_id(Some(format!("<{id}@{domain}>"))).header(header::ContentType::TEXT_PLAIN);
-        builder.body(text).map_err(|error| Problem::standard("validation", 400, format!("the message is not valid: {error}")))
+    /// The server, for people. Never contains a login.
+    pub fn server(&self) -> String {
+        match &self.server {
+            ServerInForce::File(file) => {
+                let host = reqwest::Url::parse(&file.server).ok().and_then(|url| url.host_str().map(str::to_owned));
+                format!("{} ([notify.mail])", host.unwrap_or_default())
+            }
+            ServerInForce::Mesh { server, .. } => format!("{}:{}", server.host, server.port()),
+        }
+    }
+
+    async fn transport(&self) -> Result<Transport, Problem> {
+        let (builder, login) = match &self.server {
+            ServerInForce::File(file) => {
+                let builder =
+                    Transport::from_url(&file.server).map_err(|error| configuration(format!("`server` in [notify.mail]: {error}")))?;
+                let login = match &file.login {
+                    Some(login) => Some(credentials(login, &self.secrets).await?),
+                    None => None,
+                };
+                (builder, login)
+            }
+            ServerInForce::Mesh { server, password } => {
+                let builder = match server.encryption {
+                    MailEncryption::Starttls => Transport::starttls_relay(&server.host),
+                    MailEncryption::Tls => Transport::relay(&server.host),
+                    MailEncryption::None => Ok(Transport::builder_dangerous(&*server.host)),
+                };
+                let builder = builder.map_err(|error| configuration(format!("cannot set up TLS for the mail server: {error}")))?;
+                let password = password.clone().transpose();
+                let password = password.map_err(|error| configuration(format!("the password of the mail server is missing: {error}")))?;
+                let login = server.user.as_deref().zip(password).map(|(user, password)| Credentials::new(user.into(), password));
+                (builder.port(server.port()), login)
+            }
+        };
+        Ok(login.into_iter().fold(builder, |builder, login| builder.credentials(login)).timeout(Some(TIMEOUT)).build())
+    }
+
+    fn message(&self, id: &str, to: Address, letter: &Letter) -> Result<Message, Problem> {
+        let from = match &self.server {
+            ServerInForce::File(file) => file.from.parse().map_err(|error| configuration(format!("`from` in [notify.mail]: {error}")))?,
+            ServerInForce::Mesh { server, .. } => sender(server).map_err(|error| configuration(error.to_string()))?,
+        };
+        letter.message(id, from, to).map_err(|error| Problem::standard("validation", 400, format!("the message is not valid: {error}")))
     }
 }
 
-/// Repeats after temporary errors, such as greylisting, until the deadline.
-async fn deliver(transport: &AsyncSmtpTransport<Tokio1Executor>, message: Message, until: Instant) -> Result<(), Problem> {
-    loop {
-        let sent = timeout_at(until, transport.send(message.clone())).await;
-        let error = match sent.map_err(|_| Problem::timeout("the mail server did not respond in time"))? {
-            Ok(_) => return Ok(()),
-            Err(error) => error,
-        };
-        let detail = format!("the mail server did not accept the message: {error}");
-        if error.is_permanent() {
-            return Err(Problem::standard("configuration", 502, detail));
+/// Whether messages can have the sender of `server`.
+pub fn check_sender(server: &MailServer) -> Result<(), SettingError> {
+    sender(server).map(drop)
+}
+
+/// The name may contain commas and the like without quotes: `Acme, Inc. <reception@example.com>`.
+fn sender(server: &MailServer) -> Result<Mailbox, SettingError> {
+    let unquoted = || {
+        let (name, address) = server.sender.strip_suffix('>')?.rsplit_once('<')?;
+        Some(Mailbox::new(Some(name.trim().to_owned()), address.parse().ok()?))
+    };
+    let problem = "is not an e-mail address; write `reception@example.com` or `Reception <reception@example.com>`";
+    server.sender.parse().ok().or_else(unquoted).ok_or_else(|| SettingError { key: "mail.sender", problem: problem.into() })
+}
+
+/// Returns the response of the server: `250 2.0.0 queued as 4F2A`.
+async fn attempt(transport: &Transport, message: Message, until: Instant) -> Result<String, Problem> {
+    match timeout_at(until, transport.send(message)).await.map_err(|_| Problem::timeout("the mail server did not respond in time"))? {
+        Ok(response) => Ok(format!("{} {}", response.code(), response.message().collect::<Vec<_>>().join(" "))),
+        Err(error) => {
+            let (kind, status) = if error.is_permanent() { ("configuration", 502) } else { ("communication", TEMPORARY) };
+            Err(Problem::standard(kind, status, format!("the mail server did not accept the message: {error}")))
         }
-        if Instant::now() + RETRY_DELAY >= until {
-            return Err(Problem::standard("communication", 503, detail));
-        }
-        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -195,10 +262,11 @@ mod tests {
             }
             received.join("\n")
         });
-        let mailer = Mailer { server, from: "Spalla <spalla@example.com>".into(), login: None };
+        let file = crate::config::Mail { server, from: "Spalla <spalla@example.com>".into(), login: None };
+        let mailer = Mailer { server: ServerInForce::File(file), secrets: SecretFolder::default() };
         let to = vec!["anna@example.com".parse().unwrap()];
         let data = Value::from_json(r#"{"visitor": "Vera"}"#).unwrap();
-        mailer.send("mesh.7-1", to, "visitor-late", &data, &SecretFolder::default(), Instant::now() + TIMEOUT).await.unwrap();
+        mailer.send("mesh.7-1", to, "visitor-late", &data, Instant::now() + TIMEOUT).await.unwrap();
         let received = session.await.unwrap();
         for part in ["RCPT TO:<anna@example.com>", "Subject: Visitor late", "Message-ID: <mesh.7-1@example.com>", "Visitor: Vera"] {
             assert!(received.contains(part), "{part} is missing in\n{received}");

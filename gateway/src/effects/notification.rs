@@ -21,7 +21,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, to: &str, template
         let state = context.group.state().read();
         (chat_messages(&state, to, template, data), mail::recipients(&state, to))
     };
-    let mailer = context.options.mailer.as_ref().filter(|_| !recipients.is_empty());
+    let mailer = mail::mailer(context).filter(|_| !recipients.is_empty());
     let has_other_way = mailer.is_some() || context.options.webhook.is_some();
     let chat_until = if has_other_way { until.min(Instant::now() + CHAT_TIME_MAX) } else { until };
     let mut refused = None;
@@ -42,7 +42,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, to: &str, template
     let Some(mailer) = mailer else {
         return Some(context.deps.http.notify(context.options.webhook.as_ref(), &effect.key, to, template, data, until).await);
     };
-    Some(match mailer.send(&effect.key, recipients, template, data, &context.deps.secrets, until).await {
+    Some(match mailer.send(&effect.key, recipients, template, data, until).await {
         Ok(()) => done([("delivered", Value::Bool(true)), ("via", Value::from("mail"))]),
         Err(problem) => failed(problem),
     })

@@ -131,7 +131,8 @@ folder = "secrets"
 # webhook = "https://example.com/hooks/spalla"
 # File with the secret that signs these requests; create it with `openssl rand -base64 32`.
 # secret_file = "webhook.secret"
-# Or by e-mail, to everybody who has an address. `login` is a file in the folder `secrets` with `hosts`, `username` and `password`.
+# A mail server for this gateway only, in place of that of the mesh (`spalla mail set`).
+# `login` is a file in the folder `secrets` with `hosts`, `username` and `password`.
 # [notify.mail]
 # server = "smtps://mail.example.com"
 # from = "Reception <reception@example.com>"

@@ -7,6 +7,7 @@ use super::{Members, MembershipError, REQUEST_TIMEOUT};
 use crate::certificate_renewal::{self, CertificateRequest};
 use crate::config::{Config, TlsFiles};
 use crate::file_replacement::{Replacement, next_path};
+use crate::mesh_secrets::MeshSecrets;
 use crate::tls_reload::TlsReloader;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -91,6 +92,7 @@ pub struct CertificateService {
     config: Arc<Config>,
     mesh: Weak<Mesh>,
     devices: Arc<TlsReloader>,
+    secrets: MeshSecrets,
     /// Keys for which a certificate was requested, PEM.
     requested: Arc<Mutex<BTreeMap<CertificatePurpose, String>>>,
 }
@@ -114,8 +116,8 @@ impl Service for CertificateService {
 }
 
 impl CertificateService {
-    pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, devices: Arc<TlsReloader>) -> Self {
-        Self { config, mesh: Arc::downgrade(mesh), devices, requested: Arc::default() }
+    pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, devices: Arc<TlsReloader>, secrets: MeshSecrets) -> Self {
+        Self { config, mesh: Arc::downgrade(mesh), devices, secrets, requested: Arc::default() }
     }
 
     pub fn register(self, mesh: &Mesh) {
@@ -179,6 +181,7 @@ impl CertificateService {
         // Validated before the file changes.
         tls.server().map_err(text)?;
         Replacement::prepare(&self.config.peers.ca, authorities)?.commit()?;
+        self.secrets.reload_authorities();
         mesh.reload_tls(&tls).map_err(text)?;
         if !authorities.contains(trusted.trim()) {
             // A connection that was opened with a certificate of a former authority would otherwise stay.

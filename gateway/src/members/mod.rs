@@ -38,6 +38,7 @@ pub use transfer::LeadershipTransfer;
 
 use crate::config::Config;
 use crate::history::Reader;
+use crate::mail_server::MailSettings;
 use serde::{Deserialize, Serialize};
 use spalla_consensus::{GroupError, GroupRef, Leadership, Member, Mesh, ProposeError};
 use spalla_shared::engine::Rejection;
@@ -67,6 +68,7 @@ pub struct Members {
     /// Weak: the mesh must be able to stop while a request still holds this.
     pub mesh: Weak<Mesh>,
     history: Reader,
+    pub mail: MailSettings,
     started: Instant,
     /// Locked for reading during a removal: a gateway that removes itself responds to the caller before it stops.
     removals_in_progress: Arc<tokio::sync::RwLock<()>>,
@@ -140,12 +142,13 @@ impl From<GroupError> for MembershipError {
 
 impl Members {
     /// `group` is the mesh group.
-    pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, group: GroupRef, history: Reader) -> Self {
+    pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, group: GroupRef, history: Reader, mail: MailSettings) -> Self {
         Self {
             config,
             group,
             mesh: Arc::downgrade(mesh),
             history,
+            mail,
             started: Instant::now(),
             removals_in_progress: Arc::default(),
             removal_lock: Arc::default(),

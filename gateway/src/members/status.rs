@@ -5,6 +5,7 @@ use super::{CONTACT_AGE_MAX_MS, Members};
 use crate::disk::{DiskSpace, disk_space, folder_size};
 use crate::disk_alarm;
 use crate::history::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
+use crate::mail_server::{self, MailSource};
 use serde::{Deserialize, Serialize};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
@@ -76,6 +77,9 @@ pub struct NodeStatus {
     /// Groups that are halted at this gateway.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub halted: Vec<HaltStatus>,
+    /// `None` if an older build does not report it.
+    #[serde(default)]
+    pub mail: Option<MailSource>,
 }
 
 /// The log entry that a gateway cannot apply.
@@ -152,6 +156,8 @@ pub struct MeshStatus {
     /// History that no gateway has, by group. `None` if a gateway does not report its history.
     pub missing_history: Option<BTreeMap<GroupId, MissingHistory>>,
     pub members: Vec<MemberStatus>,
+    /// Gateways that send no mail, or use another server than that of the mesh.
+    pub mail_warnings: Vec<String>,
 }
 
 impl Members {
@@ -180,6 +186,7 @@ impl Members {
             plain_mqtt_open: self.config.devices.is_plain_mqtt_open(),
             needs_export,
             history,
+            mail: Some(self.mail.source()),
             site_overview: mesh.as_ref().and_then(|mesh| SiteOverview::of(mesh, &self.group, &self.config.site)),
             halted: mesh.map(|mesh| mesh.groups().iter().filter_map(HaltStatus::of).collect()).unwrap_or_default(),
         }
@@ -224,6 +231,7 @@ impl Members {
             members.iter().map(|member| member.node_status.as_ref()?.history.clone()).collect();
         // Before the lock: it reads the states of all groups, and a second read of the same state could wait for ever.
         let groups = self.groups();
+        let mail: Vec<_> = members.iter().filter_map(|member| Some((member.node, member.node_status.as_ref()?.mail?))).collect();
         let state = self.group.state().read();
         MeshStatus {
             groups,
@@ -234,6 +242,7 @@ impl Members {
             invitations: state.roster.invitations.len(),
             missing_history: histories.map(|histories| history_lost_without(None, &histories)),
             members,
+            mail_warnings: mail_server::warnings(&mail, state.mail_server().is_some()),
         }
     }
 

@@ -14,12 +14,13 @@ use crate::connection_feeds::read_feeds;
 use crate::device_telemetry::Telemetry;
 use crate::disk_alarm::watch_disk;
 use crate::effects::{
-    CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, HttpClient, LocalCalls, Mailer, MeshGateways,
-    Workbooks,
+    CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, HttpClient, LocalCalls, MeshGateways, Workbooks,
 };
 use crate::history::{BACKFILL_PREFIX, BackfillService, History};
 use crate::ingress::{EVENTS_PER_DAY_DEFAULT, Ingress, IngressOptions, Webhooks};
+use crate::mail_server::MailSettings;
 use crate::members::{self, CertificateService, Members};
+use crate::mesh_secrets::{self, MeshSecrets};
 use crate::notification_webhook::Webhook;
 use crate::person_erasure::Eraser;
 use crate::secrets::SecretFolder;
@@ -119,6 +120,11 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     let site_group =
         mesh.group(&GroupId::of_site(&config.site)).context("`site` does not match the entry of this gateway in `peers.gateways`")?;
     let mut mesh_failure = mesh.failure();
+    let mesh_secrets = MeshSecrets::start(&config).with_context(|| {
+        let path = config.data.join(mesh_secrets::KEY_FILE);
+        format!("cannot use {}; if it is damaged, remove it: the other gateways encrypt the secrets for a new one", path.display())
+    })?;
+    let mail = MailSettings { file: config.notify.mail.clone(), mesh: group.clone(), secrets: mesh_secrets.clone() };
 
     // Device connections.
     let telemetry = Arc::new(Telemetry::default());
@@ -154,16 +160,17 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         issuer: config.mesh.clone(),
         public_url: config.public_url(),
         webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
-        mailer: config.notify.mail.clone().map(|mail| Mailer { server: mail.server, from: mail.from, login: mail.login }),
+        mail: Some(mail.clone()),
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
     let mut tasks = JoinSet::new();
-    let members = Members::new(config.clone(), &mesh, group.clone(), history.reader());
+    let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);
     members.start(&mesh, isolation_timeout, &mut tasks);
     let (certificate_expiry, certificate_expires_at) = watch::channel(None);
     tasks.spawn(members::watch_expiry(config.clone(), certificate_expiry));
     tasks.spawn(watch_disk(group.clone(), config.node, config.site.clone(), config.data.clone()));
-    CertificateService::new(config.clone(), &mesh, tls_reloader.clone()).register(&mesh);
+    CertificateService::new(config.clone(), &mesh, tls_reloader.clone(), mesh_secrets.clone()).register(&mesh);
+    tasks.spawn(mesh_secrets.share(group.clone()));
     tasks.spawn(register_signing_key(group.clone(), config.node, signing_key.public()));
     tasks.spawn(time_zones::declare_own_site(group.clone(), config.site.clone()));
     tasks.spawn(time_zones::renew_time_zones(group.clone()));

@@ -23,7 +23,7 @@ pub async fn declare_own_site(group: GroupRef, site: SiteId) {
     let machine = TimeZone::system();
     let Some(zone) = machine.iana_name().filter(|name| is_local(name)) else {
         if !group.state().read().sites.contains_key(site.as_str()) {
-            tracing::info!(%site, "this machine runs in UTC; declare the time zone of the building with `kind: site` and `time_zone`");
+            tracing::info!(%site, "this machine runs in UTC; set the time zone of the building under Settings, or with `spalla site set`");
         }
         return;
     };
@@ -55,8 +55,7 @@ fn declaration(state: &State, site: &SiteId, zone: &str) -> Option<Result<Comman
     if state.sites.contains_key(site.as_str()) {
         return None;
     }
-    let site = Site { name: site.as_str().into(), title: "".into(), time_zone: zone.into(), rules: Default::default(), floors: None };
-    Some(validation::deploy(state, vec![Resource::Site(site)], Actor::system()))
+    Some(validation::deploy(state, vec![Resource::Site(Site::new(site.as_str(), zone))], Actor::system()))
 }
 
 /// `group`: the mesh group. Runs until dropped.

@@ -8,7 +8,7 @@ use spalla_shared::envelope;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::flow::plan::{FlowKey, Scope};
 use spalla_shared::id::SiteId;
-use spalla_shared::resource::{Area, Device, FlowDocument, Resource, ResourceKey, ResourceKind, Site};
+use spalla_shared::resource::{Area, Device, FlowDocument, Organisation, Resource, ResourceKey, ResourceKind, Site};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -85,6 +85,9 @@ fn deleted_resources(mesh: &State, site: &State) -> Vec<ResourceKey> {
     all.extend(keys(ResourceKind::Connection, site.connections.keys().filter(|name| !mesh.connections.contains_key(*name))));
     all.extend(keys(ResourceKind::Connector, site.connectors.keys().filter(|name| !mesh.connectors.contains_key(*name))));
     all.extend(keys(ResourceKind::Site, site.sites.keys().filter(|name| !mesh.sites.contains_key(*name))));
+    if site.organisation.is_some() && mesh.organisation.is_none() {
+        all.push(ResourceKey::new(ResourceKind::Organisation, Organisation::NAME));
+    }
     all.retain(|resource| running_users(site, resource).is_empty());
     all
 }
@@ -127,8 +130,10 @@ fn missing_resources(mesh: &State, site: &State, id: &SiteId) -> Vec<Resource> {
     out.extend(connectors.map(|connector| Resource::Connector((**connector).clone())));
     let connections = mesh.connections.values().filter(|connection| site.connections.get(&connection.name) != Some(connection));
     out.extend(connections.map(|connection| Resource::Connection((**connection).clone())));
+    let organisation = mesh.organisation.as_deref().map(organisation_for_site);
+    out.extend(organisation.filter(|declared| site.organisation.as_deref() != Some(declared)).map(Resource::Organisation));
     // All sites: flows can ask for the time at another one.
-    let sites = mesh.sites.values().map(|declared| site_for_site(declared));
+    let sites = mesh.sites.values().map(|declared| site_for_site(declared, site));
     out.extend(sites.filter(|declared| site.sites.get(&declared.name).is_none_or(|known| **known != *declared)).map(Resource::Site));
     let documents = site_flows(mesh, id).into_iter().filter(|(key, _)| !site.flows.contains_key(key));
     let documents = documents.filter_map(|(key, _)| mesh.flows.get(&key)).map(|flow| flow.document.clone());
@@ -149,9 +154,15 @@ fn device_for_site(device: &Device, id: &SiteId) -> Device {
 }
 
 /// The site without its floor plans, which only pages need.
-fn site_for_site(site: &Site) -> Site {
-    let Site { name, title, time_zone, rules, floors: _ } = site;
-    Site { name: name.clone(), title: title.clone(), time_zone: time_zone.clone(), rules: rules.clone(), floors: None }
+fn site_for_site(declared: &Site, site: &State) -> Site {
+    // A site that was deleted and declared again has no address, but a declaration without one would keep that of the copy.
+    let had_address = site.sites.get(&declared.name).is_some_and(|known| known.address.is_some());
+    Site { floors: None, address: declared.address.clone().or_else(|| had_address.then(|| "".into())), ..declared.clone() }
+}
+
+/// Executors read the logo and the mail server in the state of the mesh group, which every gateway has.
+fn organisation_for_site(organisation: &Organisation) -> Organisation {
+    Organisation { logo: None, mail: None, ..organisation.clone() }
 }
 
 /// The area with the doors of this site only.

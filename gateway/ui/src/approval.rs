@@ -20,7 +20,7 @@ async fn show(client: Client, Path(token): Path<String>) -> Result<Response, Pag
 
 async fn page(client: &Client, token: &str, problem: Option<Value>) -> Result<Response, PageError> {
     let link = client.get(&format!("/links/{}", segment(token))).await?["data"].take();
-    client.public_page("pages/approval.html", json!({ "link": link, "problem": problem }))
+    client.public_page("pages/approval.html", json!({ "link": link, "problem": problem })).await
 }
 
 #[derive(Deserialize)]

@@ -65,7 +65,8 @@ async fn building(client: &Client, me: &Value, status: &Value, mesh: &Value, sit
     ];
     let trouble = trouble.iter().map(|(count, weight)| count * weight).sum::<u64>() + overstayed + u64::from(!is_known);
     Ok(json!({
-        "name": site, "title": declared.map(|site| &site["title"]), "gateways": gateways, "reachable": is_reachable, "locked": is_locked,
+        "name": site, "title": declared.map(|site| &site["title"]), "time_zone": declared.map(|site| &site["time_zone"]),
+        "gateways": gateways, "reachable": is_reachable, "locked": is_locked,
         "devices": devices["totals"], "visits": visits["totals"], "alarms": alarms, "trouble": trouble,
     }))
 }

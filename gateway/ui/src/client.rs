@@ -6,7 +6,7 @@ use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
 use super::{templates, translations};
 use axum::Router;
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, header};
@@ -45,12 +45,15 @@ impl Client {
     }
 
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value, ApiRefusal> {
-        self.call(Method::POST, path, Some(("application/json", body.to_string()))).await
+        self.call(Method::POST, path, Some(("application/json", body.to_string().into()))).await
     }
 
-    #[cfg(feature = "cloud")]
     pub async fn put(&self, path: &str, body: &Value) -> Result<Value, ApiRefusal> {
-        self.call(Method::PUT, path, Some(("application/json", body.to_string()))).await
+        self.call(Method::PUT, path, Some(("application/json", body.to_string().into()))).await
+    }
+
+    pub async fn put_file(&self, path: &str, file: Bytes) -> Result<Value, ApiRefusal> {
+        self.call(Method::PUT, path, Some(("application/octet-stream", file))).await
     }
 
     pub async fn delete(&self, path: &str) -> Result<Value, ApiRefusal> {
@@ -59,17 +62,17 @@ impl Client {
 
     /// Declares resources from YAML documents.
     pub async fn apply(&self, yaml: String, dry_run: bool) -> Result<Value, ApiRefusal> {
-        self.call(Method::POST, &format!("/apply?dry_run={dry_run}"), Some(("application/yaml", yaml))).await
+        self.call(Method::POST, &format!("/apply?dry_run={dry_run}"), Some(("application/yaml", yaml.into()))).await
     }
 
     /// As [`Self::apply`]. `reason`: what people read who have to approve the change.
     pub async fn declare(&self, yaml: String, reason: &str) -> Result<Value, ApiRefusal> {
-        self.call(Method::POST, &format!("/apply?reason={}", super::segment(reason)), Some(("application/yaml", yaml))).await
+        self.call(Method::POST, &format!("/apply?reason={}", super::segment(reason)), Some(("application/yaml", yaml.into()))).await
     }
 
     /// Checks a flow and draws it: `{ok, flow, document, diagnostics, svg}`.
     pub async fn draw(&self, yaml: String) -> Result<Value, ApiRefusal> {
-        self.call(Method::POST, "/flows/check?diagram=true&document=true", Some(("application/yaml", yaml))).await
+        self.call(Method::POST, "/flows/check?diagram=true&document=true", Some(("application/yaml", yaml.into()))).await
     }
 
     /// Whether the browser uses the host and port of `url`.
@@ -82,7 +85,7 @@ impl Client {
         own.is_some() && own.as_deref() == self.host.as_ref().and_then(|host| host.to_str().ok())
     }
 
-    async fn call(&self, method: Method, path: &str, body: Option<(&str, String)>) -> Result<Value, ApiRefusal> {
+    async fn call(&self, method: Method, path: &str, body: Option<(&str, Bytes)>) -> Result<Value, ApiRefusal> {
         let internal = |message: String| ApiRefusal { status: 500, code: "internal".into(), message };
         let mut request = Request::builder().method(method).uri(format!("/api/v1{path}"));
         if let Some(host) = &self.host {
@@ -95,9 +98,9 @@ impl Client {
             request = request.extension(from);
         }
         let body = match body {
-            Some((kind, text)) => {
+            Some((kind, bytes)) => {
                 request = request.header(header::CONTENT_TYPE, kind);
-                Body::from(text)
+                Body::from(bytes)
             }
             None => Body::empty(),
         };
@@ -114,21 +117,29 @@ impl Client {
         Err(ApiRefusal { status: status.as_u16(), message: translations::refusal(&self.language, &code, message), code })
     }
 
-    /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`).
+    /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`)
+    /// and `brand` (`{title, logo}`).
     pub async fn page(&self, template: &str, values: Value) -> Result<Response, PageError> {
         let me = self.get("/whoami").await?["data"].take();
         self.render(template, me, values)
     }
 
     /// Renders a page that needs no login.
-    pub fn public_page(&self, template: &str, values: Value) -> Result<Response, PageError> {
+    pub async fn public_page(&self, template: &str, mut values: Value) -> Result<Response, PageError> {
+        // A control plane has no brand.
+        if let Ok(mut brand) = self.get("/organisation/brand").await {
+            values["brand"] = brand["data"].take();
+        }
         self.render(template, Value::Null, values)
     }
 
     /// Renders a page with an answer of `/whoami` that the caller already has.
     pub fn render(&self, template: &str, me: Value, mut values: Value) -> Result<Response, PageError> {
         let path = self.address.split('?').next().unwrap_or_default();
+        // Pages that a control plane shows cannot load the logo from the gateway.
+        let brand = json!({ "title": me["brand"]["title"], "logo": me["control_plane"].is_null().then_some(&me["brand"]["logo"]) });
         let defaults = json!({
+            "brand": brand,
             "me": me, "language": self.language, "languages": translations::LANGUAGES, "path": path, "address": self.address,
             "zone": zone_of(&me, values["site"].as_str()), "notice": self.notice(), "problem": null,
             "refusal": self.refusal.as_ref().map(ApiRefusal::problem),

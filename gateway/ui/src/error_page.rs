@@ -28,7 +28,7 @@ pub async fn show(client: Client, request: Request, next: Next) -> Response {
     };
     let status = response.status();
     let values = json!({ "status": status.as_u16(), "code": code, "message": message, "address": client.address });
-    match client.public_page("pages/error.html", values) {
+    match client.public_page("pages/error.html", values).await {
         Ok(page) => {
             let mut response = (status, page).into_response();
             if is_form {

@@ -17,6 +17,10 @@ pub fn routes() -> Router<Ui> {
 }
 
 async fn show(client: Client, Path(site): Path<String>) -> Result<Response, PageError> {
+    // Plans are part of the declaration of a building, which needs a time zone.
+    if client.get(&format!("/sites/{}", segment(&site))).await?["data"]["time_zone"].is_null() {
+        return Ok(Redirect::to(&format!("/settings/buildings/{}", segment(&site))).into_response());
+    }
     page(&client, &site, None).await
 }
 

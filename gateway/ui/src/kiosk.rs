@@ -69,5 +69,5 @@ async fn pass(client: Client, Path(token): Path<String>) -> Result<Response, Pag
     };
     // A pass for tomorrow is shown, so that people can save it.
     let code = if matches!(pass["state"].as_str(), Some("valid" | "not-yet")) { super::qr::picture(&token) } else { None };
-    client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": pass }))
+    client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": pass })).await
 }

@@ -33,13 +33,16 @@ mod form_responses;
 mod help;
 mod kiosk;
 mod machine_login;
+mod mail;
 mod muster;
+mod organisation;
 mod passkeys;
 mod people;
 mod qr;
 mod scan;
 mod session;
 mod settings;
+mod site_editor;
 mod spreadsheet;
 mod templates;
 #[cfg(test)]
@@ -95,11 +98,14 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(help::routes())
         .merge(kiosk::routes())
         .merge(machine_login::routes())
+        .merge(mail::routes())
         .merge(muster::routes())
+        .merge(organisation::routes())
         .merge(passkeys::routes())
         .merge(people::routes())
         .merge(scan::routes())
         .merge(settings::routes())
+        .merge(site_editor::routes())
         .merge(visit_import::routes())
         .merge(visits::routes())
         .merge(work_items::routes())

@@ -58,7 +58,7 @@ async fn show_login(client: Client, Query(form): Query<LoginForm>) -> Result<Res
 
 async fn login_page(client: &Client, mut values: Value) -> Result<Response, PageError> {
     values["ways"] = client.get("/login").await?["data"].take();
-    client.public_page("pages/login.html", values)
+    client.public_page("pages/login.html", values).await
 }
 
 async fn log_in(client: Client, Form(form): Form<LoginForm>) -> Result<Response, PageError> {

@@ -45,9 +45,10 @@ async fn page(
     let pending = pending(client).await;
     // People who see one site only get none.
     let history = client.get("/history").await.map(|mut found| found["data"].take()).unwrap_or_default();
+    let mail = client.get("/mail").await.map(|mut found| found["data"].take()).unwrap_or_default();
     let values = json!({
         "resources": resources, "policies": policies, "pending": pending, "history": history, "text": text, "problem": problem,
-        "checked": checked, "edited": edited,
+        "checked": checked, "edited": edited, "mail": mail,
     });
     client.page("pages/settings.html", values).await
 }

@@ -9,8 +9,8 @@ use super::state::suspect::CurrentWork;
 use super::state::{State, Timer, TimerKind};
 use super::{
     ApplyOutput, client_audit, connectivity, dedupe, deletion, deploy, effect_lifecycle, erasure, feed, flow_versions, function, identity,
-    muster, pending_change, policy, presence, reading_changes, relay, roster, schedule, semantics, site_group, skipped_entry, uplink,
-    visit, work_item,
+    muster, pending_change, policy, presence, reading_changes, relay, roster, schedule, secret, semantics, site_group, skipped_entry,
+    uplink, visit, work_item,
 };
 use crate::id::Actor;
 use crate::value::Value;
@@ -92,6 +92,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
         Command::EnableSemantics { version } => semantics::enable(context, *version),
         Command::Identity(command) => identity::handle(context, command),
+        Command::Secret(command) => secret::handle(context, command),
         Command::Member(command) => roster::handle(context, command),
         Command::Change(command) => pending_change::handle(context, command),
         Command::AntiPassback(command) => presence::handle(context, command),

@@ -15,6 +15,7 @@ use super::state::presence::AreaSnapshot;
 pub use super::state::relay::FlowSelector;
 use super::state::relay::RelayItem;
 use super::state::roster::VotingPolicy;
+use super::state::secret::{GatewayKeys, SealedSecret};
 use super::state::suspect::Suspect;
 use crate::envelope::{self, DecodeError};
 use crate::erasure::Erasure;
@@ -25,6 +26,7 @@ use crate::resource::{Resource, ResourceKey};
 use crate::time::Timestamp;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -132,6 +134,8 @@ pub enum Command {
     },
     /// Logins of people, API tokens and signing keys.
     Identity(IdentityCommand),
+    /// Encrypted secrets. Accepted by the mesh group only, from semantics version 3 on.
+    Secret(SecretCommand),
     /// Changes the membership of the mesh.
     Member(MemberCommand),
     /// Changes that need the approval of other people.
@@ -500,6 +504,16 @@ pub enum IdentityCommand {
         name: Arc<str>,
         roles: Vec<Arc<str>>,
     },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum SecretCommand {
+    /// The public keys for which `node` needs the secrets to be encrypted.
+    SetKeys { node: NodeId, keys: GatewayKeys },
+    /// A deploy, together with the secrets of its resources by name: all or nothing.
+    Declare { resources: Vec<Resource>, secrets: BTreeMap<Arc<str>, Arc<SealedSecret>>, checked: Checked, by: Actor },
+    /// The same value, encrypted for other keys. Rejected with `stale` unless the secret still has `version`.
+    Reseal { name: Arc<str>, version: u64, sealed: Arc<SealedSecret> },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -2,11 +2,11 @@
 //! gateways know it.
 
 use super::command::{AntiPassbackCommand, ClientAuditAction, Command, Rejection, SiteCommand, UplinkCommand, WorkItemAction};
-use super::command::{MemberCommand, OperatorAction, RelayCommand};
+use super::command::{MemberCommand, OperatorAction, RelayCommand, SecretCommand};
 use super::semantics::require;
 use super::state::State;
 use super::state::pending_change::FlowAction;
-use crate::semantics::BASELINE;
+use crate::semantics::{BASELINE, MESH_SECRETS};
 
 /// Commands that the first builds did not know.
 const SECOND: u32 = 2;
@@ -49,6 +49,10 @@ impl Command {
                 | MemberCommand::Remove { .. }
                 | MemberCommand::Recover { .. }
                 | MemberCommand::StartIncarnation { .. } => BASELINE,
+            },
+            Self::Secret(command) => match command {
+                SecretCommand::Declare { checked, .. } => checked.semantics.max(MESH_SECRETS),
+                SecretCommand::SetKeys { .. } | SecretCommand::Reseal { .. } => MESH_SECRETS,
             },
             Self::AntiPassback(command) => match command {
                 AntiPassbackCommand::SiteUnreachable { .. }

@@ -10,7 +10,7 @@ use super::state::State;
 use super::state::effect::{Effect, Request};
 use super::state::feed::{FeedState, feed_key};
 use super::state::precedence::Mode;
-use super::{people, presence, schedule, semantics};
+use super::{people, presence, schedule, semantics, unused_secrets};
 use crate::id::{Actor, DeviceId, GroupId};
 use crate::resource::{Floor, ResourceKey, ResourceKind, Site};
 use crate::semantics::DELETIONS;
@@ -143,6 +143,7 @@ pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
             schedule::remove_cron_timers(state, context.now);
             is_deleted
         }
+        ResourceKind::Organisation => state.organisation.take().is_some(),
         ResourceKind::Role => state.roles.remove(name).is_some(),
         ResourceKind::Policy => state.policies.remove(name).is_some(),
         ResourceKind::Webhook => state.webhooks.remove(name).is_some(),
@@ -156,6 +157,7 @@ pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
     if is_deleted {
         context.audit(by.clone(), "resource.deleted", resource.to_string(), Value::empty_object());
         context.state.declared_index = context.index;
+        unused_secrets::remove(context, by);
     }
 }
 

@@ -9,7 +9,7 @@ use super::context::ApplyContext;
 use super::problem::Problem;
 use super::state::pool::PoolState;
 use super::state::{DeviceState, Flow, State};
-use super::{feed, people, pool, presence, schedule, semantics};
+use super::{feed, people, pool, presence, schedule, semantics, unused_secrets};
 use crate::connector::Connector;
 use crate::flow::plan::{FlowKey, Plan};
 use crate::id::Actor;
@@ -138,12 +138,18 @@ fn declare(context: &mut ApplyContext, resource: &Resource, by: &Actor) -> bool 
         Resource::Policy(policy) => replace(&mut context.state.policies, policy.name.clone(), Arc::new(policy.clone())),
         Resource::Pool(pool) => declare_pool(context, pool),
         Resource::Site(site) => {
-            // Plans that people uploaded are not in the file that declares the site.
+            // Plans and addresses that people entered are not in the file that declares the site.
             let floors = site.floors.clone().or_else(|| context.state.sites.get(&site.name)?.floors.clone());
-            let changed = replace(&mut context.state.sites, site.name.clone(), Arc::new(Site { floors, ..site.clone() }));
+            let address = site.address.clone().or_else(|| context.state.sites.get(&site.name)?.address.clone());
+            let changed = replace(&mut context.state.sites, site.name.clone(), Arc::new(Site { address, floors, ..site.clone() }));
             if changed {
                 schedule::remove_cron_timers(context.state, context.now);
             }
+            changed
+        }
+        Resource::Organisation(organisation) => {
+            let changed = context.state.organisation.replace(Arc::new(organisation.clone())).as_deref() != Some(organisation);
+            unused_secrets::remove(context, by);
             changed
         }
         Resource::Webhook(webhook) => replace(&mut context.state.webhooks, webhook.name.clone(), webhook.clone()),
@@ -250,6 +256,10 @@ fn audit_detail(resource: &Resource) -> Value {
             Value::object([("connector", Value::String(connection.connector.clone())), ("secrets", Value::array(secrets))])
         }
         Resource::Site(site) => Value::object([("time_zone", Value::String(site.time_zone.clone()))]),
+        Resource::Organisation(organisation) => Value::object([
+            ("visits_kept_days", organisation.visits_kept_days.map_or(Value::Null, Value::from)),
+            ("mail_server", organisation.mail.as_ref().map_or(Value::Null, |mail| Value::from(format!("{}:{}", mail.host, mail.port())))),
+        ]),
         Resource::Pool(pool) => Value::object([("units", Value::Int(pool.units.len() as i64))]),
         Resource::Area(area) => Value::object([("doors", Value::Int(area.doors.len() as i64))]),
         Resource::Person(person) => Value::object([("roles", Value::array(person.roles.iter().cloned().map(Value::String).collect()))]),

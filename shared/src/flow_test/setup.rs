@@ -23,7 +23,7 @@ pub fn create_world(at: Timestamp, mut resources: Vec<Resource>) -> Result<World
     }
     // Resources must be declared before others refer to them.
     resources.sort_by_key(|resource| match resource {
-        Resource::Profile(_) | Resource::Site(_) | Resource::Connector(_) => 0,
+        Resource::Profile(_) | Resource::Site(_) | Resource::Organisation(_) | Resource::Connector(_) => 0,
         Resource::Device(_) | Resource::Connection(_) => 1,
         Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) | Resource::Policy(_) => 2,
         Resource::Area(_) | Resource::Client(_) | Resource::Webhook(_) => 3,
@@ -63,11 +63,7 @@ pub fn set_time_zones(resources: &mut Vec<Resource>, time_zones: &TimeZones) {
     }
     sites.extend(time_zones.iter().filter(|(site, _)| !site.is_empty()).map(|(site, time_zone)| (site.clone(), time_zone.clone())));
     resources.retain(|resource| !matches!(resource, Resource::Site(site) if sites.contains_key(&site.name)));
-    resources.extend(
-        sites
-            .into_iter()
-            .map(|(name, time_zone)| Resource::Site(Site { name, title: "".into(), time_zone, rules: Arc::default(), floors: None })),
-    );
+    resources.extend(sites.into_iter().map(|(name, time_zone)| Resource::Site(Site::new(name, time_zone))));
 }
 
 /// The sites that a resource names.

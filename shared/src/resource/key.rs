@@ -14,6 +14,7 @@ pub enum ResourceKind {
     Person,
     Client,
     Site,
+    Organisation,
     Role,
     Policy,
     Webhook,
@@ -29,7 +30,7 @@ pub struct ResourceKey {
 }
 
 impl ResourceKind {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Profile,
         Self::Device,
         Self::Pool,
@@ -37,6 +38,7 @@ impl ResourceKind {
         Self::Person,
         Self::Client,
         Self::Site,
+        Self::Organisation,
         Self::Role,
         Self::Policy,
         Self::Webhook,
@@ -53,6 +55,7 @@ impl ResourceKind {
             Self::Person => "person",
             Self::Client => "client",
             Self::Site => "site",
+            Self::Organisation => "organisation",
             Self::Role => "role",
             Self::Policy => "policy",
             Self::Webhook => "webhook",

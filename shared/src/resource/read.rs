@@ -2,7 +2,7 @@
 //! Reports every error with its line, and returns resources only if there is none.
 
 use super::policy::PolicyError;
-use super::{Client, FlowDocument, Resource};
+use super::{Client, FlowDocument, Resource, SettingError};
 use crate::connector::{self, CompiledConnector};
 use crate::device::Profile;
 use crate::flow::document::{SourceDocument, read_all};
@@ -17,8 +17,21 @@ use crate::webhook::CompiledWebhook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
-const KINDS: [&str; 12] =
-    ["area", "client", "connection", "connector", "device", "person", "policy", "pool", "profile", "role", "site", "webhook"];
+const KINDS: [&str; 13] = [
+    "area",
+    "client",
+    "connection",
+    "connector",
+    "device",
+    "organisation",
+    "person",
+    "policy",
+    "pool",
+    "profile",
+    "role",
+    "site",
+    "webhook",
+];
 
 /// The resources of a file, and the warnings about them.
 #[derive(Clone, Debug)]
@@ -135,6 +148,11 @@ fn check_rules(resource: &Resource) -> Vec<Diagnostic> {
             duplicates.map(|(index, unit)| duplicate(format!("/units/{index}/name"), &format!("unit `{}`", unit.name))).collect()
         }
         Resource::Client(client) => client_rules(client),
+        Resource::Organisation(organisation) => {
+            let diagnostic =
+                |error: SettingError| Diagnostic::error("bad-value", format!("/{}", error.key.replace('.', "/")), error.to_string());
+            organisation.check().err().map(diagnostic).into_iter().collect()
+        }
         Resource::Site(site) => match time_zone::resolve(&site.time_zone, Timestamp::default()) {
             Ok(_) => Vec::new(),
             Err(unknown) => vec![

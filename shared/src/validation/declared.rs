@@ -95,7 +95,7 @@ impl<'a> Declared<'a> {
                 Err(format!("{POLICIES_MAX} policies are declared, the maximum; change one of them instead"))
             }
             Resource::Site(site) => self.check_site(site),
-            Resource::Policy(_) | Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) => Ok(()),
+            Resource::Policy(_) | Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) | Resource::Organisation(_) => Ok(()),
         }
     }
 

@@ -55,7 +55,7 @@ impl Gateway {
             issuer: "acme/three".into(),
             public_url: "https://hq.example.com".into(),
             webhook,
-            mailer: None,
+            mail: None,
             takeover_wait: Duration::from_millis(200),
         };
         let deps = ExecutorDeps {

@@ -2,7 +2,7 @@
 
 use super::State;
 use crate::id::DeviceId;
-use crate::resource::{Resource, ResourceKey, ResourceKind};
+use crate::resource::{Organisation, Resource, ResourceKey, ResourceKind};
 
 impl State {
     /// The resource as it is declared; `None` if it is not.
@@ -16,6 +16,9 @@ impl State {
             ResourceKind::Person => Resource::Person(self.people.get(name)?.clone()),
             ResourceKind::Client => Resource::Client(self.clients.get(name)?.clone()),
             ResourceKind::Site => Resource::Site((**self.sites.get(name)?).clone()),
+            ResourceKind::Organisation => {
+                Resource::Organisation(self.organisation.as_deref().filter(|_| name == Organisation::NAME)?.clone())
+            }
             ResourceKind::Role => Resource::Role(self.roles.get(name)?.clone()),
             ResourceKind::Policy => Resource::Policy((**self.policies.get(name)?).clone()),
             ResourceKind::Webhook => Resource::Webhook(self.webhooks.get(name)?.clone()),

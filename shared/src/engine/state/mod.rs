@@ -20,6 +20,7 @@ pub mod interests;
 pub mod interlock;
 mod listener_index;
 pub mod muster;
+mod organisation;
 pub mod outbox;
 pub mod pending_change;
 pub mod pool;
@@ -27,6 +28,7 @@ pub mod precedence;
 pub mod presence;
 pub mod relay;
 pub mod roster;
+pub mod secret;
 pub mod suspect;
 mod timer;
 pub mod visit;
@@ -44,7 +46,7 @@ use crate::erasure::Erasure;
 use crate::event::Event;
 use crate::flow::plan::{FlowKey, Plan};
 use crate::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, SiteId, WorkItemId};
-use crate::resource::{Area, Client, Person, Policy, Role, Site};
+use crate::resource::{Area, Client, Organisation, Person, Policy, Role, Site};
 use crate::semantics;
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -68,6 +70,7 @@ use pool::PoolState;
 use presence::{AntiPassbackState, LastSeen};
 use relay::RelayState;
 use roster::Roster;
+use secret::Secrets;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -122,6 +125,12 @@ pub struct State {
     /// Buildings with their time zones, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub sites: BTreeMap<Arc<str>, Arc<Site>>,
+    /// The settings of the whole mesh. A site group has them without the logo and the mail server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub organisation: Option<Arc<Organisation>>,
+    /// Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "Secrets::is_empty")]
+    pub secrets: Secrets,
     /// Declared roles, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub roles: BTreeMap<Arc<str>, Role>,
@@ -307,6 +316,8 @@ impl State {
             people: BTreeMap::new(),
             clients: BTreeMap::new(),
             sites: BTreeMap::new(),
+            organisation: None,
+            secrets: Secrets::default(),
             roles: BTreeMap::new(),
             policies: BTreeMap::new(),
             pending_changes: BTreeMap::new(),

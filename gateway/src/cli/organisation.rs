@@ -1,0 +1,58 @@
+//! `spalla organisation`: the name and logo of the organisation, and how long visits are kept.
+
+use super::client::Client;
+use super::error::usage_error;
+use super::output::{self, cell, outln};
+use anyhow::Result;
+use serde_json::json;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+#[derive(clap::Subcommand)]
+pub enum OrganisationCommand {
+    /// Show the name, whether there is a logo, and how long visits are kept.
+    Show,
+    /// Change the name, or how long visits are kept. What is left out stays as it is.
+    #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
+    Set {
+        /// The name that pages, passes and messages show; '' removes it.
+        #[arg(long, group = "change")]
+        title: Option<String>,
+        /// How long a visit is kept after its end: 1 to 3650.
+        #[arg(long, value_name = "DAYS", group = "change")]
+        visits_kept_days: Option<u32>,
+    },
+    /// Replace or remove the logo.
+    Logo {
+        /// PNG, JPEG, WebP or SVG of at most 256 KiB.
+        #[arg(required_unless_present = "remove")]
+        file: Option<PathBuf>,
+        /// Remove the logo.
+        #[arg(long, conflicts_with = "file")]
+        remove: bool,
+    },
+}
+
+pub async fn run(client: &Client, command: OrganisationCommand, json: bool) -> Result<ExitCode> {
+    let body = match command {
+        OrganisationCommand::Show => client.get("/organisation").await?,
+        OrganisationCommand::Set { title, visits_kept_days } => {
+            client.post("/organisation", &json!({ "title": title, "visits_kept_days": visits_kept_days })).await?
+        }
+        OrganisationCommand::Logo { file: Some(file), .. } => {
+            let bytes = std::fs::read(&file).map_err(|error| usage_error(format!("{}: {error}", file.display())))?;
+            client.put_file("/organisation/logo", bytes).await?
+        }
+        OrganisationCommand::Logo { file: None, .. } => client.delete("/organisation/logo").await?,
+    };
+    output::warn_if_stale(&body);
+    if json {
+        output::json(&body);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let data = &body["data"];
+    outln!("title        {}", cell(&data["title"]));
+    outln!("logo         {}", data["logo"].as_str().map_or_else(|| "-".into(), |path| format!("{}{path}", client.base())));
+    outln!("visits kept  {} days", data["visits_kept_days"]);
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,78 @@
+//! The mail server of the mesh, and a test message. No page contains the password, not even one that shows a refused form.
+
+use super::client::Client;
+use super::{PageError, Ui};
+use axum::Router;
+use axum::extract::Form;
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::{get, post};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+pub fn routes() -> Router<Ui> {
+    Router::new()
+        .route("/settings/mail", get(show).post(save))
+        .route("/settings/mail/test", post(send_test))
+        .route("/settings/mail/remove", post(remove))
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+struct ServerForm {
+    host: String,
+    /// Empty: the usual one.
+    port: String,
+    encryption: String,
+    sender: String,
+    user: String,
+    #[serde(skip_serializing)]
+    password: String,
+}
+
+#[derive(Deserialize)]
+struct TestForm {
+    to: String,
+}
+
+/// What a form has led to.
+#[derive(Default, Serialize)]
+struct Outcome {
+    /// What was typed, if it was refused.
+    form: Option<Value>,
+    problem: Option<Value>,
+    /// The response to a test message.
+    delivery: Option<Value>,
+}
+
+async fn show(client: Client) -> Result<Response, PageError> {
+    page(&client, Outcome::default()).await
+}
+
+async fn page(client: &Client, outcome: Outcome) -> Result<Response, PageError> {
+    let mut values = json!(outcome);
+    values["mail"] = client.get("/mail").await?["data"].take();
+    client.page("pages/mail.html", values).await
+}
+
+async fn save(client: Client, Form(form): Form<ServerForm>) -> Result<Response, PageError> {
+    // What is not a port is refused like port 0.
+    let port = Some(form.port.trim()).filter(|port| !port.is_empty()).map(|port| port.parse::<u16>().unwrap_or(0));
+    let server = json!({
+        "host": form.host, "port": port, "encryption": form.encryption, "sender": form.sender, "user": form.user, "password": form.password,
+    });
+    match client.put("/mail", &server).await {
+        Ok(_) => Ok(Redirect::to("/settings/mail?done=mail-saved").into_response()),
+        Err(refusal) if refusal.status == 401 => Err(refusal.into()),
+        Err(refusal) => page(&client, Outcome { form: Some(json!(form)), problem: Some(refusal.problem()), delivery: None }).await,
+    }
+}
+
+async fn send_test(client: Client, Form(form): Form<TestForm>) -> Result<Response, PageError> {
+    let delivery = client.post("/mail/test", &json!({ "to": form.to })).await?["data"].take();
+    page(&client, Outcome { delivery: Some(delivery), ..Outcome::default() }).await
+}
+
+async fn remove(client: Client) -> Result<Response, PageError> {
+    client.delete("/mail").await?;
+    Ok(Redirect::to("/settings/mail?done=settings-applied").into_response())
+}

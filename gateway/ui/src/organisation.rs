@@ -1,0 +1,64 @@
+//! The name and logo of the organisation, and how long visits are kept.
+
+use super::client::Client;
+use super::error::ApiRefusal;
+use super::{PageError, Ui};
+use axum::Router;
+use axum::extract::{Form, Multipart};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::{get, post};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use spalla_shared::resource::LOGO_SIZE_MAX;
+
+pub fn routes() -> Router<Ui> {
+    Router::new()
+        .route("/settings/organisation", get(show).post(save))
+        .route("/settings/organisation/logo", post(upload_logo))
+        .route("/settings/organisation/logo/remove", post(remove_logo))
+}
+
+#[derive(Deserialize, Serialize)]
+struct OrganisationForm {
+    title: String,
+    visits_kept_days: String,
+}
+
+async fn show(client: Client) -> Result<Response, PageError> {
+    let settings = client.get("/organisation").await?["data"].take();
+    page(&client, settings, None).await
+}
+
+async fn page(client: &Client, form: Value, problem: Option<Value>) -> Result<Response, PageError> {
+    client.page("pages/organisation.html", json!({ "form": form, "problem": problem, "logo_kib_max": LOGO_SIZE_MAX / 1024 })).await
+}
+
+async fn save(client: Client, Form(form): Form<OrganisationForm>) -> Result<Response, PageError> {
+    // What is not a number is refused like any other value outside the range.
+    let days: u32 = form.visits_kept_days.trim().parse().unwrap_or(0);
+    match client.post("/organisation", &json!({ "title": form.title, "visits_kept_days": days })).await {
+        Ok(_) => Ok(saved()),
+        Err(refusal) if refusal.status == 401 => Err(refusal.into()),
+        Err(refusal) => page(&client, json!(form), Some(refusal.problem())).await,
+    }
+}
+
+async fn upload_logo(client: Client, mut form: Multipart) -> Result<Response, PageError> {
+    let file = async { Ok(if let Some(field) = form.next_field().await? { field.bytes().await? } else { Default::default() }) }.await;
+    let unreadable = |error: axum::extract::multipart::MultipartError| ApiRefusal {
+        status: error.status().as_u16(),
+        code: "invalid".into(),
+        message: format!("cannot read the file: {}", error.body_text()),
+    };
+    client.put_file("/organisation/logo", file.map_err(unreadable)?).await?;
+    Ok(saved())
+}
+
+async fn remove_logo(client: Client) -> Result<Response, PageError> {
+    client.delete("/organisation/logo").await?;
+    Ok(saved())
+}
+
+fn saved() -> Response {
+    Redirect::to("/settings/organisation?done=settings-applied").into_response()
+}

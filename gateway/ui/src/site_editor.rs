@@ -1,0 +1,55 @@
+//! Title, time zone and address of a building, also of one that is not declared yet.
+
+use super::client::Client;
+use super::{PageError, Ui, segment};
+use axum::Router;
+use axum::extract::{Form, Path};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::get;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use spalla_shared::resource::Site;
+use std::collections::BTreeSet;
+
+/// The first parts of the names of time zones that stand for places. The others are abbreviations, and names from before 1993.
+const REGIONS: [&str; 10] = ["Africa", "America", "Antarctica", "Arctic", "Asia", "Atlantic", "Australia", "Europe", "Indian", "Pacific"];
+
+pub fn routes() -> Router<Ui> {
+    Router::new().route("/settings/buildings/{site}", get(show).post(save))
+}
+
+#[derive(Deserialize, Serialize)]
+struct BuildingForm {
+    title: String,
+    time_zone: String,
+    address: String,
+}
+
+async fn show(client: Client, Path(site): Path<String>) -> Result<Response, PageError> {
+    page(&client, &site, None).await
+}
+
+/// `refused`: what was typed, and why it was not saved.
+async fn page(client: &Client, site: &str, refused: Option<(Value, Value)>) -> Result<Response, PageError> {
+    let building = client.get(&format!("/sites/{}", segment(site))).await?["data"].take();
+    let (form, problem) = refused.unwrap_or_else(|| (building.clone(), Value::Null));
+    let zones = time_zones(building["time_zone"].as_str());
+    let values =
+        json!({ "building": building, "form": form, "problem": problem, "zones": zones, "address_len_max": Site::ADDRESS_LEN_MAX });
+    client.page("pages/building.html", values).await
+}
+
+async fn save(client: Client, Path(site): Path<String>, Form(form): Form<BuildingForm>) -> Result<Response, PageError> {
+    match client.post(&format!("/sites/{}", segment(&site)), &json!(form)).await {
+        Ok(_) => Ok(Redirect::to(&format!("/settings/buildings/{}?done=settings-applied", segment(&site))).into_response()),
+        Err(refusal) if refusal.status == 401 => Err(refusal.into()),
+        Err(refusal) => page(&client, &site, Some((json!(form), refusal.problem()))).await,
+    }
+}
+
+/// The zones of places, UTC, and the current one.
+fn time_zones(current: Option<&str>) -> BTreeSet<String> {
+    let all = jiff::tz::db().available().map(|zone| zone.to_string());
+    let of_places = all.filter(|zone| zone.split_once('/').is_some_and(|(region, _)| REGIONS.contains(&region)));
+    of_places.chain(current.into_iter().chain(["UTC"]).map(str::to_owned)).collect()
+}

@@ -1,0 +1,189 @@
+//! The settings of the whole mesh: the name and logo of the organisation, how long visits are kept, and the mail server.
+
+use super::picture::Picture;
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+pub const VISITS_KEPT_DAYS_DEFAULT: u32 = 90;
+const VISITS_KEPT_DAYS: RangeInclusive<u32> = 1..=3_650;
+/// Largest logo, bytes: it is one log entry together with the other settings.
+pub const LOGO_SIZE_MAX: usize = 256 * 1024;
+/// Characters of a title, a sender or a user name.
+const TEXT_LEN_MAX: usize = 200;
+/// Bytes of a host name.
+const HOST_LEN_MAX: usize = 253;
+
+/// A mesh has one. `None`: not set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Organisation {
+    /// The name that pages, passes and messages show.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<Arc<str>>,
+    /// See [`Picture`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub logo: Option<Arc<str>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visits_kept_days: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mail: Option<MailServer>,
+}
+
+/// An SMTP server. Its password is the secret [`MailServer::SECRET`] of the mesh.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MailServer {
+    pub host: Arc<str>,
+    /// `None`: the usual port of the encryption.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
+    #[serde(default)]
+    pub encryption: MailEncryption,
+    /// `Name <address>`, or an address.
+    pub sender: Arc<str>,
+    /// `None`: the server accepts messages without a login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<Arc<str>>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum MailEncryption {
+    /// TLS after the greeting. Nothing is sent to a server that does not offer it.
+    #[default]
+    Starttls,
+    /// TLS from the first byte.
+    Tls,
+    None,
+}
+
+/// What is wrong with one setting.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{key}` {problem}")]
+pub struct SettingError {
+    /// `title`, `mail.host`.
+    pub key: &'static str,
+    pub problem: String,
+}
+
+impl Organisation {
+    /// Its name as a resource: `organisation settings`.
+    pub const NAME: &str = "settings";
+
+    /// These settings, and those of `current` that they leave out.
+    pub fn or(self, current: &Self) -> Self {
+        let current = current.clone();
+        Self {
+            title: self.title.or(current.title),
+            logo: self.logo.or(current.logo),
+            visits_kept_days: self.visits_kept_days.or(current.visits_kept_days),
+            mail: self.mail.or(current.mail),
+        }
+    }
+
+    pub fn logo_picture(&self) -> Option<Picture> {
+        Picture::from_file(Picture::decode(self.logo.as_deref()?)?.bytes)
+    }
+
+    pub fn check(&self) -> Result<(), SettingError> {
+        self.title.as_deref().map_or(Ok(()), |title| check_line("title", title))?;
+        if self.visits_kept_days.is_some_and(|days| !VISITS_KEPT_DAYS.contains(&days)) {
+            return refuse("visits_kept_days", format!("must be from {} to {}", VISITS_KEPT_DAYS.start(), VISITS_KEPT_DAYS.end()));
+        }
+        match (&self.logo, self.logo_picture()) {
+            (Some(_), None) => return refuse("logo", "is not a picture; use PNG, JPEG, WebP or SVG"),
+            (_, Some(logo)) if logo.bytes.len() > LOGO_SIZE_MAX => {
+                let (size, max) = (logo.bytes.len().div_ceil(1024), LOGO_SIZE_MAX / 1024);
+                return refuse("logo", format!("has {size} KiB, but at most {max} KiB are allowed; make the picture smaller"));
+            }
+            _ => {}
+        }
+        self.mail.as_ref().map_or(Ok(()), MailServer::check)
+    }
+}
+
+impl MailServer {
+    /// Name of the secret with the password.
+    pub const SECRET: &str = "mail";
+
+    pub fn port(&self) -> u16 {
+        self.port.unwrap_or(match self.encryption {
+            MailEncryption::Starttls => 587,
+            MailEncryption::Tls => 465,
+            MailEncryption::None => 25,
+        })
+    }
+
+    /// Where and how the password is sent. `None`: the server needs none. Never changes: stored secrets contain this text.
+    pub fn destination(&self) -> Option<String> {
+        Some(format!("smtp+{}://{}@{}:{}", self.encryption.as_str(), self.user.as_ref()?, self.host, self.port()))
+    }
+
+    fn check(&self) -> Result<(), SettingError> {
+        let address = self.host.parse::<IpAddr>().ok();
+        let is_label = |label: &str| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+        if address.is_none() && (self.host.len() > HOST_LEN_MAX || !self.host.split('.').all(is_label)) {
+            return refuse("mail.host", "must be a host name or an IP address, without `smtp://` and port, e.g. `smtp.example.com`");
+        }
+        if self.port == Some(0) {
+            return refuse("mail.port", "must be from 1 to 65535");
+        }
+        check_line("mail.sender", &self.sender)?;
+        let Some(user) = &self.user else { return Ok(()) };
+        check_line("mail.user", user)?;
+        let is_local = &*self.host == "localhost" || address.is_some_and(|address| address.is_loopback());
+        if self.encryption == MailEncryption::None && !is_local {
+            return refuse("mail.encryption", "is `none`, so the password would be sent in clear text; choose `starttls` or `tls`");
+        }
+        Ok(())
+    }
+}
+
+impl MailEncryption {
+    pub const ALL: [Self; 3] = [Self::Starttls, Self::Tls, Self::None];
+
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Starttls => "starttls",
+            Self::Tls => "tls",
+            Self::None => "none",
+        }
+    }
+}
+
+fn check_line(key: &'static str, text: &str) -> Result<(), SettingError> {
+    if text.trim().is_empty() || text.chars().count() > TEXT_LEN_MAX || text.contains(char::is_control) {
+        return refuse(key, format!("must be one line of 1 to {TEXT_LEN_MAX} characters"));
+    }
+    Ok(())
+}
+
+fn refuse(key: &'static str, problem: impl Into<String>) -> Result<(), SettingError> {
+    Err(SettingError { key, problem: problem.into() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_wrong_setting_is_named() {
+        let refused = |json: &str| serde_json::from_str::<Organisation>(json).unwrap().check().err().map(|error| error.key);
+        let mail = |fields: &str| refused(&format!(r#"{{"mail": {{"sender": "a@example.com", {fields}}}}}"#));
+        assert_eq!(refused(r#"{"title": "Acme", "visits_kept_days": 3650, "logo": "<svg/>"}"#), None);
+        assert_eq!(refused(r#"{"title": "Acme\nLtd"}"#), Some("title"));
+        assert_eq!(refused(r#"{"visits_kept_days": 0}"#), Some("visits_kept_days"));
+        assert_eq!(refused(r#"{"visits_kept_days": 3651}"#), Some("visits_kept_days"));
+        assert_eq!(refused(r#"{"logo": "data:image/png;base64,PGh0bWw+"}"#), Some("logo"), "HTML that is called a picture");
+        assert_eq!(refused(&format!(r#"{{"logo": "<svg>{}</svg>"}}"#, " ".repeat(LOGO_SIZE_MAX))), Some("logo"));
+        for host in ["smtp://example.com", "example.com:25", "a@b", ""] {
+            assert_eq!(mail(&format!(r#""host": "{host}""#)), Some("mail.host"), "{host}");
+        }
+        assert_eq!(mail(r#""host": "::1", "port": 0"#), Some("mail.port"));
+        assert_eq!(mail(r#""host": "smtp.example.com", "encryption": "none", "user": "u""#), Some("mail.encryption"));
+        assert_eq!(mail(r#""host": "127.0.0.1", "encryption": "none", "user": "u""#), None);
+        assert_eq!(mail(r#""host": "smtp.example.com", "encryption": "none""#), None);
+    }
+}
