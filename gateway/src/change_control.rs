@@ -17,7 +17,7 @@ use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::references;
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{Resource, ResourceKey};
-use spalla_shared::semantics::{BASELINE, DELETIONS};
+use spalla_shared::semantics::BASELINE;
 use spalla_shared::validation::{self, Deployment};
 use std::sync::Arc;
 
@@ -126,7 +126,7 @@ pub async fn vote(
             && **choice == *spalla_shared::engine::pending_change::APPROVE
         {
             references::check_unused(state, resource)?;
-            checked.semantics = DELETIONS;
+            checked.semantics = references::semantics_of_deletion(resource);
         }
         let action = WorkItemAction::DecideChange { choice: choice.clone(), comment: comment.clone(), checked };
         Ok(Command::WorkItem { id: item.clone(), action, by: by.clone(), key: key.clone() })

@@ -32,7 +32,11 @@ fn kinds_of(state: &State, change: &Change) -> BTreeSet<ChangeKind> {
     match change {
         Change::Flow { flow, action } => {
             let is_protected = *action != FlowAction::Enable || !state.current_flows.contains(flow);
-            if is_protected && has_life_safety(state, flow) { BTreeSet::from([ChangeKind::LifeSafety]) } else { BTreeSet::new() }
+            if is_protected && has_life_safety(state, &flow.full_name()) {
+                BTreeSet::from([ChangeKind::LifeSafety])
+            } else {
+                BTreeSet::new()
+            }
         }
         Change::Resources(resources) => resources.iter().filter_map(|resource| kind_of(state, resource)).collect(),
         Change::Deletion(resource) => deleted_kind(state, resource).into_iter().collect(),
@@ -42,6 +46,7 @@ fn kinds_of(state: &State, change: &Change) -> BTreeSet<ChangeKind> {
 fn deleted_kind(state: &State, resource: &ResourceKey) -> Option<ChangeKind> {
     match state.declared(resource)? {
         Resource::Policy(_) => Some(ChangeKind::Policies),
+        Resource::Settings(settings) => has_life_safety(state, &settings.flow).then_some(ChangeKind::LifeSafety),
         Resource::Role(_) => Some(ChangeKind::Permissions),
         Resource::Person(person) => (!person.roles.is_empty()).then_some(ChangeKind::Permissions),
         Resource::Connection(connection) => (!connection.roles.is_empty()).then_some(ChangeKind::Permissions),
@@ -63,17 +68,21 @@ fn kind_of(state: &State, resource: &Resource) -> Option<ChangeKind> {
             (before.is_some() || !connection.roles.is_empty()).then_some(())?;
             (before != Some(&connection.roles)).then_some(ChangeKind::Permissions)
         }
+        Resource::Settings(settings) => {
+            let is_changed = state.settings.get(&*settings.name()) != Some(settings);
+            (is_changed && has_life_safety(state, &settings.flow)).then_some(ChangeKind::LifeSafety)
+        }
         Resource::Flow(flow) => {
             let key = FlowKey::of(&flow.document)?;
             let is_new = !state.flows.contains_key(&key);
             let is_life_safety = || Plan::compile(&flow.document).is_ok_and(|plan| plan.life_safety);
-            (is_new && (has_life_safety(state, &key) || is_life_safety())).then_some(ChangeKind::LifeSafety)
+            (is_new && (has_life_safety(state, &key.full_name()) || is_life_safety())).then_some(ChangeKind::LifeSafety)
         }
         _ => None,
     }
 }
 
 /// Whether any version of the flow is for life safety: a new version must not end that without approval.
-fn has_life_safety(state: &State, flow: &FlowKey) -> bool {
-    state.plans.iter().any(|(key, plan)| key.namespace == flow.namespace && key.name == flow.name && plan.life_safety)
+fn has_life_safety(state: &State, flow: &str) -> bool {
+    state.plans.iter().any(|(key, plan)| key.has_name(flow) && plan.life_safety)
 }

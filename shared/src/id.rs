@@ -131,6 +131,20 @@ impl GroupId {
         Self::new("flow-test")
     }
 
+    /// The group of a scenario that plays in one building.
+    pub fn flow_test_at(site: &SiteId) -> Self {
+        Self::new(format!("flow-test@{site}"))
+    }
+
+    pub fn is_flow_test(&self) -> bool {
+        self.as_str().starts_with("flow-test")
+    }
+
+    /// The site of a site group, or the building in which a scenario plays.
+    pub fn default_site(&self) -> Option<SiteId> {
+        self.site().or_else(|| self.as_str().strip_prefix("flow-test@").map(SiteId::new))
+    }
+
     /// The group of one site.
     pub fn of_site(site: &SiteId) -> Self {
         Self::new(format!("{}{site}", Self::SITE))

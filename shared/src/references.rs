@@ -6,9 +6,10 @@ use crate::engine::command::Checked;
 use crate::engine::deletion::{in_use, running_users};
 use crate::engine::{Command, Rejection, State};
 use crate::flow::plan::FlowKey;
+use crate::flow::settings::Reference;
 use crate::id::{Actor, DeviceId};
 use crate::resource::{ResourceKey, ResourceKind};
-use crate::semantics::DELETIONS;
+use crate::semantics::{DELETIONS, since};
 use crate::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,8 +17,13 @@ use std::sync::Arc;
 /// The command that deletes a resource. Rejected with `not-found`, or `conflict` if it is in use.
 pub fn deletion(state: &State, resource: &ResourceKey, by: Actor) -> Result<Command, Rejection> {
     check_unused(state, resource)?;
-    let checked = Checked { semantics: DELETIONS, declared_index: state.declared_index };
+    let checked = Checked { semantics: semantics_of_deletion(resource), declared_index: state.declared_index };
     Ok(Command::Delete { resource: resource.clone(), checked, by })
+}
+
+/// The semantics version whose builds know the kind of the resource, and can delete it.
+pub fn semantics_of_deletion(resource: &ResourceKey) -> u32 {
+    DELETIONS.max(since(resource.kind.as_str(), "kind"))
 }
 
 /// Rejected with `not-found`, or `conflict` if the resource is in use.
@@ -35,6 +41,7 @@ type NamesIt<'a> = dyn Fn(&str, &str) -> bool + 'a;
 /// The resources and flows that name `resource`, each with what to do about it.
 pub fn references(state: &State, resource: &ResourceKey) -> Vec<String> {
     let mut found = declared_references(state, resource);
+    found.extend(settings_naming(state, resource));
     let name = &*resource.name;
     let names_it: Box<NamesIt> = match resource.kind {
         ResourceKind::Device => {
@@ -55,7 +62,9 @@ pub fn references(state: &State, resource: &ResourceKey) -> Vec<String> {
                 state.webhooks.get(name).into_iter().flat_map(|hook| hook.events.iter().map(|event| event.kind.clone())).collect();
             Box::new(move |key, text| key == "type" && types.contains(text))
         }
-        ResourceKind::Profile | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Connector => return found,
+        ResourceKind::Profile | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Connector | ResourceKind::Settings => {
+            return found;
+        }
     };
     let flows = used_flows(state).into_iter().filter_map(|key| Some((key, state.flows.get(key)?)));
     let flows = flows.filter(|(_, flow)| any_text(&flow.document, "", &*names_it));
@@ -136,9 +145,52 @@ fn declared_references(state: &State, resource: &ResourceKey) -> Vec<String> {
             found.extend(policies_naming(state, &format!("role:{name}")));
         }
         ResourceKind::Site => found.extend(site_references(state, name)),
-        ResourceKind::Pool | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Webhook | ResourceKind::Connection => {}
+        ResourceKind::Pool
+        | ResourceKind::Client
+        | ResourceKind::Policy
+        | ResourceKind::Webhook
+        | ResourceKind::Connection
+        | ResourceKind::Settings => {}
     }
     found
+}
+
+/// The values of settings that name `resource`, and the settings of a building that is deleted.
+fn settings_naming(state: &State, resource: &ResourceKey) -> Vec<String> {
+    let is_named = |(reference, name): (Reference, &str)| {
+        let kinds: &[ResourceKind] = match reference {
+            Reference::Site => &[ResourceKind::Site],
+            Reference::Device | Reference::Door => &[ResourceKind::Device],
+            Reference::Area => &[ResourceKind::Area],
+            Reference::Place => &[ResourceKind::Area, ResourceKind::Device],
+            Reference::Role => &[ResourceKind::Role],
+            Reference::Person => &[ResourceKind::Person],
+            Reference::Pool => &[ResourceKind::Pool],
+            Reference::Connection => &[ResourceKind::Connection],
+        };
+        kinds.contains(&resource.kind) && *name == *resource.name
+    };
+    let mut found = BTreeSet::new();
+    for (title, settings) in &state.settings {
+        if resource.kind == ResourceKind::Site && settings.site.as_ref().is_some_and(|site| *site.as_str() == *resource.name) {
+            found.insert(format!("settings {title} are for it; delete them first"));
+        }
+        let plans = state.plans.iter().filter(|(key, _)| key.has_name(&settings.flow));
+        for setting in plans.flat_map(|(_, plan)| &plan.settings.settings) {
+            if settings.values.get(&setting.name).is_some_and(|value| setting.names(value).any(is_named)) {
+                found.insert(format!("`{}` of the settings {title} names it; choose another value first", setting.name));
+            }
+        }
+    }
+    for plan in used_flows(state).into_iter().filter_map(|key| state.plans.get(key)) {
+        let flow = plan.key.full_name();
+        let is_replaced = |name: &Arc<str>| state.settings.get(&*flow).is_some_and(|settings| settings.values.contains_key(name));
+        let defaults = plan.settings.settings.iter().filter(|setting| !is_replaced(&setting.name));
+        for setting in defaults.filter(|setting| setting.names(&setting.default).any(is_named)) {
+            found.insert(format!("it is the default of `{}` of flow {flow}; set another value for all buildings first", setting.name));
+        }
+    }
+    found.into_iter().collect()
 }
 
 fn policies_naming(state: &State, actor: &str) -> Vec<String> {

@@ -1,4 +1,4 @@
-//! Resources that an operator declares and deploys with `spalla apply`: flows, profiles, devices, pools, areas, people, roles, policies,
+//! Resources that an operator declares and deploys with `spalla apply`: flows, their settings, profiles, devices, pools, areas, people, roles, policies,
 //! service clients, webhooks, connectors and connections. `read` parses and checks the YAML files that declare them.
 
 mod cards;
@@ -6,6 +6,7 @@ mod egress;
 mod key;
 pub mod policy;
 mod read;
+mod settings;
 
 use crate::connector::{Connection, Connector};
 use crate::device::{CapabilityKind, Profile};
@@ -25,6 +26,7 @@ pub use key::{ResourceKey, ResourceKind};
 pub use policy::Policy;
 pub(crate) use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
+pub use settings::FlowSettings;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
@@ -38,6 +40,7 @@ pub enum Resource {
     Client(Client),
     Site(Site),
     Role(Role),
+    Settings(FlowSettings),
     Policy(Policy),
     Webhook(Webhook),
     Connector(Connector),
@@ -378,6 +381,7 @@ impl Resource {
             Self::Client(client) => ("client", client.name.to_string()),
             Self::Site(site) => ("site", site.name.to_string()),
             Self::Role(role) => ("role", role.name.to_string()),
+            Self::Settings(settings) => ("settings", settings.name()),
             Self::Policy(policy) => ("policy", policy.name.to_string()),
             Self::Webhook(webhook) => ("webhook", webhook.name.to_string()),
             Self::Connector(connector) => ("connector", connector.name.to_string()),

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
+//! | 3 | settings of flows, `$settings` and `$site` |
 //!
 //! The baseline is the last build without policies: `tests/baseline/1/COMMIT`. A version can change until a release contains it; the first
 //! change after a release begins the next one.
@@ -46,6 +47,8 @@ pub const SEPARATE_KEY_LIMITS: u32 = 2;
 pub const LARGE_MESHES: u32 = 2;
 /// The command `SkipEntry`.
 pub const SKIPPED_ENTRIES: u32 = 2;
+/// Settings of flows, and the building of an instance.
+pub const SETTINGS: u32 = 3;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -60,11 +63,13 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("device", "still_url", 2),
     ("device", "watched_by", 2),
     ("flow", "grant=urn:ietf:params:oauth:grant-type:jwt-bearer", 2),
+    ("flow", "spalla/settings", 3),
     ("function", "visit.update*", 2),
     ("person", "active", 2),
     ("person", "certificates", 2),
     ("policy", "*", 2),
     ("role", "allows=passes", 2),
+    ("settings", "*", 3),
     ("site", "floors", 2),
     ("site", "picture", 2),
     ("site", "places", 2),

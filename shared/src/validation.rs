@@ -5,6 +5,7 @@
 //! ```
 
 mod declared;
+pub mod settings;
 
 use crate::connector::CompiledConnector;
 use crate::engine::command::Checked;
@@ -125,7 +126,7 @@ fn check_alone(resource: &Resource) -> Result<u32, String> {
             }
         }
         Resource::Role(role) if role.name.is_empty() => return Err("a role needs a name".into()),
-        Resource::Role(_) => {}
+        Resource::Role(_) | Resource::Settings(_) => {}
         Resource::Site(site) if is_level(&site.name) => {
             time_zone::resolve(&site.time_zone, Timestamp::default()).map_err(|unknown| unknown.to_string())?;
         }

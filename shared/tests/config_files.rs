@@ -103,6 +103,7 @@ fn resources_refer_only_to_declared_resources() {
             | Resource::Connector(_)
             | Resource::Policy(_)
             | Resource::Role(_)
+            | Resource::Settings(_)
             | Resource::Site(_)
             | Resource::Webhook(_) => {}
         }

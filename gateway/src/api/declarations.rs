@@ -22,7 +22,7 @@ use spalla_shared::verb::Verb;
 
 /// One declared resource as a document for `apply`, without its password. The header `ETag` contains its version.
 #[utoipa::path(get, path = "/api/v1/resources/{kind}/{name}",
-    params(("kind" = String, Path, description = "flow, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
+    params(("kind" = String, Path, description = "flow, settings, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
         ("name" = String, Path, description = "Name or id; write `/` as `%2F`: `hq%2Fdoor-1`, `spalla%2Fvisitor:1.0.0`")),
     responses((status = 200, description = "The resource, with its version in the header `ETag`", body = serde_json::Value)))]
 pub async fn show(

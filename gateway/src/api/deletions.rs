@@ -32,7 +32,7 @@ pub struct DeleteQuery {
 /// A deleted device or service client is disconnected, and its login no longer works. A deleted person loses all passes, sessions and tokens; the
 /// history keeps their name until `POST /api/v1/people/{person}/erase`.
 #[utoipa::path(delete, path = "/api/v1/resources/{kind}/{name}",
-    params(("kind" = String, Path, description = "flow, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
+    params(("kind" = String, Path, description = "flow, settings, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
         ("name" = String, Path, description = "Name or id; write `/` as `%2F`"),
         ("reason" = Option<String>, Query, description = "What the deletion is for, if other people must approve it"),
         ("override" = Option<String>, Query, description = "The reason of an emergency change: it takes effect without approval and is reviewed later"),

@@ -57,13 +57,17 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
             "this gateway is playing the scenarios of another request; try again in a moment",
         )
     })?;
+    let settings = app.group.state().read().settings.clone();
     let resources = with_drafts(declared(&app.group.state().read()), drafts);
     let play = move || -> Result<Value, String> {
         let mut results = Vec::new();
         for scenario in scenarios {
             let mut resources = resources.clone();
             setup::set_time_zones(&mut resources, &scenario.given.time_zones);
-            let world = setup::create_world(scenario.given.clock, resources)?;
+            let mut world = setup::create_world(scenario.given.clock, resources)?;
+            // They were validated in the mesh, which has more than this world. Drafts take precedence.
+            world.state.settings = settings.clone().into_iter().chain(world.state.settings).collect();
+            scenario.given.building.set_up(&mut world)?;
             let faults = (request.faults && results.is_empty()).then(|| Workload::of_scenario(&scenario, &world)).flatten();
             let faults = faults.map(|workload| with_faults(&workload, &world));
             let result = scenario::run(&scenario, world);

@@ -22,6 +22,9 @@ impl Principal {
             Resource::Site(site) => self.require_in(app, state, Verb::Devices, &Place::Site(SiteId::new(&site.name))),
             Resource::Profile(_) | Resource::Pool(_) | Resource::Area(_) => everywhere(Verb::Devices),
             Resource::Flow(_) => everywhere(Verb::Flows),
+            Resource::Settings(settings) => {
+                self.require_in(app, state, Verb::Flows, &settings.site.clone().map_or(Place::Everywhere, Place::Site))
+            }
             // Policies limit flows, so the authors of flows cannot change them.
             Resource::Policy(_) => everywhere(Verb::People),
             Resource::Client(_) | Resource::Webhook(_) | Resource::Connector(_) => everywhere(Verb::Connections),

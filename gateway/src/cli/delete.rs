@@ -7,9 +7,9 @@ use std::process::ExitCode;
 
 #[derive(clap::Args)]
 pub struct DeleteArgs {
-    /// profile, device, pool, area, person, role, policy, client, site, webhook, connector, connection or flow.
+    /// profile, device, pool, area, person, role, policy, client, site, webhook, connector, connection, settings or flow.
     kind: String,
-    /// Name or id: hq/door-1, anna@example.com, spalla/visitor:1.0.0.
+    /// Name or id: hq/door-1, anna@example.com, spalla/visitor:1.0.0, spalla/visitor@hq.
     name: String,
     /// What the deletion is for. Shown to the people who must approve it.
     #[arg(long, default_value = "")]

@@ -85,6 +85,7 @@ fn deleted_resources(mesh: &State, site: &State) -> Vec<ResourceKey> {
     all.extend(keys(ResourceKind::Connection, site.connections.keys().filter(|name| !mesh.connections.contains_key(*name))));
     all.extend(keys(ResourceKind::Connector, site.connectors.keys().filter(|name| !mesh.connectors.contains_key(*name))));
     all.extend(keys(ResourceKind::Site, site.sites.keys().filter(|name| !mesh.sites.contains_key(*name))));
+    all.extend(keys(ResourceKind::Settings, site.settings.keys().filter(|name| !mesh.settings.contains_key(*name))));
     all.retain(|resource| running_users(site, resource).is_empty());
     all
 }
@@ -130,6 +131,10 @@ fn missing_resources(mesh: &State, site: &State, id: &SiteId) -> Vec<Resource> {
     // All sites: flows can ask for the time at another one.
     let sites = mesh.sites.values().map(|declared| site_for_site(declared));
     out.extend(sites.filter(|declared| site.sites.get(&declared.name).is_none_or(|known| **known != *declared)).map(Resource::Site));
+    // Before the flows, so that none starts with other values than it has in the mesh.
+    let settings = mesh.settings.iter().filter(|(_, settings)| settings.site.as_ref().is_none_or(|own| own == id));
+    let settings = settings.filter(|(name, settings)| site.settings.get(*name) != Some(settings));
+    out.extend(settings.map(|(_, settings)| Resource::Settings(settings.clone())));
     let documents = site_flows(mesh, id).into_iter().filter(|(key, _)| !site.flows.contains_key(key));
     let documents = documents.filter_map(|(key, _)| mesh.flows.get(&key)).map(|flow| flow.document.clone());
     out.extend(documents.map(|document| Resource::Flow(FlowDocument { document })));
@@ -260,6 +265,23 @@ do: [ { a: { set: { n: 1 } } } ]
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert!(site.declared(&person).is_none());
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    #[test]
+    fn a_site_has_its_own_settings_and_those_for_all_buildings() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        let settings = |rest: &str| format!("{{ kind: settings, flow: it/all, {rest} }}");
+        let all = [settings("enabled: false"), settings("site: hq, enabled: true"), settings("site: plant, enabled: true")];
+        let command = spalla_shared::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert_eq!(site.settings.keys().map(AsRef::as_ref).collect::<Vec<&str>>(), ["it/all", "it/all@hq"]);
+        let own = ResourceKey::new(ResourceKind::Settings, "it/all@hq");
+        let command = spalla_shared::references::deletion(&mesh, &own, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert!(!site.is_switched_on(site.current_flow("it/all").unwrap(), Some(&"hq".into())));
         assert!(are_no_ops(&mirror_commands(&mesh, &site)));
     }
 

@@ -123,6 +123,7 @@ fn start_instance(
     let new = NewInstance {
         flow: found,
         input: input.clone(),
+        site: None,
         by: by.clone(),
         parent: None,
         depth: 0,

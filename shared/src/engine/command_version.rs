@@ -2,7 +2,7 @@
 //! gateways know it.
 
 use super::command::{AntiPassbackCommand, ClientAuditAction, Command, Rejection, SiteCommand, UplinkCommand, WorkItemAction};
-use super::command::{MemberCommand, OperatorAction, RelayCommand};
+use super::command::{ChangeCommand, MemberCommand, OperatorAction, RelayCommand};
 use super::semantics::require;
 use super::state::State;
 use super::state::pending_change::FlowAction;
@@ -16,6 +16,7 @@ impl Command {
     pub fn since(&self) -> u32 {
         match self {
             Self::Deploy { checked, .. } => checked.semantics,
+            Self::Delete { checked, .. } => checked.semantics.max(SECOND),
             Self::WorkItem { action, .. } => match action {
                 WorkItemAction::Choose { .. } | WorkItemAction::Complete { .. } | WorkItemAction::Claim => BASELINE,
                 WorkItemAction::DecideChange { .. } => SECOND,
@@ -65,15 +66,14 @@ impl Command {
             | Self::ResumeYielded
             | Self::ReportSemantics { .. }
             | Self::EnableSemantics { .. } => BASELINE,
+            Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
             Self::Identity(_)
-            | Self::Change(_)
             | Self::ReportOutages { .. }
             | Self::VisitorLeft { .. }
             | Self::Muster(_)
             | Self::Feed(_)
             | Self::SkipEntry(_)
-            | Self::Erase { .. }
-            | Self::Delete { .. } => SECOND,
+            | Self::Erase { .. } => SECOND,
         }
     }
 

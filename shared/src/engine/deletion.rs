@@ -144,6 +144,7 @@ pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
             is_deleted
         }
         ResourceKind::Role => state.roles.remove(name).is_some(),
+        ResourceKind::Settings => state.settings.remove(name).is_some(),
         ResourceKind::Policy => state.policies.remove(name).is_some(),
         ResourceKind::Webhook => state.webhooks.remove(name).is_some(),
         ResourceKind::Connector => state.connectors.remove(name).is_some(),

@@ -135,6 +135,7 @@ fn declare(context: &mut ApplyContext, resource: &Resource, by: &Actor) -> bool 
             replace(&mut context.state.clients, client.name.clone(), client)
         }
         Resource::Role(role) => replace(&mut context.state.roles, role.name.clone(), role.clone()),
+        Resource::Settings(settings) => replace(&mut context.state.settings, settings.name().into(), settings.clone()),
         Resource::Policy(policy) => replace(&mut context.state.policies, policy.name.clone(), Arc::new(policy.clone())),
         Resource::Pool(pool) => declare_pool(context, pool),
         Resource::Site(site) => {
@@ -234,6 +235,10 @@ fn audit_detail(resource: &Resource) -> Value {
                 ("allows", Value::array(allows)),
                 ("sites", Value::array(role.sites.iter().cloned().map(Value::String).collect())),
             ])
+        }
+        Resource::Settings(settings) => {
+            let values = Value::object(settings.values.clone());
+            Value::object([("enabled", settings.enabled.map_or(Value::Null, Value::Bool)), ("values", values)])
         }
         Resource::Policy(policy) => {
             let actions = policy.applies_to.actions.iter().map(|action| Value::from(action.name())).collect();

@@ -92,6 +92,8 @@ pub fn key(name: &str) -> FlowKey {
 
 fn plan(name: &str, life_safety: bool) -> Plan {
     Plan {
+        settings: Default::default(),
+        uses_settings: false,
         key: key(name),
         title: name.into(),
         hash: "".into(),

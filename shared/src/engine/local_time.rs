@@ -2,7 +2,7 @@
 
 use super::state::State;
 use crate::flow::plan::{Plan, Schedule};
-use crate::id::{DeviceId, SiteId};
+use crate::id::{DeviceId, InstanceId, SiteId};
 use crate::resource::Site;
 use crate::time::Timestamp;
 use crate::time_zone::TimeZoneRules;
@@ -42,8 +42,19 @@ impl AppliedTimeZone {
 
 /// The time zone of a flow: that of the site in `spalla/time-zone`, of the site where it runs, or of its only site; else that of all sites.
 pub fn of_flow(state: &State, plan: Option<&Plan>) -> AppliedTimeZone {
+    of_flow_at(state, plan, None)
+}
+
+/// The time zone of an instance: as [`of_flow`], but a mesh flow with settings uses that of the building of the instance.
+pub fn of_instance(state: &State, instance: &InstanceId) -> AppliedTimeZone {
+    let instance = state.instances.get(instance);
+    let plan = instance.and_then(|instance| state.plans.get(&instance.flow));
+    of_flow_at(state, plan.map(AsRef::as_ref), instance.and_then(|instance| instance.site.as_ref()))
+}
+
+fn of_flow_at(state: &State, plan: Option<&Plan>, site: Option<&SiteId>) -> AppliedTimeZone {
     let named = plan.and_then(|plan| plan.time_zone.clone());
-    let here = || state.group.site().map(|site| Arc::from(site.as_str()));
+    let here = || site.cloned().or_else(|| state.group.default_site()).map(|site| Arc::from(site.as_str()));
     let only = || match plan.map(|plan| plan.sites.as_slice()) {
         Some([only]) => Some(only.clone()),
         _ => None,
@@ -90,9 +101,9 @@ pub fn describe_schedule(state: &State, plan: &Plan) -> Option<String> {
     Some(format!("{}: the schedule `{cron}` is in {} ({reason})", plan.key, zone.name))
 }
 
-/// The value of `$local`: the time of the log entry in the time zone of the flow.
-pub fn local(state: &State, plan: &Plan) -> Value {
-    let zone = of_flow(state, Some(plan));
+/// The value of `$local`: the time of the log entry in the time zone of the flow. `site`: the building of the instance.
+pub fn local(state: &State, plan: &Plan, site: Option<&SiteId>) -> Value {
+    let zone = of_flow_at(state, Some(plan), site);
     clock_value(&zone.name, &zone.rules, state.clock)
 }
 

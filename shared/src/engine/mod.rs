@@ -23,7 +23,7 @@ pub mod local_time;
 pub mod problem;
 pub mod record;
 pub mod state;
-mod version_order;
+pub mod version_order;
 
 pub mod caller;
 pub mod context;

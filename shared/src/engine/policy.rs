@@ -138,7 +138,7 @@ fn facts(context: &ApplyContext, id: &InstanceId, action: PolicyAction, argument
     Some(Facts {
         action,
         at: context.now,
-        time_zone: doors_zone.unwrap_or_else(|| local_time::of_flow(state, state.plans.get(&instance.flow).map(AsRef::as_ref))),
+        time_zone: doors_zone.unwrap_or_else(|| local_time::of_instance(state, &instance.id)),
         instance: id.clone(),
         flow: instance.flow.clone(),
         input: instance.input.clone(),

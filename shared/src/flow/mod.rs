@@ -21,6 +21,7 @@ pub mod oauth2;
 pub mod plan;
 pub mod profile;
 mod secret_use;
+pub mod settings;
 
 pub use caught_errors::check_caught_errors;
 pub use check::{Checked, check, check_document, validate};

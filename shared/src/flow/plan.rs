@@ -6,6 +6,7 @@ mod events;
 
 pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
 
+use super::settings::SettingsSchema;
 use crate::expression::Expression;
 use crate::id::{GroupId, SiteId};
 use crate::value::Value;
@@ -32,6 +33,15 @@ impl FlowKey {
         let head = document.get("document")?;
         let part = |name| head.get(name).and_then(Value::as_str).map(Arc::from);
         Some(Self { namespace: part("namespace")?, name: part("name")?, version: part("version")? })
+    }
+
+    /// `namespace/name`: the flow with all its versions.
+    pub fn full_name(&self) -> String {
+        format!("{}/{}", self.namespace, self.name)
+    }
+
+    pub fn has_name(&self, full_name: &str) -> bool {
+        full_name.split_once('/') == Some((&self.namespace, &self.name))
     }
 }
 
@@ -71,6 +81,10 @@ pub struct Plan {
     pub business_key: Option<Expression>,
     /// `spalla/event-ttl`: how long an event is retained if no task waits for it yet, in milliseconds.
     pub event_ttl_ms: u64,
+    /// `spalla/settings`.
+    pub settings: SettingsSchema,
+    /// The flow declares settings, or reads `$settings` or `$site`. Its instances remember their building, and use its time zone.
+    pub uses_settings: bool,
     pub input: InputSpec,
     pub output: OutputSpec,
     pub timeout: Option<DurationSpec>,
@@ -91,7 +105,7 @@ impl Plan {
     /// site.
     pub fn runs_in(&self, group: &GroupId) -> bool {
         match group.site() {
-            None => self.scope == Scope::Mesh || self.unattended || *group == GroupId::flow_test(),
+            None => self.scope == Scope::Mesh || self.unattended || group.is_flow_test(),
             Some(site) => self.scope == Scope::Site && self.runs_at(&site),
         }
     }

@@ -7,6 +7,7 @@
 //!
 //! Performs no I/O and reads no clock: the caller advances the time.
 
+pub mod building;
 pub mod environment;
 pub mod fault_injection;
 pub mod function_call;

@@ -28,6 +28,7 @@ pub fn create_world(at: Timestamp, mut resources: Vec<Resource>) -> Result<World
         Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) | Resource::Policy(_) => 2,
         Resource::Area(_) | Resource::Client(_) | Resource::Webhook(_) => 3,
         Resource::Flow(_) => 4,
+        Resource::Settings(_) => 5,
     });
     for batch in resources.chunks(RESOURCES_MAX) {
         let deploy = crate::validation::deploy(&world.state, batch.to_vec(), Actor::system()).map_err(|rejection| rejection.to_string())?;
@@ -74,6 +75,7 @@ pub fn set_time_zones(resources: &mut Vec<Resource>, time_zones: &TimeZones) {
 fn sites_of(resource: &Resource) -> Vec<Arc<str>> {
     match resource {
         Resource::Site(site) => vec![site.name.clone()],
+        Resource::Settings(settings) => settings.site.iter().map(|site| site.as_str().into()).collect(),
         Resource::Device(device) => vec![device.id.site().as_str().into()],
         Resource::Flow(flow) => {
             let metadata = flow.document.get("document").and_then(|document| document.get("metadata"));

@@ -71,7 +71,7 @@ impl EventTemplate {
         let fields = template::fill(&self.fields, input)?;
         let text = |key: &str| fields.get(key).and_then(Value::as_str).map(Arc::<str>::from);
         let extensions = fields.get("extensions").and_then(Value::as_object).into_iter().flatten();
-        Ok(Event {
+        let event = Event {
             id: text("id").unwrap_or_else(|| format!("flow-test-{number}").into()),
             source: text("source").unwrap_or_else(|| "/flow-test".into()),
             kind: text("type").ok_or("an event needs a `type` that is text")?,
@@ -79,7 +79,10 @@ impl EventTemplate {
             time: at,
             data: fields.get("data").cloned().unwrap_or_default(),
             extensions: extensions.map(|(name, value)| (name.clone().into(), value.clone())).collect(),
-        })
+        };
+        // As the gateway does for the events of devices.
+        let subject = event.subject.clone().or_else(|| Some(event.source_device()?.as_str().into()));
+        Ok(Event { subject, ..event })
     }
 }
 

@@ -15,6 +15,7 @@ pub enum ResourceKind {
     Client,
     Site,
     Role,
+    Settings,
     Policy,
     Webhook,
     Connector,
@@ -29,7 +30,7 @@ pub struct ResourceKey {
 }
 
 impl ResourceKind {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Profile,
         Self::Device,
         Self::Pool,
@@ -38,6 +39,7 @@ impl ResourceKind {
         Self::Client,
         Self::Site,
         Self::Role,
+        Self::Settings,
         Self::Policy,
         Self::Webhook,
         Self::Connector,
@@ -54,6 +56,7 @@ impl ResourceKind {
             Self::Client => "client",
             Self::Site => "site",
             Self::Role => "role",
+            Self::Settings => "settings",
             Self::Policy => "policy",
             Self::Webhook => "webhook",
             Self::Connector => "connector",

@@ -17,8 +17,8 @@ use crate::webhook::CompiledWebhook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
-const KINDS: [&str; 12] =
-    ["area", "client", "connection", "connector", "device", "person", "policy", "pool", "profile", "role", "site", "webhook"];
+const KINDS: [&str; 13] =
+    ["area", "client", "connection", "connector", "device", "person", "policy", "pool", "profile", "role", "settings", "site", "webhook"];
 
 /// The resources of a file, and the warnings about them.
 #[derive(Clone, Debug)]
@@ -153,6 +153,8 @@ fn check_rules(resource: &Resource) -> Vec<Diagnostic> {
             let diagnostic = |error: PolicyError| Diagnostic::error("bad-value", error.pointer, error.problem).suggest(error.fix);
             policy.check().into_iter().map(diagnostic).collect()
         }
+        // Their values can be checked only together with their flow.
+        Resource::Settings(_) => Vec::new(),
         Resource::Flow(_) | Resource::Device(_) | Resource::Area(_) | Resource::Person(_) | Resource::Role(_) | Resource::Connection(_) => {
             Vec::new()
         }

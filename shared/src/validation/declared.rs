@@ -1,6 +1,7 @@
 //! Checks resources against each other, and against those that are declared already.
 
 use super::POLICIES_MAX;
+use super::settings::SettingsCheck;
 use crate::connector::{Connection, Connector};
 use crate::device::convention::{Codec, CompiledConvention};
 use crate::device::{ClassError, Profile, check_messages};
@@ -19,6 +20,7 @@ use std::sync::Arc;
 /// Profiles, devices and sites as they will be after the deploy.
 pub(super) struct Declared<'a> {
     state: &'a State,
+    settings: SettingsCheck<'a>,
     profiles: BTreeMap<&'a str, &'a Profile>,
     devices: BTreeMap<&'a DeviceId, &'a Device>,
     areas: BTreeMap<&'a str, &'a Area>,
@@ -33,6 +35,7 @@ impl<'a> Declared<'a> {
     pub(super) fn new(state: &'a State, resources: &'a [Resource]) -> Self {
         let mut declared = Self {
             state,
+            settings: SettingsCheck { state, resources },
             profiles: BTreeMap::new(),
             devices: BTreeMap::new(),
             areas: BTreeMap::new(),
@@ -94,6 +97,10 @@ impl<'a> Declared<'a> {
             Resource::Policy(policy) if !self.state.policies.contains_key(&policy.name) && self.state.policies.len() >= POLICIES_MAX => {
                 Err(format!("{POLICIES_MAX} policies are declared, the maximum; change one of them instead"))
             }
+            Resource::Settings(settings) => {
+                let errors: Vec<String> = self.settings.errors(settings).iter().map(ToString::to_string).collect();
+                if errors.is_empty() { Ok(()) } else { Err(errors.join("; ")) }
+            }
             Resource::Site(site) => self.check_site(site),
             Resource::Policy(_) | Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) => Ok(()),
         }
@@ -114,9 +121,10 @@ impl<'a> Declared<'a> {
         self.connectors.get(name).copied().or_else(|| self.state.connector(name).map(AsRef::as_ref))
     }
 
-    /// The calls of other systems in a flow.
+    /// The calls of other systems in a flow, and the values of its settings.
     fn check_calls(&self, flow: &FlowDocument) -> Result<(), String> {
         let Ok(plan) = Plan::compile(&flow.document) else { return Ok(()) };
+        self.settings.check_version(&plan)?;
         let known = self.state.connections.values().map(AsRef::as_ref).filter(|known| !self.connections.contains_key(&*known.name));
         let all = known.chain(self.connections.values().copied());
         let connections = all.map(|one: &Connection| (one.name.clone(), self.connector(&one.connector).cloned().map(Arc::new))).collect();

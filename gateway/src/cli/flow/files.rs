@@ -94,6 +94,16 @@ pub struct WorldCache {
 impl WorldCache {
     /// The initial world of a scenario. The inner error contains the invalid resource files.
     pub fn get(&mut self, file: &Path, scenario: &Scenario) -> Result<Result<World, Vec<InvalidFile>>> {
+        let mut world = self.with_resources(file, scenario)?;
+        if let Ok(world) = &mut world
+            && let Err(message) = scenario.given.building.set_up(world)
+        {
+            bail!(CliError::new("invalid", format!("{}:{}: given.settings: {message}", file.display(), scenario.line)));
+        }
+        Ok(world)
+    }
+
+    fn with_resources(&mut self, file: &Path, scenario: &Scenario) -> Result<Result<World, Vec<InvalidFile>>> {
         let folder = file.parent().unwrap_or(Path::new(""));
         let paths: Vec<PathBuf> = scenario.given.resources.iter().map(|path| folder.join(&**path)).collect();
         let key = (expand(&paths)?, scenario.given.clock, scenario.given.time_zones.clone());

@@ -18,7 +18,8 @@ use spalla_shared::flow_test::function_call::FunctionCall;
 use spalla_shared::flow_test::responses::Response;
 use spalla_shared::flow_test::stub::{Stub, StubEvent};
 use spalla_shared::flow_test::{World, report};
-use spalla_shared::id::{Actor, EffectId, InstanceId, NodeId};
+use spalla_shared::id::{Actor, EffectId, GroupId, InstanceId, NodeId, SiteId};
+use spalla_shared::resource::FlowSettings;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, VecDeque};
@@ -37,6 +38,9 @@ pub struct Options {
     /// The flow to run, then its sub-flows.
     pub flows: Vec<Checked>,
     pub input: Value,
+    /// Of the first flow.
+    pub settings: FlowSettings,
+    pub site: Option<SiteId>,
     pub stub: Stub,
     pub secrets: SecretFolder,
     /// Whether to ask the user at the terminal.
@@ -48,6 +52,10 @@ pub async fn run(options: Options) -> Result<Value> {
     let Some(first) = options.flows.first().map(|flow| flow.plan.key.clone()) else { bail!("no flow to run") };
     let clock = Clock::start();
     let mut world = World::of_flows(clock.now(), &options.flows).map_err(|message| CliError::new("invalid", message))?;
+    world.state.settings.insert(options.settings.name().into(), options.settings);
+    if let Some(site) = &options.site {
+        world.state.group = GroupId::flow_test_at(site);
+    }
     let flow = FlowSelector { namespace: first.namespace, name: first.name, version: Some(first.version) };
     let start = Command::StartInstance { flow, input: options.input, key: "".into(), by: Actor::from("user:you"), on_behalf_of: None };
     let instance = match world.apply(start).reply {

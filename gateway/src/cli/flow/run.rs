@@ -2,14 +2,18 @@
 
 use super::files::{self, InvalidFile};
 use super::live_run::{self, Options};
-use crate::cli::error::EXIT_USAGE;
+use crate::cli::error::{EXIT_USAGE, usage_error};
 use crate::cli::input::json_argument;
 use crate::cli::on_deep_stack;
 use crate::cli::output::{self, outln};
 use crate::secrets::SecretFolder;
 use anyhow::Result;
 use serde_json::{Value, json};
+use spalla_shared::flow::plan::Plan;
+use spalla_shared::flow::settings::is_empty;
 use spalla_shared::flow_test::stub::Stub;
+use spalla_shared::id::SiteId;
+use spalla_shared::resource::FlowSettings;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -21,6 +25,12 @@ pub struct RunArgs {
     /// Input of the flow: JSON or @FILE.
     #[arg(long, default_value = "{}", value_name = "JSON|@FILE")]
     input: String,
+    /// The building: `$site`, unless the input has `site`.
+    #[arg(long)]
+    site: Option<String>,
+    /// Value of a setting; the items of a list are separated by commas. May be repeated.
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    settings: Vec<String>,
     /// YAML file with the results of function calls (`responses`) and events to send (`events`) [default: ask at the terminal].
     #[arg(long, value_name = "FILE")]
     stub: Option<PathBuf>,
@@ -46,6 +56,8 @@ pub fn run(args: RunArgs, json: bool) -> Result<ExitCode> {
         },
     };
     let options = Options {
+        settings: settings_of(&flows[0].plan, &args.settings).map_err(|problem| usage_error(format!("--set: {problem}")))?,
+        site: args.site.map(SiteId::new),
         flows,
         input: spalla_shared::value::Value::from(&input),
         stub,
@@ -66,6 +78,20 @@ pub fn run(args: RunArgs, json: bool) -> Result<ExitCode> {
         print_report(&report);
     }
     Ok(if report["status"] == "completed" { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Only the form of the values is checked: there is no mesh with the things that they name.
+fn settings_of(plan: &Plan, assignments: &[String]) -> Result<FlowSettings, String> {
+    let mut settings = FlowSettings::new(&plan.key.full_name(), None);
+    settings.values = assignments.iter().map(|text| plan.settings.parse_assignment(text)).collect::<Result<_, _>>()?;
+    for setting in &plan.settings.settings {
+        let (name, value) = (&setting.name, settings.values.get(&setting.name).unwrap_or(&setting.default));
+        setting.check(value).map_err(|problem| format!("`{name}`: {problem}"))?;
+        if setting.is_required && is_empty(value) {
+            return Err(format!("`{name}` needs a value; add `--set {name}=VALUE`"));
+        }
+    }
+    Ok(settings)
 }
 
 fn print_invalid(invalid: &[InvalidFile], json: bool) -> ExitCode {

@@ -218,7 +218,7 @@ fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, action: &str) 
 }
 
 fn flow_time_zone(context: &ApplyContext, caller: &Caller) -> AppliedTimeZone {
-    local_time::of_flow(context.state, context.state.plans.get(&caller.flow).map(AsRef::as_ref))
+    local_time::of_instance(context.state, &caller.instance)
 }
 
 fn credential_id(with: Arguments) -> Result<CredentialId, Problem> {

@@ -30,7 +30,7 @@ pub fn update(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     let site = short_text(with, "site")?.map(SiteId::new).or(known_site).or_else(|| context.state.group.site());
     let zone = match &site {
         Some(site) => local_time::of_site(context.state, site),
-        None => local_time::of_flow(context.state, context.state.plans.get(&caller.flow).map(AsRef::as_ref)),
+        None => local_time::of_instance(context.state, &caller.instance),
     };
     let (from, until) = (with.local_instant("from", &zone.rules)?, with.local_instant("until", &zone.rules)?);
     let visitor = with.inside("visitor");

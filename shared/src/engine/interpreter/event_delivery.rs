@@ -64,7 +64,9 @@ impl Interpreter<'_, '_> {
 
     /// Delivers an event to flows. `starts`: schedules may start flows with it; false for an event that arrives late.
     pub fn deliver_event(&mut self, event: &Event, starts: bool) {
-        let Some(retention_ms) = self.context.state.interests.clone().retention_ms(&mut self.budget, event) else { return };
+        let Some(retention_ms) = self.context.state.interests.retention_ms(Some(self.context.state), &mut self.budget, event) else {
+            return;
+        };
         let mut consumed_by = self.offer_to_listeners(event);
         if starts {
             consumed_by.extend(self.start_scheduled(event));
@@ -180,7 +182,7 @@ impl Interpreter<'_, '_> {
         let until_filters = listen.to.until_filters();
         let static_matches = cache.get(&key).cloned().unwrap_or_else(|| {
             let filters = listen.to.filters().iter().chain(until_filters);
-            filters.map(|filter| evaluate_static_match(&mut self.budget, filter, attributes)).collect()
+            filters.map(|filter| evaluate_static_match(self.context.state, &mut self.budget, filter, attributes)).collect()
         });
         cache.insert(key, static_matches.clone());
         let accepts_any = listen.to.filters().is_empty() && may_match_without_type(attributes);
@@ -293,8 +295,8 @@ struct Candidates<'a> {
     matched: &'a [bool],
 }
 
-fn evaluate_static_match(budget: &mut EntryBudget, filter: &EventFilter, attributes: &Value) -> StaticMatch {
-    if !matches_statically(budget, filter, attributes) {
+fn evaluate_static_match(state: &State, budget: &mut EntryBudget, filter: &EventFilter, attributes: &Value) -> StaticMatch {
+    if !matches_statically(Some(state), budget, filter, attributes) {
         return StaticMatch { matches: false, from: Vec::new() };
     }
     let from = filter.correlate.iter().map(|correlation| {

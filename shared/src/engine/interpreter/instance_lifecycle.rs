@@ -7,11 +7,11 @@ use crate::engine::problem::Problem;
 use crate::engine::record::{InstanceStatus, RecordBody};
 use crate::engine::state::effect::Owner;
 use crate::engine::state::instance::{Frame, Instance, NextStep, PolicyHistory, StepBudget, TaskList, Timeout, TimeoutKind, Token, Wait};
-use crate::engine::state::{Timer, TimerKind};
+use crate::engine::state::{State, Timer, TimerKind};
 use crate::engine::{effect_lifecycle, function, local_time, relay, schedule};
 use crate::expression::Expression;
 use crate::flow::plan::{FlowKey, Plan, Template};
-use crate::id::{Actor, InstanceId};
+use crate::id::{Actor, InstanceId, SiteId};
 use crate::small_map::SmallMap;
 use crate::value::Value;
 use std::sync::Arc;
@@ -20,6 +20,8 @@ use std::sync::Arc;
 pub struct NewInstance {
     pub flow: FlowKey,
     pub input: Value,
+    /// The building of the event or flow that starts the instance. `site` in the input takes precedence.
+    pub site: Option<SiteId>,
     pub by: Actor,
     pub parent: Option<Owner>,
     pub depth: u32,
@@ -31,8 +33,17 @@ pub struct NewInstance {
     pub policy_history: Option<Box<PolicyHistory>>,
 }
 
+/// What expressions know about an instance before it exists.
+#[derive(Clone, Copy)]
+struct Start<'a> {
+    plan: &'a Plan,
+    id: &'a InstanceId,
+    site: Option<&'a SiteId>,
+}
+
 impl Interpreter<'_, '_> {
-    /// Starts an instance and queues its first token. Rejected with `not-found`, `limit`, `invalid` (input) or `conflict` (singleton).
+    /// Starts an instance and queues its first token. Rejected with `not-found`, `limit`, `invalid` (input) or `conflict` (singleton,
+    /// or switched off).
     pub fn start_instance(&mut self, new: NewInstance) -> Result<InstanceId, Rejection> {
         let Some(plan) = self.context.state.plans.get(&new.flow).cloned() else {
             return Err(Rejection::new("not-found", format!("flow {} is not deployed", new.flow)));
@@ -42,10 +53,14 @@ impl Interpreter<'_, '_> {
         }
         let invalid = |problem: Problem| Rejection::new("invalid", problem.detail.as_deref().unwrap_or(&problem.title));
         check_value(&new.input, plan.input.schema.as_ref(), "input").map_err(invalid)?;
+        let site = self.context.state.site_of_start(&plan, &new.input, new.site.clone());
+        check_building(self.context.state, &plan, site.as_ref())?;
+        let site = site.filter(|_| plan.uses_settings);
         let id = InstanceId::from(self.context.new_id("instance"));
-        let input = self.flow_input(&plan, &new, &id).map_err(invalid)?;
-        let business_key = self.evaluate_key(&plan, plan.business_key.as_ref(), &input, &id).map_err(invalid)?;
-        let singleton = self.evaluate_key(&plan, plan.singleton.as_ref(), &input, &id).map_err(invalid)?;
+        let start = Start { plan: &plan, id: &id, site: site.as_ref() };
+        let input = self.flow_input(start, &new.input).map_err(invalid)?;
+        let business_key = self.evaluate_key(start, plan.business_key.as_ref(), &input).map_err(invalid)?;
+        let singleton = self.evaluate_key(start, plan.singleton.as_ref(), &input).map_err(invalid)?;
         if let Some(key) = &singleton
             && let Some(running) = self.context.state.index.singleton_instance(&new.flow, key)
         {
@@ -59,6 +74,7 @@ impl Interpreter<'_, '_> {
             started_at: now,
             started_by: new.by.clone(),
             business_key: business_key.clone(),
+            site: site.filter(|_| self.context.state.group.site().is_none()),
             input: input.clone(),
             raw_input: plan.input.from.is_some().then(|| new.input.clone()),
             context: Value::empty_object(),
@@ -109,35 +125,36 @@ impl Interpreter<'_, '_> {
         Ok(id)
     }
 
-    fn flow_input(&mut self, plan: &Plan, new: &NewInstance, id: &InstanceId) -> Result<Value, Problem> {
-        let Some(from) = &plan.input.from else { return Ok(new.input.clone()) };
-        let input = self.evaluate_static_template(plan, from, &new.input, id)?;
+    fn flow_input(&mut self, start: Start, raw: &Value) -> Result<Value, Problem> {
+        let Some(from) = &start.plan.input.from else { return Ok(raw.clone()) };
+        let input = self.evaluate_static_template(start, from, raw)?;
         check_size(&input, VALUE_SIZE_MAX, "input")?;
         Ok(input)
     }
 
     /// Evaluates a template of the flow itself, before the instance exists.
-    fn evaluate_static_template(&mut self, plan: &Plan, template: &Template, input: &Value, id: &InstanceId) -> Result<Value, Problem> {
+    fn evaluate_static_template(&mut self, start: Start, template: &Template, input: &Value) -> Result<Value, Problem> {
         Ok(match template {
             Template::Literal(value) => value.clone(),
             Template::Expression(expression) => {
-                let variables = self.flow_variables(plan, expression, input, id);
+                let variables = self.flow_variables(start, expression, input);
                 self.budget.evaluate(expression, input, &borrowed(&variables))?
             }
             Template::Array(items) => {
-                Value::array(items.iter().map(|item| self.evaluate_static_template(plan, item, input, id)).collect::<Result<_, _>>()?)
+                Value::array(items.iter().map(|item| self.evaluate_static_template(start, item, input)).collect::<Result<_, _>>()?)
             }
             Template::Object(fields) => {
                 let filled: Vec<(&Arc<str>, Value)> = fields
                     .iter()
-                    .map(|(key, field)| Ok((key, self.evaluate_static_template(plan, field, input, id)?)))
+                    .map(|(key, field)| Ok((key, self.evaluate_static_template(start, field, input)?)))
                     .collect::<Result<_, Problem>>()?;
                 Value::object(filled)
             }
         })
     }
 
-    fn flow_variables(&self, plan: &Plan, expression: &Expression, input: &Value, id: &InstanceId) -> Vec<(&'static str, Value)> {
+    fn flow_variables(&self, start: Start, expression: &Expression, input: &Value) -> Vec<(&'static str, Value)> {
+        let Start { plan, id, site } = start;
         let workflow = super::evaluate::workflow(self.context.state, &plan.key, id, input, self.context.now);
         let secrets = Value::object(plan.secrets.iter().map(|name| (name, Value::from(format!("secret:{name}")))));
         let mut variables = vec![
@@ -149,8 +166,10 @@ impl Interpreter<'_, '_> {
         ];
         for name in expression.variables() {
             match name.as_str() {
-                "local" => variables.push(("local", local_time::local(self.context.state, plan))),
+                "local" => variables.push(("local", local_time::local(self.context.state, plan, site))),
                 "sites" => variables.push(("sites", local_time::sites(self.context.state))),
+                "settings" => variables.push(("settings", self.context.state.flow_settings(&plan.key, site))),
+                "site" => variables.push(("site", site.map_or(Value::Null, |site| Value::from(site.as_str())))),
                 _ => {}
             }
         }
@@ -158,15 +177,9 @@ impl Interpreter<'_, '_> {
     }
 
     /// Evaluates the expression of a business key or singleton key. Null means no key; a value that is not text becomes JSON.
-    fn evaluate_key(
-        &mut self,
-        plan: &Plan,
-        expression: Option<&Expression>,
-        input: &Value,
-        id: &InstanceId,
-    ) -> Result<Option<Arc<str>>, Problem> {
+    fn evaluate_key(&mut self, start: Start, expression: Option<&Expression>, input: &Value) -> Result<Option<Arc<str>>, Problem> {
         let Some(expression) = expression else { return Ok(None) };
-        let variables = self.flow_variables(plan, expression, input, id);
+        let variables = self.flow_variables(start, expression, input);
         let value = self.budget.evaluate(expression, input, &borrowed(&variables))?;
         check_size(&value, 256, "key")?;
         Ok(match value {
@@ -255,6 +268,29 @@ impl Interpreter<'_, '_> {
         }
         schedule::instance_ended(self.context, &instance);
     }
+}
+
+/// Rejected with `invalid` if the building does not exist, and with `conflict` if the flow is switched off or not set up there.
+fn check_building(state: &State, plan: &Plan, site: Option<&SiteId>) -> Result<(), Rejection> {
+    if let Some(site) = site.filter(|site| plan.uses_settings && !plan.unattended && state.group.site().is_none() && !state.has_site(site))
+    {
+        return Err(Rejection::new("invalid", format!("there is no building `{site}`; `spalla site list` shows the names")));
+    }
+    if state.is_switched_on(&plan.key, site) {
+        return Ok(());
+    }
+    let flow = plan.key.full_name();
+    let (problem, fix) = match state.missing_settings(&plan.key, site).first() {
+        Some(missing) if state.is_enabled_at(&plan.key, site) => {
+            (format!("needs a value for its setting `{}`", missing.name), format!("--set {}=VALUE", missing.name))
+        }
+        _ => ("is switched off".to_owned(), "--on".to_owned()),
+    };
+    let message = match site {
+        Some(site) => format!("{flow} {problem} at `{site}`; run `spalla flow settings {flow} --site {site} {fix}`"),
+        None => format!("{flow} {problem} outside of buildings; give `site` in its input, or run `spalla flow settings {flow} {fix}`"),
+    };
+    Err(Rejection::new("conflict", message))
 }
 
 fn borrowed<'a>(variables: &'a [(&'static str, Value)]) -> Vec<(&'a str, Value)> {

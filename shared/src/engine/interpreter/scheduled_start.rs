@@ -7,7 +7,7 @@ use crate::engine::state::PartialMatch;
 use crate::engine::state::interests::{matches_statically, may_match_without_type};
 use crate::event::Event;
 use crate::flow::plan::{EventFilter, EventSelection, FlowKey, Plan, Schedule};
-use crate::id::{Actor, InstanceId};
+use crate::id::{Actor, InstanceId, SiteId};
 use crate::time::Timestamp;
 use crate::value::Value;
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ impl Interpreter<'_, '_> {
         if !matches!(plan.schedule, Some(Schedule::After { .. })) {
             schedule::set_timer(self.context, &flow, plan.schedule.as_ref(), Some(due));
         }
-        if self.start_by_schedule(&flow, Value::empty_object()).is_none() && matches!(plan.schedule, Some(Schedule::After { .. })) {
+        if self.start_by_schedule(&flow, Value::empty_object(), None).is_none() && matches!(plan.schedule, Some(Schedule::After { .. })) {
             // No instance was started whose end would set the next timer.
             schedule::set_timer(self.context, &flow, plan.schedule.as_ref(), None);
         }
@@ -44,17 +44,19 @@ impl Interpreter<'_, '_> {
             let Some(Schedule::On(selection)) = &plan.schedule else { continue };
             let Some(events) = self.collect(&flow, selection, &attributes) else { continue };
             self.starts_total += 1;
-            started.extend(self.start_by_schedule(&flow, Value::array(events)));
+            let site = self.context.state.site_of_event(&attributes);
+            started.extend(self.start_by_schedule(&flow, Value::array(events), site));
         }
         started
     }
 
     /// Starts a flow by its schedule. No caller gets a rejection, so it is counted and audited, unless the flow is a singleton that is
-    /// running.
-    fn start_by_schedule(&mut self, flow: &FlowKey, input: Value) -> Option<InstanceId> {
+    /// running, or is switched off in the building.
+    fn start_by_schedule(&mut self, flow: &FlowKey, input: Value, site: Option<SiteId>) -> Option<InstanceId> {
         let new = NewInstance {
             flow: flow.clone(),
             input,
+            site,
             by: Actor::system(),
             parent: None,
             depth: 0,
@@ -64,7 +66,7 @@ impl Interpreter<'_, '_> {
         };
         match self.start_instance(new) {
             Ok(id) => Some(id),
-            // A singleton that is already running is expected, not a failure.
+            // A singleton that is already running, or a flow that is switched off, is expected, not a failure.
             Err(rejection) if &*rejection.code == "conflict" => None,
             Err(rejection) => {
                 let context = &mut *self.context;
@@ -80,7 +82,9 @@ impl Interpreter<'_, '_> {
     fn collect(&mut self, flow: &FlowKey, selection: &EventSelection, attributes: &Value) -> Option<Vec<Value>> {
         let filters = selection.filters();
         let matching: Vec<usize> = (0..filters.len())
-            .filter(|index| filters.get(*index).is_some_and(|filter| matches_statically(&mut self.budget, filter, attributes)))
+            .filter(|index| {
+                filters.get(*index).is_some_and(|filter| matches_statically(Some(self.context.state), &mut self.budget, filter, attributes))
+            })
             .collect();
         if !matches!(selection, EventSelection::All(_)) {
             return (!matching.is_empty() || (filters.is_empty() && may_match_without_type(attributes))).then(|| vec![attributes.clone()]);

@@ -105,6 +105,7 @@ fn start_flow(interpreter: &mut Interpreter, from: &GroupId, request: &FlowReque
         let new = NewInstance {
             flow: found,
             input: input.clone(),
+            site: from.site(),
             by: by.clone(),
             parent: parent.clone(),
             depth: *depth,

@@ -17,6 +17,7 @@ impl State {
             ResourceKind::Client => Resource::Client(self.clients.get(name)?.clone()),
             ResourceKind::Site => Resource::Site((**self.sites.get(name)?).clone()),
             ResourceKind::Role => Resource::Role(self.roles.get(name)?.clone()),
+            ResourceKind::Settings => Resource::Settings(self.settings.get(name)?.clone()),
             ResourceKind::Policy => Resource::Policy((**self.policies.get(name)?).clone()),
             ResourceKind::Webhook => Resource::Webhook(self.webhooks.get(name)?.clone()),
             ResourceKind::Connector => Resource::Connector((**self.connector(name)?).clone()),

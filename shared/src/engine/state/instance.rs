@@ -7,7 +7,7 @@ use super::effect::Owner;
 use crate::engine::problem::Problem;
 use crate::engine::record::InstanceStatus;
 use crate::flow::plan::{FlowKey, TaskId};
-use crate::id::{Actor, InstanceId};
+use crate::id::{Actor, InstanceId, SiteId};
 use crate::small_map::SmallMap;
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -29,6 +29,9 @@ pub struct Instance {
     pub started_at: Timestamp,
     pub started_by: Actor,
     pub business_key: Option<Arc<str>>,
+    /// The building, if the flow uses settings and the group is not that of a site. Read it with `State::site_of_instance`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SiteId>,
     /// Input of the first task: the start input, transformed by the flow's `input.from`.
     pub input: Value,
     /// `$workflow.input`: the untransformed start input. `None` if the flow has no `input.from`.

@@ -72,7 +72,8 @@ impl Interests {
     }
 
     /// How long the event must be kept for a later `listen`, milliseconds. 0 if only schedules match it, `None` if no filter does.
-    pub(in crate::engine) fn retention_ms(&self, budget: &mut EntryBudget, event: &Event) -> Option<u64> {
+    /// `state`: see [`matches_statically`].
+    pub(in crate::engine) fn retention_ms(&self, state: Option<&State>, budget: &mut EntryBudget, event: &Event) -> Option<u64> {
         let candidates = self.by_type.get(&event.kind).into_iter().flatten().chain(&self.any_type);
         let mut attributes = None;
         let mut retention_ms: Option<u64> = None;
@@ -82,7 +83,7 @@ impl Interests {
                 continue;
             }
             let attributes = attributes.get_or_insert_with(|| event.to_value());
-            if matches_statically(budget, &interest.filter, attributes) {
+            if matches_statically(state, budget, &interest.filter, attributes) {
                 retention_ms = Some(longer);
             }
         }
@@ -103,7 +104,7 @@ impl RemoteFlow {
     }
 
     pub fn needs_event(&self, budget: &mut EntryBudget, event: &Event) -> bool {
-        self.interests.retention_ms(budget, event).is_some()
+        self.interests.retention_ms(None, budget, event).is_some()
     }
 }
 
@@ -111,7 +112,7 @@ impl State {
     /// Whether a flow of this group listens to the event. Ingress checks this before it proposes an event.
     pub fn flows_need_event(&self, event: &Event) -> bool {
         let mut budget = EntryBudget::new();
-        self.interests.retention_ms(&mut budget, event).is_some() || self.reading_update(&mut budget, event).is_some()
+        self.interests.retention_ms(Some(self), &mut budget, event).is_some() || self.reading_update(&mut budget, event).is_some()
     }
 
     /// Updates what is derived from the deployed flows. To be called after they changed.
@@ -163,21 +164,39 @@ pub(in crate::engine) fn may_match_without_type(attributes: &Value) -> bool {
         && !starts_with("source", Event::CONNECTION_SOURCE)
 }
 
-/// Evaluates the part of a filter that does not depend on an instance. `attributes`: the event as expressions see it.
-pub(in crate::engine) fn matches_statically(budget: &mut EntryBudget, filter: &EventFilter, attributes: &Value) -> bool {
+/// Evaluates the part of a filter that does not depend on an instance. `attributes`: the event as expressions see it. `state` has the
+/// settings; without it, conditions on them count as fulfilled, because the group that runs the flow decides about them.
+pub(in crate::engine) fn matches_statically(
+    state: Option<&State>,
+    budget: &mut EntryBudget,
+    filter: &EventFilter,
+    attributes: &Value,
+) -> bool {
     if !names_type(filter) && !may_match_without_type(attributes) {
         return false;
     }
-    filter.change.as_ref().is_none_or(|change| change.is_reported_by(attributes)) && matches_attributes(budget, filter, attributes)
+    filter.change.as_ref().is_none_or(|change| change.is_reported_by(attributes)) && matches_attributes(state, budget, filter, attributes)
 }
 
 /// As [`matches_statically`], without the type of a filter that has none, and without the change that a filter waits for.
-pub(in crate::engine) fn matches_attributes(budget: &mut EntryBudget, filter: &EventFilter, attributes: &Value) -> bool {
+pub(in crate::engine) fn matches_attributes(
+    state: Option<&State>,
+    budget: &mut EntryBudget,
+    filter: &EventFilter,
+    attributes: &Value,
+) -> bool {
     filter.with.iter().all(|(name, expected)| {
         let actual = attributes.get(name).unwrap_or(&Value::Null);
         match expected {
             AttributeMatch::Equal(expected) => actual == expected,
             AttributeMatch::Expression { uses_instance: true, .. } => true,
+            AttributeMatch::OfBuilding { expression, flow } => state.is_none_or(|state| {
+                let site = state.site_of_event(attributes);
+                let names = expression.variables().iter();
+                let variables: Vec<_> =
+                    names.filter_map(|name| Some((&**name, state.building_variable(name, flow, site.as_ref())?))).collect();
+                budget.evaluate(expression, actual, &variables).is_ok_and(|given| attribute_matches(&given, actual))
+            }),
             AttributeMatch::Expression { expression, .. } => {
                 budget.evaluate(expression, actual, &[]).is_ok_and(|given| attribute_matches(&given, actual))
             }

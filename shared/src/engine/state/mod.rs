@@ -27,6 +27,7 @@ pub mod precedence;
 pub mod presence;
 pub mod relay;
 pub mod roster;
+mod settings;
 pub mod suspect;
 mod timer;
 pub mod visit;
@@ -44,7 +45,7 @@ use crate::erasure::Erasure;
 use crate::event::Event;
 use crate::flow::plan::{FlowKey, Plan};
 use crate::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, SiteId, WorkItemId};
-use crate::resource::{Area, Client, Person, Policy, Role, Site};
+use crate::resource::{Area, Client, FlowSettings, Person, Policy, Role, Site};
 use crate::semantics;
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -101,6 +102,9 @@ pub struct State {
     /// Removed versions, the oldest first. Instances of them may still run at sites, so their content must not change.
     #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
     pub removed_flows: VecDeque<RemovedFlow>,
+    /// The values of the settings of flows, by [`FlowSettings::name`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<Arc<str>, FlowSettings>,
     /// Compiled flows. Not stored.
     #[serde(skip)]
     pub plans: BTreeMap<FlowKey, Arc<Plan>>,
@@ -297,6 +301,7 @@ impl State {
             switch_point: None,
             flows: BTreeMap::new(),
             removed_flows: VecDeque::new(),
+            settings: BTreeMap::new(),
             plans: BTreeMap::new(),
             current_flows: BTreeSet::new(),
             interests: Arc::default(),

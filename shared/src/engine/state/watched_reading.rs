@@ -59,12 +59,12 @@ impl State {
         let data = with_previous(&event.data, known_value);
         let changed = Event { kind: format!("{CHANGED}{property}").into(), data: data.clone(), ..event.clone() }.to_value();
         let holds: BTreeSet<Arc<str>> = filters
-            .filter(|filter| matches_attributes(budget, filter, &changed))
+            .filter(|filter| matches_attributes(Some(self), budget, filter, &changed))
             .filter_map(|filter| Some(filter.change.as_ref()?.condition.clone()))
             .collect();
         let held_before = previous_of(&data).map(|previous| {
             let before = Event { kind: format!("{CHANGED}{property}").into(), data: previous, ..event.clone() }.to_value();
-            let conditions = self.interests.changes_of(property).filter(|filter| matches_attributes(budget, filter, &before));
+            let conditions = self.interests.changes_of(property).filter(|filter| matches_attributes(Some(self), budget, filter, &before));
             conditions.filter_map(|filter| Some(filter.change.as_ref()?.condition.clone()).filter(|text| !text.is_empty())).collect()
         });
         let held_before = held_before.unwrap_or_default();

@@ -13,7 +13,7 @@ fn at(text: &str) -> Timestamp {
 }
 
 impl Harness {
-    fn declare(&mut self, text: &str) -> Result<usize, String> {
+    pub(super) fn declare(&mut self, text: &str) -> Result<usize, String> {
         let resources = read(text).map_err(|found| found[0].to_string())?;
         let command = crate::validation::deploy(&self.state, resources, Actor::system()).map_err(|rejection| rejection.to_string())?;
         match self.apply(command).reply {

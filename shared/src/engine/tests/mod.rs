@@ -20,6 +20,7 @@ mod problems;
 mod random_commands;
 mod reading_changes;
 mod runtime_arguments;
+mod settings;
 mod skipped_entries;
 mod steps;
 mod sub_flows;

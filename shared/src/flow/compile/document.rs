@@ -5,7 +5,7 @@ use super::super::plan::{FlowKey, Plan, Schedule, Scope};
 use super::events::Consumer;
 use super::{Compiler, hash};
 use crate::json_pointer::join;
-use crate::semantics::newest_feature;
+use crate::semantics::{BASELINE, SETTINGS, newest_feature};
 use crate::suggest;
 use crate::topic::is_level;
 use crate::value::{Object, Value};
@@ -23,7 +23,7 @@ const SCHEDULE_EVERY_MIN_MS: u64 = 1_000;
 /// Versions of the DSL before 1.0.0. Flows of the official SDKs still have them.
 const PRERELEASES: [&str; 5] = ["1.0.0-alpha1", "1.0.0-alpha2", "1.0.0-alpha3", "1.0.0-alpha4", "1.0.0-alpha5"];
 
-const METADATA: [&str; 8] = [
+const METADATA: [&str; 9] = [
     "spalla/scope",
     "spalla/sites",
     "spalla/time-zone",
@@ -32,6 +32,7 @@ const METADATA: [&str; 8] = [
     "spalla/singleton",
     "spalla/business-key",
     "spalla/event-ttl",
+    "spalla/settings",
 ];
 /// Values of `spalla/permission`.
 const START_PERMISSIONS: [Verb; 3] = [Verb::Start, Verb::Open, Verb::Lockdown];
@@ -42,6 +43,10 @@ impl Compiler {
         let fields = self.object(value, "", "the flow", &keys)?;
         let document = self.required(fields, "document", "", "the flow").cloned().unwrap_or_default();
         let key = self.identity(&document);
+        self.key = key.clone();
+        if let Some(settings) = document.get("metadata").and_then(|metadata| metadata.get("spalla/settings")) {
+            self.read_settings(settings);
+        }
         self.check_evaluate(fields.get("evaluate"));
         if let Some(definitions) = fields.get("use") {
             self.read_definitions(definitions);
@@ -70,7 +75,7 @@ impl Compiler {
             key,
             title,
             hash: hash(value),
-            semantics: self.semantics.max(newest_feature("flow", "", value)),
+            semantics: self.semantics.max(newest_feature("flow", "", value)).max(if self.uses_settings { SETTINGS } else { BASELINE }),
             scope,
             sites,
             time_zone,
@@ -79,6 +84,8 @@ impl Compiler {
             singleton,
             business_key,
             event_ttl_ms,
+            settings: std::mem::take(&mut self.settings),
+            uses_settings: self.uses_settings,
             input,
             output,
             timeout,

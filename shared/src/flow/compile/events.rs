@@ -144,10 +144,12 @@ impl Compiler {
             return None;
         }
         let condition = match with.iter().find(|(name, _)| &**name == "data").map(|(_, expected)| expected) {
-            None => "",
-            Some(AttributeMatch::Expression { expression, uses_instance: false }) => expression.source(),
+            None => String::new(),
+            Some(AttributeMatch::Expression { expression, uses_instance: false }) => expression.source().to_owned(),
+            // The same text is another condition in a flow with other settings.
+            Some(AttributeMatch::OfBuilding { expression, flow }) => format!("{}: {}", flow.full_name(), expression.source()),
             Some(_) => {
-                let message = "the condition of a change must be an expression on the reading, without variables";
+                let message = "the condition of a change must be an expression on the reading, without variables other than `$settings`";
                 self.error("bad-expression", &join(pointer, "data"), message, "e.g. '${ .value == true }'");
                 return None;
             }
@@ -180,7 +182,9 @@ impl Compiler {
             }
             let at = join(pointer, name);
             self.check_attribute_name(name, &at);
-            all.extend(self.attribute(expected, &at, consumer).map(|expected| (name.clone().into(), expected)));
+            // The condition of a change is evaluated for each reading, whether or not an instance waits for it.
+            let has_instance = consumer != Consumer::Schedule && !(&**name == "data" && is_change(value));
+            all.extend(self.attribute(expected, &at, consumer, has_instance).map(|expected| (name.clone().into(), expected)));
         }
         all
     }
@@ -197,7 +201,7 @@ impl Compiler {
         self.error_on_key("unknown-key", pointer, format!("`{name}` is not an attribute of an event"), hint);
     }
 
-    fn attribute(&mut self, expected: &Value, pointer: &str, consumer: Consumer) -> Option<AttributeMatch> {
+    fn attribute(&mut self, expected: &Value, pointer: &str, consumer: Consumer, has_instance: bool) -> Option<AttributeMatch> {
         let Some((_, source)) = expected.as_str().and_then(expression_part) else {
             if has_expression(expected) {
                 let hint = "write one expression, e.g. '${ .visitId == $context.visit.id }'";
@@ -214,8 +218,11 @@ impl Compiler {
         }
         let expression = self.expression(expected, pointer)?;
         let uses_instance = !expression.variables().is_empty();
+        if uses_instance && !has_instance && expression.variables().iter().all(|name| self.is_building_variable(name)) {
+            return Some(AttributeMatch::OfBuilding { expression, flow: self.key.clone()? });
+        }
         if uses_instance && consumer == Consumer::Schedule {
-            let message = "a schedule cannot use variables, because no instance exists yet";
+            let message = "a schedule cannot use variables other than `$settings` and `$site`, because no instance exists yet";
             self.error("bad-expression", pointer, message, "compare values of the event only");
         }
         Some(AttributeMatch::Expression { expression, uses_instance })

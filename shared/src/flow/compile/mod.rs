@@ -8,6 +8,7 @@ mod definitions;
 mod document;
 mod events;
 mod http;
+mod settings;
 mod task;
 mod task_kinds;
 mod template;
@@ -16,7 +17,8 @@ pub(crate) use template::expression_part;
 mod try_catch;
 
 use super::diagnostic::{Diagnostic, Diagnostics};
-use super::plan::{Plan, Task};
+use super::plan::{FlowKey, Plan, Task};
+use super::settings::SettingsSchema;
 use crate::value::{DEPTH_MAX, Value};
 use definitions::Definitions;
 use sha2::{Digest, Sha256};
@@ -91,6 +93,12 @@ struct Compiler {
     inlined_size: usize,
     /// The highest semantics version that a feature of the document needs.
     semantics: u32,
+    key: Option<FlowKey>,
+    settings: SettingsSchema,
+    /// Also those of settings with an error.
+    setting_names: Vec<Arc<str>>,
+    /// See [`Plan::uses_settings`].
+    uses_settings: bool,
 }
 
 impl Compiler {

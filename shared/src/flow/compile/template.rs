@@ -12,7 +12,7 @@ use crate::value::Value;
 /// Variables that the language defines ("runtime expression arguments").
 pub(super) const ARGUMENTS: [&str; 8] = ["context", "input", "output", "task", "workflow", "runtime", "secrets", "authorization"];
 /// Variables that only Spalla has. Their names are not reserved: a variable that the flow defines takes precedence.
-const OWN_VARIABLES: [&str; 2] = ["local", "sites"];
+const OWN_VARIABLES: [&str; 4] = ["local", "sites", "settings", "site"];
 /// Maximum length of an expression in bytes.
 pub const EXPRESSION_LEN_MAX: usize = 4_096;
 
@@ -125,6 +125,11 @@ impl Compiler {
         }
     }
 
+    /// Whether the variable is Spalla's `$settings` or `$site`, and not one of the flow with that name.
+    pub(super) fn is_building_variable(&self, name: &str) -> bool {
+        matches!(name, "settings" | "site") && !self.scope.iter().any(|known| **known == *name)
+    }
+
     fn check_variables(&mut self, expression: &Expression, pointer: &str, before: usize, source: &str) {
         for name in expression.variables() {
             let at = source.find(&format!("${name}")).and_then(|at| source.get(..at)).map_or(0, |lead| lead.chars().count());
@@ -133,6 +138,12 @@ impl Compiler {
                 let hint = "refer to the secret by name under `use.authentications`, e.g. `bearer: { use: erpToken }`";
                 self.diagnostics.push(Diagnostic::error("secret-in-expression", pointer, message).suggest(hint).at_character(before + at));
                 continue;
+            }
+            if !self.allow_any_variable && self.is_building_variable(name) {
+                self.uses_settings = true;
+                if name == "settings" {
+                    self.check_setting_names(source, pointer, before);
+                }
             }
             if self.allow_any_variable
                 || ARGUMENTS.contains(&name.as_str())

@@ -1,5 +1,6 @@
 //! The events that start a flow, or that a `listen` waits for.
 
+use super::FlowKey;
 use crate::expression::Expression;
 use crate::value::Value;
 use std::sync::Arc;
@@ -94,5 +95,10 @@ pub enum AttributeMatch {
     Expression {
         expression: Expression,
         uses_instance: bool,
+    },
+    /// An expression with `$settings` or `$site` where there is no instance: they are those of the building of the event.
+    OfBuilding {
+        expression: Expression,
+        flow: FlowKey,
     },
 }

@@ -207,7 +207,7 @@ fn fields(filter: &EventFilter, keys: &SmallMap<Arc<str>, Value>) -> Object {
                     data = with_value_at(&data, &path, value);
                 }
             }
-            AttributeMatch::Expression { .. } => {}
+            AttributeMatch::Expression { .. } | AttributeMatch::OfBuilding { .. } => {}
         }
     }
     for correlation in &filter.correlate {

@@ -1,5 +1,6 @@
 //! Parses scenario files: one or more YAML documents, each a scenario. Reports every error with its line.
 
+use super::super::building::Building;
 use super::super::responses::{Responses, duration_ms};
 use super::super::setup::TimeZones;
 use super::super::stub::{EventTemplate, into_result, parse_schema, validate_file};
@@ -7,7 +8,7 @@ use super::super::template;
 use crate::engine::command::{OperatorAction, WorkItemAction};
 use crate::flow::Diagnostic;
 use crate::flow::document::{self, SourceDocument};
-use crate::id::DeviceId;
+use crate::id::{DeviceId, SiteId};
 use crate::json_pointer::join;
 use crate::time::Timestamp;
 use crate::time_zone::resolve;
@@ -33,6 +34,7 @@ pub struct Given {
     pub resources: Vec<Arc<str>>,
     pub clock: Timestamp,
     pub time_zones: TimeZones,
+    pub building: Building,
     pub offline: Vec<DeviceId>,
     pub silent: Vec<DeviceId>,
     /// Units that another holder uses, by pool; `None`: all units of the pool.
@@ -146,10 +148,21 @@ fn parse_given(value: &Value, diagnostics: &mut Vec<Diagnostic>) -> Given {
         // The schema has validated the format.
         clock: Timestamp::parse_rfc3339(clock).unwrap_or_default(),
         time_zones: time_zones(value.get("timezone"), diagnostics),
+        building: building(value),
         offline: texts("offline").iter().map(DeviceId::new).collect(),
         silent: texts("silent").iter().map(DeviceId::new).collect(),
         taken: taken.map(|(pool, units)| (pool.clone().into(), units.as_array().map(|_| texts_of(Some(units))))).collect(),
         responses: Responses::read(value.get("responses").unwrap_or(&none), "/given/responses", diagnostics),
+    }
+}
+
+fn building(given: &Value) -> Building {
+    let fields = |value: Option<&Value>| -> BTreeMap<Arc<str>, Value> {
+        value.and_then(Value::as_object).into_iter().flatten().map(|(key, value)| (key.clone().into(), value.clone())).collect()
+    };
+    Building {
+        site: given.get("site").and_then(Value::as_str).map(SiteId::new),
+        settings: fields(given.get("settings")).into_iter().map(|(flow, values)| (flow, fields(Some(&values)))).collect(),
     }
 }
 

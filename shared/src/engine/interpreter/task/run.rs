@@ -54,6 +54,7 @@ impl Interpreter<'_, '_> {
         match self.start_instance(NewInstance {
             flow,
             input: with,
+            site: self.context.state.site_of_instance(&cursor.id),
             by,
             parent,
             depth,
