@@ -1,4 +1,4 @@
-//! Resources that an operator declares and deploys with `spalla apply`: flows, profiles, devices, pools, areas, people, roles, policies,
+//! Resources that an operator declares and deploys with `spalla apply`: flows, their settings, profiles, devices, pools, areas, people, roles, policies,
 //! service clients, webhooks, connectors and connections. `read` parses and checks the YAML files that declare them.
 
 mod cards;
@@ -8,6 +8,7 @@ mod organisation;
 mod picture;
 pub mod policy;
 mod read;
+mod settings;
 
 use crate::connector::{Connection, Connector};
 use crate::device::{CapabilityKind, Profile};
@@ -29,6 +30,7 @@ pub use picture::Picture;
 pub use policy::Policy;
 pub(crate) use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
+pub use settings::FlowSettings;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
@@ -43,6 +45,7 @@ pub enum Resource {
     Site(Site),
     Organisation(Organisation),
     Role(Role),
+    Settings(FlowSettings),
     Policy(Policy),
     Webhook(Webhook),
     Connector(Connector),
@@ -402,6 +405,7 @@ impl Resource {
             Self::Site(site) => ("site", site.name.to_string()),
             Self::Organisation(_) => ("organisation", Organisation::NAME.to_owned()),
             Self::Role(role) => ("role", role.name.to_string()),
+            Self::Settings(settings) => ("settings", settings.name()),
             Self::Policy(policy) => ("policy", policy.name.to_string()),
             Self::Webhook(webhook) => ("webhook", webhook.name.to_string()),
             Self::Connector(connector) => ("connector", connector.name.to_string()),

@@ -23,6 +23,9 @@ impl Principal {
             Resource::Profile(_) | Resource::Pool(_) | Resource::Area(_) => everywhere(Verb::Devices),
             Resource::Organisation(_) => everywhere(Verb::Mesh),
             Resource::Flow(_) => everywhere(Verb::Flows),
+            Resource::Settings(settings) => {
+                self.require_in(app, state, Verb::Flows, &settings.site.clone().map_or(Place::Everywhere, Place::Site))
+            }
             // Policies limit flows, so the authors of flows cannot change them.
             Resource::Policy(_) => everywhere(Verb::People),
             Resource::Client(_) | Resource::Webhook(_) | Resource::Connector(_) => everywhere(Verb::Connections),

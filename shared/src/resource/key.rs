@@ -16,6 +16,7 @@ pub enum ResourceKind {
     Site,
     Organisation,
     Role,
+    Settings,
     Policy,
     Webhook,
     Connector,
@@ -30,7 +31,7 @@ pub struct ResourceKey {
 }
 
 impl ResourceKind {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Profile,
         Self::Device,
         Self::Pool,
@@ -40,6 +41,7 @@ impl ResourceKind {
         Self::Site,
         Self::Organisation,
         Self::Role,
+        Self::Settings,
         Self::Policy,
         Self::Webhook,
         Self::Connector,
@@ -57,6 +59,7 @@ impl ResourceKind {
             Self::Site => "site",
             Self::Organisation => "organisation",
             Self::Role => "role",
+            Self::Settings => "settings",
             Self::Policy => "policy",
             Self::Webhook => "webhook",
             Self::Connector => "connector",

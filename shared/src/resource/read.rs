@@ -17,7 +17,7 @@ use crate::webhook::CompiledWebhook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
-const KINDS: [&str; 13] = [
+const KINDS: [&str; 14] = [
     "area",
     "client",
     "connection",
@@ -29,6 +29,7 @@ const KINDS: [&str; 13] = [
     "pool",
     "profile",
     "role",
+    "settings",
     "site",
     "webhook",
 ];
@@ -171,6 +172,8 @@ fn check_rules(resource: &Resource) -> Vec<Diagnostic> {
             let diagnostic = |error: PolicyError| Diagnostic::error("bad-value", error.pointer, error.problem).suggest(error.fix);
             policy.check().into_iter().map(diagnostic).collect()
         }
+        // Their values can be checked only together with their flow.
+        Resource::Settings(_) => Vec::new(),
         Resource::Flow(_) | Resource::Device(_) | Resource::Area(_) | Resource::Person(_) | Resource::Role(_) | Resource::Connection(_) => {
             Vec::new()
         }

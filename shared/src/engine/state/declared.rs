@@ -20,6 +20,7 @@ impl State {
                 Resource::Organisation(self.organisation.as_deref().filter(|_| name == Organisation::NAME)?.clone())
             }
             ResourceKind::Role => Resource::Role(self.roles.get(name)?.clone()),
+            ResourceKind::Settings => Resource::Settings(self.settings.get(name)?.clone()),
             ResourceKind::Policy => Resource::Policy((**self.policies.get(name)?).clone()),
             ResourceKind::Webhook => Resource::Webhook(self.webhooks.get(name)?.clone()),
             ResourceKind::Connector => Resource::Connector((**self.connector(name)?).clone()),
