@@ -1,8 +1,8 @@
 //! The settings of the whole mesh: the name and logo of the organisation, how long visits are kept, and the mail server.
 
 use super::picture::Picture;
+use core::net::IpAddr;
 use serde::{Deserialize, Serialize};
-use std::net::IpAddr;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
