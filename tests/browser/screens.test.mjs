@@ -18,7 +18,7 @@ const VIEWS = {
 };
 const PATHS = [
   "/buildings", "/visits", "/visits/new", "/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/floors/hq", "/scan", "/muster", "/my-work?all=yes", "/devices", "/devices/hq/temperature-1", "/devices/new", "/flows", "/flows/edit",
-  "/flows/edit?flow=spalla%2Fvisitor%3A1.0.0", "/flows/instances", "/audit", "/people", "/people/anna%40example.com", "/connections", "/connections/new", "/connections/new?connector=roundup", "/settings", "/settings?edit=site%2Fhq", "/visits/import", "/kiosk", "/account", "/machine", "/login", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
+  "/flows/edit?flow=spalla%2Fvisitor%3A1.0.0", "/flows/instances", "/audit", "/people", "/people/anna%40example.com", "/connections", "/connections/new", "/connections/new?connector=roundup", "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings?edit=site%2Fhq", "/visits/import", "/kiosk", "/account", "/machine", "/login", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
 ];
 
 let demo;

@@ -36,6 +36,7 @@ mod instance_start;
 mod instance_trace;
 mod instances;
 pub mod live_feed;
+mod login_links;
 mod machine_logins;
 mod mail;
 mod mesh;
@@ -154,7 +155,8 @@ pub fn router(app: App) -> Router {
         .route("/people", get(people::list))
         .route("/people/{person}/data", get(personal_data::export))
         .route("/people/{person}/erase", post(personal_data::erase))
-        .route("/people/{person}/login-code", post(sessions::login_code))
+        .route("/people/{person}/login-code", post(login_links::login_code))
+        .route("/people/{person}/login-mail", post(login_links::login_mail))
         .route("/people/{person}/remove-login", post(sessions::remove_login))
         .route("/people/{person}/end-sessions", post(sessions::end_sessions))
         .route("/tokens", get(tokens::list).post(tokens::create))

@@ -71,6 +71,7 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::GET, "/people/{person}/data", Needs(Verb::People, Scope::Mesh)),
     (Method::POST, "/people/{person}/erase", Needs(Verb::People, Scope::Mesh)),
     (Method::POST, "/people/{person}/login-code", Needs(Verb::People, Scope::Mesh)),
+    (Method::POST, "/people/{person}/login-mail", Needs(Verb::People, Scope::Mesh)),
     (Method::POST, "/people/{person}/remove-login", Needs(Verb::People, Scope::Mesh)),
     (Method::POST, "/people/{person}/end-sessions", Needs(Verb::People, Scope::Mesh)),
     (Method::GET, "/tokens", Needs(Verb::People, Scope::Mesh)),

@@ -1,7 +1,7 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
 use super::{ApiError, App, flows, propose};
-use crate::auth::{Login, LoginError, Principal, PrincipalKind, SingleSignOnError, hash_secret, new_secret};
+use crate::auth::{Login, LoginError, Principal, PrincipalKind, SingleSignOnError};
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::{Extension, Json};
@@ -17,10 +17,6 @@ use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Time for an invited person to read their mail.
-const LOGIN_CODE_VALID: Duration = Duration::from_secs(3 * 86_400);
 
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -100,7 +96,7 @@ pub async fn logout(State(app): State<App>, principal: Principal, Query(query): 
 
 /// The caller, with their roles and permissions, and the buildings.
 #[utoipa::path(get, path = "/api/v1/whoami", responses((status = 200,
-    description = "{actor, person, name, roles, permissions, expires_at, open_work_items, brand, organisation, mesh, site, sites, lockdowns, open_alarms}", body = serde_json::Value)))]
+    description = "{actor, person, name, roles, permissions, expires_at, open_work_items, brand, has_mail_server, organisation, mesh, site, sites, lockdowns, open_alarms}", body = serde_json::Value)))]
 pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value> {
     let lockdowns = lockdowns(&app);
     let open_alarms = open_alarms(&app);
@@ -113,7 +109,7 @@ pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value>
     Json(json!({ "data": {
         "actor": principal.actor, "person": principal.person(), "name": person.map(|person| &person.name),
         "roles": person.map(|person| &person.roles), "permissions": permissions, "expires_at": expires_at,
-        "brand": super::organisation::Brand::of(&state),
+        "brand": super::organisation::Brand::of(&state), "has_mail_server": app.config.notify.mail.is_some() || state.mail_server().is_some(),
         "organisation": app.config.organisation, "mesh": app.config.mesh, "site": app.config.site, "sites": sites(&state, &local),
         "lockdowns": lockdowns, "open_alarms": open_alarms, "open_work_items": open_work_items,
     }}))
@@ -212,25 +208,6 @@ pub async fn explain(State(app): State<App>, principal: Principal, Query(query):
 pub async fn roles(State(app): State<App>) -> Json<Value> {
     let roles = permission::roles(&app.group.state().read());
     super::with_freshness(&app, json!(roles))
-}
-
-/// Creates a one-time code with which the person logs in and chooses a password. It is returned only once.
-#[utoipa::path(post, path = "/api/v1/people/{person}/login-code", params(("person" = String, Path)),
-    responses((status = 200, description = "{code, until, url}", body = serde_json::Value), (status = 404, description = "No such person")))]
-pub async fn login_code(State(app): State<App>, principal: Principal, Path(person): Path<String>) -> Result<Json<Value>, ApiError> {
-    {
-        // Whoever has the code can act as the person.
-        let state = app.group.state().read();
-        let roles = state.people.get(person.as_str()).map_or(&[][..], |person| &person.roles);
-        roles.iter().try_for_each(|role| principal.require_role(&app, &state, &permission::role(&state, role)))?;
-    }
-    let code = new_secret("");
-    let until = app.group.now().plus(LOGIN_CODE_VALID.as_millis() as u64);
-    let command = IdentityCommand::AddLoginCode { code: hash_secret(&code).into(), person: person.into(), until, by: principal.actor };
-    propose(&app, Command::Identity(command)).await?;
-    Ok(Json(
-        json!({ "data": { "code": code, "until": until.to_rfc3339(), "url": format!("{}/login?code={code}", app.config.public_url()) } }),
-    ))
 }
 
 /// Removes the password and open login codes of a person who leaves, and ends all of their sessions.

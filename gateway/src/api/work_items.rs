@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as JsonValue, json};
 use spalla_consensus::Freshness;
 use spalla_shared::engine::command::WorkItemAction;
+use spalla_shared::engine::local_time;
 use spalla_shared::engine::state::work_item::{Vote, WorkItem, WorkItemKind};
 use spalla_shared::engine::{self, Accepted, Command, work_item};
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
@@ -52,6 +53,8 @@ pub struct WorkItemRow {
     group: String,
     /// Where the visit, or whatever the flow handles, takes place, if that is known.
     site: Option<String>,
+    /// Of its building: people type times in this zone.
+    time_zone: String,
     /// `user:…` or `role:…`.
     to: String,
     /// The name of the person or role.
@@ -206,7 +209,9 @@ pub(super) fn row(mesh: &engine::State, group: &GroupId, site: Option<SiteId>, i
         WorkItemKind::Approval { choices, quorum, .. } => ("approval", texts(choices), Some(*quorum), None, None),
         WorkItemKind::Task { checklist, form, .. } => ("task", None, None, texts(checklist), Some(json!(form))),
     };
+    let zone = site.as_ref().map_or_else(|| local_time::of_flow(mesh, None), |site| local_time::of_site(mesh, site));
     WorkItemRow {
+        time_zone: zone.name.to_string(),
         id: item.id.to_string(),
         group: group.to_string(),
         site: site.as_ref().map(ToString::to_string),

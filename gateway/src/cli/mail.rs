@@ -46,25 +46,34 @@ pub struct SetArgs {
 }
 
 pub async fn run(client: &Client, command: MailCommand, json: bool) -> Result<ExitCode> {
-    let is_test = matches!(command, MailCommand::Test { .. });
     let body = match command {
         MailCommand::Show => client.get("/mail").await?,
         MailCommand::Set(args) => set(client, args).await?,
-        MailCommand::Test { to } => client.post("/mail/test", &json!({ "to": to })).await?,
+        MailCommand::Test { to } => return Ok(report_delivery(&client.post("/mail/test", &json!({ "to": to })).await?, json)),
         MailCommand::Remove => client.delete("/mail").await?,
     };
     output::warn_if_stale(&body);
     let data = &body["data"];
     if json {
         output::json(&body);
-    } else if is_test {
-        let result = if data["accepted"] == true { "accepted by" } else { "not sent through" };
-        outln!("message to {} {result} {}: {}", cell(&data["to"]), cell(&data["server"]), cell(&data["answer"]));
     } else {
         print_server(data.get("server").unwrap_or(data));
         data["warnings"].as_array().into_iter().flatten().for_each(|warning| outln!("warning: {}", cell(warning)));
     }
-    Ok(if data["accepted"] == false { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints what the mail server has answered. Fails unless it has accepted the message.
+pub fn report_delivery(body: &Value, json: bool) -> ExitCode {
+    let data = &body["data"];
+    let (result, code) =
+        if data["accepted"] == true { ("accepted by", ExitCode::SUCCESS) } else { ("not sent through", ExitCode::FAILURE) };
+    if json {
+        output::json(body);
+    } else {
+        outln!("message to {} {result} {}: {}", cell(&data["to"]), cell(&data["server"]), cell(&data["answer"]));
+    }
+    code
 }
 
 async fn set(client: &Client, args: SetArgs) -> Result<Value> {

@@ -41,6 +41,14 @@ pub enum PersonCommand {
         /// Id of the person, as declared with `spalla apply`.
         person: String,
     },
+    /// Send a person a one-time link by mail, with which they log in and choose a password.
+    LoginMail {
+        /// Id of the person.
+        person: String,
+        /// Language of the message.
+        #[arg(long, default_value = "en", value_parser = ["en", "de"])]
+        language: String,
+    },
     /// Remove the login of a person who leaves: the password, open login codes and all sessions.
     RemoveLogin {
         /// Id of the person.
@@ -67,6 +75,10 @@ pub async fn run(client: &Client, command: PersonCommand, json: bool) -> Result<
         PersonCommand::LoginCode { person } => (person, "login-code"),
         PersonCommand::RemoveLogin { person } => (person, "remove-login"),
         PersonCommand::EndSessions { person } => (person, "end-sessions"),
+        PersonCommand::LoginMail { person, language } => {
+            let body = client.post(&format!("/people/{}/login-mail", encoded(person)), &json!({ "language": language })).await?;
+            return Ok(super::mail::report_delivery(&body, json));
+        }
         PersonCommand::Import { file, dry_run } => return person_list::import(client, file, *dry_run, json).await,
         PersonCommand::Export { file } => return person_list::export(client, file, json).await,
         PersonCommand::Data(who) => return personal_data::show(client, &who.person, &who.also, json).await,
@@ -83,7 +95,11 @@ pub async fn run(client: &Client, command: PersonCommand, json: bool) -> Result<
         }
         PersonCommand::RemoveLogin { .. } => outln!("{person} cannot log in any more"),
         PersonCommand::EndSessions { .. } => outln!("all sessions of {person} have ended"),
-        PersonCommand::Import { .. } | PersonCommand::Export { .. } | PersonCommand::Data(_) | PersonCommand::Erase { .. } => {}
+        PersonCommand::LoginMail { .. }
+        | PersonCommand::Import { .. }
+        | PersonCommand::Export { .. }
+        | PersonCommand::Data(_)
+        | PersonCommand::Erase { .. } => {}
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -30,7 +30,7 @@ pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PRE
 pub use context::{DeviceLink, ExecutorContext, ExecutorDeps, ExecutorOptions};
 pub use dispatcher::{ConcurrencyLimits, Dispatcher};
 pub use http::{ExchangeError, HttpClient, LocalCalls, STILL_TIMEOUT, Still};
-pub use mail::{Attachment, Letter, Mailer, check_sender};
+pub use mail::{Attachment, Letter, Mailer, check_sender, recipients};
 pub use timers::drive_timers;
 pub use workbook::{ListColumn, ListRow, Workbooks, read_list};
 

@@ -1,12 +1,12 @@
 //! The page behind an approval link: one question for one person, without a login.
 
 use super::client::Client;
-use super::{PageError, Ui, segment};
+use super::forms::Typed;
+use super::{PageError, Ui, segment, work_items};
 use axum::Router;
 use axum::extract::{Form, Path};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 pub fn routes() -> Router<Ui> {
@@ -15,28 +15,21 @@ pub fn routes() -> Router<Ui> {
 
 /// Shows the question, or what became of it. Changes nothing: mail scanners open every link.
 async fn show(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    page(&client, &token, None).await
+    page(&client, &token, &Typed::new(), None).await
 }
 
-async fn page(client: &Client, token: &str, problem: Option<Value>) -> Result<Response, PageError> {
+async fn page(client: &Client, token: &str, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
     let link = client.get(&format!("/links/{}", segment(token))).await?["data"].take();
-    client.public_page("pages/approval.html", json!({ "link": link, "problem": problem })).await
+    let answer = work_items::form(&link["work_item"], typed);
+    client.public_page("pages/approval.html", json!({ "link": link, "answer": answer, "problem": problem })).await
 }
 
-#[derive(Deserialize)]
-struct Answer {
-    choice: String,
-    #[serde(default)]
-    comment: String,
-}
-
-async fn answer(client: Client, Path(token): Path<String>, Form(form): Form<Answer>) -> Result<Response, PageError> {
-    let comment = Some(form.comment.trim()).filter(|comment| !comment.is_empty());
-    let body = json!({ "choice": form.choice, "comment": comment, "key": "link" });
-    match client.post(&format!("/links/{}", segment(&token)), &body).await {
+async fn answer(client: Client, Path(token): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
+    let path = format!("/links/{}", segment(&token));
+    let body = work_items::completion(&client.get(&path).await?["data"]["work_item"], &typed);
+    match client.post(&path, &body).await {
         Ok(_) => Ok(Redirect::to(&format!("/a/{}", segment(&token))).into_response()),
-        // Somebody else was faster: the page shows the answer.
-        Err(refusal) if refusal.status == 409 => page(&client, &token, Some(refusal.problem())).await,
-        Err(refusal) => Err(refusal.into()),
+        // Nothing that was typed is lost. If somebody else was faster, the page shows the answer.
+        Err(refusal) => page(&client, &token, &typed, Some(refusal.problem())).await,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::work_items::{FIELD, answers};
+use super::forms::{self, Typed};
 use super::{PageError, Ui, segment, yaml};
 use axum::Router;
 use axum::extract::{Form, Query};
@@ -11,9 +11,7 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
-use spalla_shared::flow::document;
 use spalla_shared::flow_test::example_input;
-use std::collections::BTreeMap;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/flows/start", get(show).post(start))
@@ -27,7 +25,7 @@ struct Wanted {
 
 async fn show(client: Client, Query(wanted): Query<Wanted>) -> Result<Response, PageError> {
     let flow = find(&client, &wanted.flow).await?;
-    form_page(&client, &flow, &BTreeMap::new(), None).await
+    form_page(&client, &flow, &Typed::new(), None).await
 }
 
 /// The current version of a flow, as the API lists it.
@@ -42,22 +40,22 @@ async fn find(client: &Client, name: &str) -> Result<Value, PageError> {
     })
 }
 
-async fn form_page(client: &Client, flow: &Value, typed: &BTreeMap<String, String>, problem: Option<Value>) -> Result<Response, PageError> {
-    let fields: BTreeMap<&str, &String> = typed.iter().filter_map(|(name, value)| Some((name.strip_prefix(FIELD)?, value))).collect();
+async fn form_page(client: &Client, flow: &Value, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
+    let fields = forms::fields(&flow["input"], typed, &zone(client, flow, typed).await?);
     let example = typed.get("example").cloned().unwrap_or_else(|| example(&flow["input"]));
     let text = typed.get("input").unwrap_or(&example);
     let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let values = json!({
-        "flow": flow, "has_fields": has_fields(&flow["input"]), "fields": fields, "text": text, "example": example, "key": key,
+        "flow": flow, "has_fields": forms::is_simple(&flow["input"]), "fields": fields, "text": text, "example": example, "key": key,
         "chosen_site": typed.get("site"), "problem": problem,
     });
     client.page("pages/flow_start.html", values).await
 }
 
-async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<BTreeMap<String, String>>) -> Result<Response, PageError> {
+async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let flow = find(&client, &wanted.flow).await?;
-    let input = if has_fields(&flow["input"]) {
-        answers(&flow["input"], &typed)
+    let input = if forms::is_simple(&flow["input"]) {
+        forms::answers(&flow["input"], &typed, &zone(&client, &flow, &typed).await?)
     } else {
         let text = typed.get("input").map_or("", |text| text);
         if !text.trim().is_empty()
@@ -83,10 +81,10 @@ async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<B
     }
 }
 
-/// Whether each part of the input is one text, number, choice or yes and no.
-fn has_fields(schema: &Value) -> bool {
-    let is_simple = |field: &Value| matches!(field["type"].as_str(), Some("string" | "integer" | "number" | "boolean"));
-    schema["properties"].as_object().is_some_and(|fields| !fields.is_empty() && fields.values().all(is_simple))
+/// The time zone of the building in which the flow is started.
+async fn zone(client: &Client, flow: &Value, typed: &Typed) -> Result<String, ApiRefusal> {
+    let chosen = typed.get("site").map(String::as_str).filter(|site| !site.is_empty());
+    client.zone(chosen.or(flow["sites"][0].as_str())).await
 }
 
 /// Input that fits the schema, as YAML.
@@ -101,8 +99,7 @@ fn parse(text: &str) -> Result<Value, String> {
     if text.trim().is_empty() {
         return Ok(json!({}));
     }
-    let document = document::read(text).map_err(|errors| errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))?;
-    serde_json::from_str(&document.value.to_json()).map_err(|error| error.to_string())
+    forms::parse_document(text)
 }
 
 #[cfg(test)]
@@ -112,11 +109,11 @@ mod tests {
     #[test]
     fn simple_input_is_a_form_and_the_rest_has_an_example() {
         let simple = json!({ "type": "object", "properties": { "person": { "type": "string" }, "count": { "type": "integer" } } });
-        assert!(has_fields(&simple));
+        assert!(forms::is_simple(&simple));
         let nested = json!({ "type": "object", "required": ["visit"], "properties": { "visit": {
             "type": "object", "required": ["name"], "properties": { "name": { "type": "string", "examples": ["Vera"] } },
         }}});
-        assert!(!has_fields(&nested) && !has_fields(&Value::Null));
+        assert!(!forms::is_simple(&nested) && !forms::is_simple(&Value::Null));
         assert_eq!(parse(&example(&nested)).unwrap(), json!({ "visit": { "name": "Vera" } }));
         assert_eq!(parse(&example(&Value::Null)).unwrap(), json!({}));
         assert!(parse("a: [").is_err());

@@ -22,6 +22,8 @@ mod devices;
 pub mod diagram;
 mod diff;
 mod doors;
+#[cfg(test)]
+mod enter_tests;
 mod error;
 mod error_page;
 #[cfg(feature = "cloud")]
@@ -30,6 +32,7 @@ mod floors;
 mod flow_start;
 mod flows;
 mod form_responses;
+mod forms;
 mod help;
 mod kiosk;
 mod machine_login;
@@ -57,6 +60,7 @@ pub mod yaml;
 pub use audit::{TERMS_MAX, TEXTS_MAX};
 pub use cookies::{SESSION_COOKIE, cookie};
 pub use error::PageError;
+pub use translations::login_letter;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;

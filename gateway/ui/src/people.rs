@@ -42,7 +42,7 @@ async fn show(client: Client, Path(person): Path<String>) -> Result<Response, Pa
     person_page(&client, &person, Value::Null, None).await
 }
 
-/// `invitation`: a one-time login code, which is shown only once.
+/// `invitation`: a one-time login code, which is shown only once, or what became of a mail with one.
 async fn person_page(client: &Client, id: &str, invitation: Value, refused: Option<(PersonForm, Refusal)>) -> Result<Response, PageError> {
     let roles = client.get("/roles").await?["data"].take();
     let mut person = match id {
@@ -165,7 +165,7 @@ async fn save(client: Client, Form(mut form): Form<PersonForm>) -> Result<Respon
     }
 }
 
-/// `login-code`, `remove-login`, `end-sessions`, `leave` or `return`.
+/// `login-code`, `login-mail`, `remove-login`, `end-sessions`, `leave` or `return`.
 async fn operate(client: Client, Path((person, action)): Path<(String, String)>) -> Result<Response, PageError> {
     if action == "leave" || action == "return" {
         let mut declared = client.get(&format!("/resources/person/{}", segment(&person))).await?["data"].take();
@@ -173,8 +173,9 @@ async fn operate(client: Client, Path((person, action)): Path<(String, String)>)
         client.apply(declared.to_string(), false).await?;
         return Ok(Redirect::to(&format!("/people/{}?done=person-{action}", segment(&person))).into_response());
     }
-    let result = client.post(&format!("/people/{}/{}", segment(&person), segment(&action)), &json!({})).await?["data"].take();
-    if action == "login-code" {
+    let body = if action == "login-mail" { json!({ "language": client.language }) } else { json!({}) };
+    let result = client.post(&format!("/people/{}/{}", segment(&person), segment(&action)), &body).await?["data"].take();
+    if action == "login-code" || action == "login-mail" {
         return person_page(&client, &person, result, None).await;
     }
     Ok(Redirect::to(&format!("/people/{}?done={}", segment(&person), segment(&action))).into_response())

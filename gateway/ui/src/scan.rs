@@ -14,19 +14,15 @@ pub fn routes() -> Router<Ui> {
 }
 
 async fn show(client: Client) -> Result<Response, PageError> {
-    client.page("pages/scan.html", json!({ "pass": null, "visit": null, "camera": false })).await
+    client.page("pages/scan.html", json!({ "pass": null, "visit": null })).await
 }
 
 #[derive(Deserialize)]
 struct Scanned {
     code: String,
-    /// Not empty: the camera read the code, and continues to scan.
-    #[serde(default)]
-    camera: String,
 }
 
 async fn check(client: Client, Form(scanned): Form<Scanned>) -> Result<Response, PageError> {
-    let camera = !scanned.camera.is_empty();
     match client.post("/credentials/check", &json!({ "token": pass_of(&scanned.code) })).await {
         Ok(mut found) => {
             let pass = found["data"].take();
@@ -35,20 +31,24 @@ async fn check(client: Client, Form(scanned): Form<Scanned>) -> Result<Response,
                 Some(id) => client.get(&format!("/visits/{}", segment(id))).await.map_or(Value::Null, |mut visit| visit["data"].take()),
                 None => Value::Null,
             };
-            client.page("pages/scan.html", json!({ "pass": pass, "visit": visit, "camera": camera })).await
+            client.page("pages/scan.html", json!({ "pass": pass, "visit": visit })).await
         }
         Err(refusal) if refusal.status == 400 => {
-            client.page("pages/scan.html", json!({ "pass": { "state": "unknown" }, "visit": null, "camera": camera })).await
+            client.page("pages/scan.html", json!({ "pass": { "state": "unknown" }, "visit": null })).await
         }
         Err(refusal) => Err(refusal.into()),
     }
 }
 
-/// The code of a pass. Phones may show it as a link, `https://…/pass/CODE`.
-fn pass_of(text: &str) -> String {
-    let text = text.trim();
-    let code = text.split_once("/pass/").map_or(text, |(_, code)| code);
-    if code.len() == text.len() { text.to_owned() } else { percent_encoding::percent_decode_str(code).decode_utf8_lossy().into_owned() }
+/// The code of a pass. Phones may show it as a link, `https://…/pass/CODE`. Codes have no small letters, but scanners send them while Caps Lock
+/// is on; some also send the kind of the code before it, such as `]Q1`.
+pub fn pass_of(text: &str) -> String {
+    let text = text.trim_matches(|letter: char| letter.is_whitespace() || letter.is_control()).to_ascii_uppercase();
+    let text = text.strip_prefix(']').and_then(|rest| rest.get(2..)).unwrap_or(&text);
+    match text.split_once("/PASS/").filter(|(address, _)| address.starts_with("HTTP")) {
+        Some((_, code)) => percent_encoding::percent_decode_str(code).decode_utf8_lossy().into_owned(),
+        None => text.to_owned(),
+    }
 }
 
 #[cfg(test)]
@@ -59,5 +59,13 @@ mod tests {
     fn a_link_to_a_pass_is_the_pass() {
         assert_eq!(pass_of(" 6BF%$ */:+-. \n"), "6BF%$ */:+-.");
         assert_eq!(pass_of("https://hq.example.com/pass/6BF%25%24%20X"), "6BF%$ X");
+    }
+
+    #[test]
+    fn what_scanners_add_or_change_is_ignored() {
+        for sent in ["6BF%$ X\r\n", "6BF%$ X\t", "\u{2}6BF%$ X\u{3}", "6bf%$ x", "]Q16BF%$ X", "HTTPS://HQ.EXAMPLE.COM/PASS/6bf%25%24%20x"]
+        {
+            assert_eq!(pass_of(sent), "6BF%$ X", "{sent:?}");
+        }
     }
 }

@@ -53,7 +53,7 @@ struct LoginForm {
 /// Shows the form. A link with a code never logs anybody in by itself, because mail scanners open every link.
 async fn show_login(client: Client, Query(form): Query<LoginForm>) -> Result<Response, PageError> {
     let LoginForm { next, code, person, .. } = form;
-    login_page(&client, json!({ "next": next, "code": code, "person": person, "needs_password": false })).await
+    login_page(&client, json!({ "next": next, "code": code, "person": person })).await
 }
 
 async fn login_page(client: &Client, mut values: Value) -> Result<Response, PageError> {
@@ -72,7 +72,7 @@ async fn log_in(client: Client, Form(form): Form<LoginForm>) -> Result<Response,
         Ok(login) => Ok((session_cookie(&client, &login), Redirect::to(local_path(&form.next))).into_response()),
         Err(refusal) if refusal.status >= 500 => Err(refusal.into()),
         Err(ApiRefusal { status, message, .. }) => {
-            let values = json!({ "next": form.next, "code": form.code, "person": form.person, "problem": message, "needs_password": true });
+            let values = json!({ "next": form.next, "code": form.code, "person": form.person, "problem": message });
             let status = StatusCode::from_u16(status).unwrap_or(StatusCode::BAD_REQUEST);
             Ok((status, login_page(&client, values).await?).into_response())
         }
@@ -144,7 +144,7 @@ async fn finish_single_sign_on(client: Client, headers: HeaderMap, Query(answer)
 
 /// A password works also while the provider does not.
 async fn refused_sign_on(client: &Client, next: &str, message: &str) -> Result<Response, PageError> {
-    login_page(client, json!({ "next": next, "code": "", "person": "", "problem": message, "needs_password": false })).await
+    login_page(client, json!({ "next": next, "code": "", "person": "", "problem": message })).await
 }
 
 async fn log_out(client: Client) -> Response {

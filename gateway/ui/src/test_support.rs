@@ -21,7 +21,7 @@ pub fn refuse(message: &str) -> Response {
 
 /// The pages for a person at headquarters, where a door was forced, with these permissions.
 pub fn with_api(api: Router, permissions: &[&str]) -> Router {
-    let sites = json!([{ "name": "hq", "title": "R&D", "is_local": true }, { "name": "depot", "title": null, "is_local": false, "gateway": "https://depot.example.com" }]);
+    let sites = json!([{ "name": "hq", "title": "R&D", "time_zone": "Europe/Berlin", "is_local": true }, { "name": "depot", "title": null, "is_local": false, "gateway": "https://depot.example.com" }]);
     let me = json!({
         "actor": "user:olga", "name": "Olga", "organisation": "Acme", "site": "hq", "sites": sites, "permissions": permissions, "lockdowns": [],
         "open_alarms": [{ "site": "hq", "count": 1 }], "roles": [],

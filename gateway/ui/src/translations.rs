@@ -197,6 +197,14 @@ pub fn refusal(language: &str, code: &str, message: String) -> String {
     }
 }
 
+/// Subject and text of the mail with a login link, which follows the text. `None`: there are no texts in this language.
+pub fn login_letter(language: &str, organisation: &str, person: &str, days: u64) -> Option<(String, String)> {
+    let mut values = FluentArgs::from_iter([("organisation", organisation), ("person", person)]);
+    values.set("days", days);
+    let text = |key| WORDS.get(language, key, &values);
+    LANGUAGES.iter().any(|(code, _)| *code == language).then(|| (text("login-mail-subject"), text("login-mail-text")))
+}
+
 /// The language of the first supported entry of `Accept-Language`.
 pub fn preferred(accepted: &str) -> &'static str {
     let wanted = accepted.split(',').filter_map(|entry| entry.split([';', '-']).next()).map(str::trim);

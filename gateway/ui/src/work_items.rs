@@ -1,19 +1,17 @@
 //! Approvals and tasks: those of the person, or all.
 
 use super::client::Client;
+use super::forms::{self, Typed};
 use super::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+use serde_json::{Value, json};
 
 /// Work items on one page.
 const PAGE_LEN: usize = 100;
-/// Prefix of the names of fields that the form of a task defines.
-pub const FIELD: &str = "field.";
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/my-work", get(list)).route("/my-work/{id}", get(show).post(complete))
@@ -34,19 +32,17 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
 }
 
 async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageError> {
-    item_page(&client, &id, &BTreeMap::new(), None).await
+    item_page(&client, &id, &Typed::new(), None).await
 }
 
-async fn item_page(client: &Client, id: &str, typed: &BTreeMap<String, String>, problem: Option<Value>) -> Result<Response, PageError> {
+async fn item_page(client: &Client, id: &str, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
     let (item, visit) = match client.get(&format!("/work-items/{}", segment(id))).await {
         Ok(mut found) => (found["data"].take(), found["visit"].take()),
         // With the back button, after the answer.
         Err(refusal) if refusal.status == 404 => return Ok(Redirect::to("/my-work?done=work-gone").into_response()),
         Err(refusal) => return Err(refusal.into()),
     };
-    let values: Map<String, Value> =
-        typed.iter().filter_map(|(name, value)| Some((name.strip_prefix(FIELD)?.to_owned(), json!(value)))).collect();
-    let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
+    let answer = form(&item, typed);
     // A change of rules: people see what they decide about.
     let changes = super::settings::pending(client).await;
     let is_of_item = |change: &&Value| change["work_items"].as_array().is_some_and(|items| items.iter().any(|item| item == id));
@@ -56,18 +52,13 @@ async fn item_page(client: &Client, id: &str, typed: &BTreeMap<String, String>, 
         Some(device) => client.get(&format!("/devices?ids={}", segment(device))).await.map(|mut found| found["data"][0].take()),
         None => Ok(Value::Null),
     };
-    let values = json!({ "item": item, "device": device.unwrap_or_default(), "values": values, "comment": typed.get("comment"), "key": key, "problem": problem, "change": change, "visit": visit });
+    let values = json!({ "item": item, "device": device.unwrap_or_default(), "answer": answer, "problem": problem, "change": change, "visit": visit });
     client.page("pages/work_item.html", values).await
 }
 
-async fn complete(client: Client, Path(id): Path<String>, Form(typed): Form<BTreeMap<String, String>>) -> Result<Response, PageError> {
+async fn complete(client: Client, Path(id): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let item = client.get(&format!("/work-items/{}", segment(&id))).await?["data"].take();
-    let comment = typed.get("comment").map(|comment| comment.trim()).filter(|comment| !comment.is_empty());
-    let mut body = json!({ "comment": comment, "key": typed.get("key") });
-    match typed.get("choice") {
-        Some(choice) => body["choice"] = json!(choice),
-        None => body["answers"] = answers(&item["form"], &typed),
-    }
+    let body = completion(&item, &typed);
     match client.post(&format!("/work-items/{}/complete", segment(&id)), &body).await {
         Ok(_) => Ok(Redirect::to("/my-work?done=work-completed").into_response()),
         // Also while a leader is elected: nothing that was typed is lost.
@@ -76,33 +67,23 @@ async fn complete(client: Client, Path(id): Path<String>, Form(typed): Form<BTre
     }
 }
 
-/// The typed texts as values of the types that the JSON Schema of the form defines. Empty fields are omitted.
-pub fn answers(form: &Value, typed: &BTreeMap<String, String>) -> Value {
-    let fields = form["properties"].as_object().or_else(|| form.as_object());
-    let value = |kind: &Value, text: &str| match kind["type"].as_str().or_else(|| kind.as_str()) {
-        Some("boolean") => json!(text == "true"),
-        // Text that is not a number stays text, and the API explains what it needs.
-        Some("integer" | "number") => serde_json::from_str::<serde_json::Number>(text).map_or_else(|_| json!(text), Value::Number),
-        _ => json!(text),
-    };
-    let given = |(name, kind): (&String, &Value)| {
-        let text = typed.get(&format!("{FIELD}{name}"))?.trim();
-        (!text.is_empty()).then(|| (name.clone(), value(kind, text)))
-    };
-    Value::Object(fields.into_iter().flatten().filter_map(given).collect())
+/// For `parts/answer.html`.
+pub fn form(item: &Value, typed: &Typed) -> Value {
+    let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
+    json!({ "fields": forms::fields(&item["form"], typed, zone(item)), "comment": typed.get("comment"), "key": key })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn typed_texts_become_values_of_the_form() {
-        let form = json!({ "type": "object", "properties": {
-            "verified": { "type": "boolean" }, "count": { "type": "integer" }, "note": { "type": "string" }, "weight": { "type": "number" },
-        }});
-        let typed = [("field.verified", "true"), ("field.count", "3"), ("field.note", "  "), ("field.weight", "heavy"), ("other", "x")];
-        let typed = typed.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        assert_eq!(answers(&form, &typed), json!({ "verified": true, "count": 3, "weight": "heavy" }));
+/// What was typed into [`form`], as the API takes it.
+pub fn completion(item: &Value, typed: &Typed) -> Value {
+    let comment = typed.get("comment").map(|comment| comment.trim()).filter(|comment| !comment.is_empty());
+    let mut body = json!({ "comment": comment, "key": typed.get("key") });
+    match typed.get("choice") {
+        Some(choice) => body["choice"] = json!(choice),
+        None => body["answers"] = forms::answers(&item["form"], typed, zone(item)),
     }
+    body
+}
+
+fn zone(item: &Value) -> &str {
+    item["time_zone"].as_str().unwrap_or("UTC")
 }

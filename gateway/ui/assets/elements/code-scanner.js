@@ -1,24 +1,68 @@
-// Reads QR codes with the camera, and sends the form with the text. A USB scanner types into the field and presses Enter by itself.
+// Checks codes from the camera, and from a USB scanner that acts as a keyboard. The page is not loaded again in between, so the next code can
+// follow at once.
 
 const INTERVAL = 200;
 // The code that was just checked may still be in front of the camera.
 const SAME_CODE_TIME = 8000;
+// Tab ends a code if it follows the last character this quickly, as from a scanner, or if the text is longer than people type.
+const SCANNER_PAUSE_MAX = 50;
+const TYPED_LEN_MAX = 20;
 
 class CodeScanner extends HTMLElement {
   connectedCallback() {
     this.video = this.querySelector("video");
     this.button = this.querySelector("[data-camera]");
     this.form = this.querySelector("form");
+    this.field = this.form.code;
     // Browsers offer the camera only to pages with HTTPS.
     this.button.hidden = !navigator.mediaDevices;
     this.button.addEventListener("click", () => this.start());
-    if ("start" in this.dataset && navigator.mediaDevices) this.start();
-    else if (!matchMedia("(pointer: coarse)").matches) this.form.code.focus();
+    this.form.addEventListener("submit", (event) => this.check(event));
+    this.keys = (event) => this.key(event);
+    document.addEventListener("keydown", this.keys);
+    // The keyboard of a phone would cover the camera.
+    if (matchMedia("(pointer: coarse)").matches) this.field.blur();
   }
 
   disconnectedCallback() {
     clearInterval(this.timer);
+    document.removeEventListener("keydown", this.keys);
     this.video.srcObject?.getTracks().forEach((track) => track.stop());
+  }
+
+  key(event) {
+    const isInField = event.target === this.field;
+    const isAfterCode = isInField && event.timeStamp - this.typedAt < SCANNER_PAUSE_MAX;
+    // Scanners send a line feed as Ctrl+J, which opens the downloads of the browser.
+    const isLineEnd = event.key === "Enter" || (event.ctrlKey && ["j", "m"].includes(event.key.toLowerCase()));
+    const isTabEnd = event.key === "Tab" && !event.shiftKey && (isAfterCode || this.field.value.length > TYPED_LEN_MAX);
+    if (isInField && (isLineEnd || isTabEnd)) {
+      event.preventDefault();
+      // The second half of CR LF finds the field empty.
+      if (this.field.value.trim()) this.form.requestSubmit();
+    } else if (event.key.length === 1 && !event.ctrlKey && !event.metaKey && (isInField || event.key !== " ")) {
+      // Wherever somebody has clicked since the last code.
+      this.field.focus();
+      this.typedAt = event.timeStamp;
+    }
+  }
+
+  async check(event) {
+    event.preventDefault();
+    const code = this.field.value;
+    const body = new URLSearchParams({ code });
+    const result = document.getElementById("scan-result");
+    this.field.value = "";
+    // The verdict about the previous person must not be taken for this one's.
+    result.replaceChildren();
+    this.latest = body;
+    const text = await fetch(this.form.action, { method: "POST", body }).then((response) => response.text()).catch(() => "");
+    if (this.latest !== body) return;
+    const found = new DOMParser().parseFromString(text, "text/html").getElementById("scan-result");
+    if (found?.children.length) return result.replaceChildren(...found.children);
+    // As a page, which shows the error or leads to the login.
+    this.field.value = code;
+    this.form.submit();
   }
 
   async start() {
@@ -44,12 +88,9 @@ class CodeScanner extends HTMLElement {
     const found = await this.detector.detect(this.video).catch(() => []);
     this.reading = false;
     const code = found[0]?.rawValue;
-    const last = JSON.parse(sessionStorage.getItem("scanned") ?? "{}");
-    if (!code || (code === last.code && Date.now() - last.at < SAME_CODE_TIME)) return;
-    clearInterval(this.timer);
-    sessionStorage.setItem("scanned", JSON.stringify({ code, at: Date.now() }));
-    this.form.code.value = code;
-    this.form.camera.value = "yes";
+    if (!code || (code === this.last?.code && Date.now() - this.last.at < SAME_CODE_TIME)) return;
+    this.last = { code, at: Date.now() };
+    this.field.value = code;
     this.form.requestSubmit();
   }
 }

@@ -47,7 +47,13 @@ login-password = Passwort
 login-new-password = Neues Passwort
 login-button = Anmelden
 login-help = Noch kein Konto oder Passwort vergessen? Die Verwaltung schickt Ihnen einen Link zur Anmeldung.
-login-with-code = Mit diesem Link melden Sie sich einmal an.
+login-with-code = Dieser Link gilt einmal. Wählen Sie ein Passwort für Ihre nächsten Anmeldungen.
+login-without-password = Wenn Sie es leer lassen, werden Sie nur dieses Mal angemeldet, und Ihr Passwort bleibt, wie es ist.
+login-mail-subject = Ihre Anmeldung bei { $organisation }
+login-mail-text =
+    Öffnen Sie den Link unten, um sich bei { $organisation } anzumelden und Ihr Passwort zu wählen. Ihr Benutzername ist { $person }.
+
+    Der Link gilt einmal, innerhalb von { $days } Tagen. Geben Sie ihn nicht weiter: Wer ihn hat, kann sich unter Ihrem Namen anmelden.
 login-person-code-hint = Nur für die erste Anmeldung an einem neuen System nötig.
 password-hint = Mindestens 12 Zeichen. Mehrere Wörter kann man sich gut merken.
 logout = Abmelden
@@ -163,6 +169,10 @@ work-mine = Meine
 work-all = Alle
 work-none = Nichts zu tun.
 work-open = Öffnen
+form-hint-time = In der Ortszeit des Gebäudes.
+form-hint-zone = Zeitzone: { $zone }
+form-hint-lines = Ein Eintrag je Zeile.
+form-hint-document = Als YAML oder JSON.
 work-complete = Erledigt
 work-visit = Besuch anzeigen
 work-votes = { $count } von { $needed } Stimmen
@@ -298,6 +308,7 @@ person-cards = Kartennummern
 person-cards-hint = Karten und Schlüsselanhänger dieser Person, mit Komma.
 person-login = Anmeldung
 person-has-login = kann sich anmelden
+person-invite-mail = Anmeldelink an { $address } senden
 person-invite = Link zur Anmeldung erstellen
 person-end-sessions = Überall abmelden
 person-remove-login = Anmeldung sperren

@@ -47,7 +47,13 @@ login-password = Password
 login-new-password = New password
 login-button = Log in
 login-help = No account yet, or password forgotten? An operator can send you a login link.
-login-with-code = This link logs you in once.
+login-with-code = This link works once. Choose a password for your next logins.
+login-without-password = If you leave it empty, you are logged in only this time, and your password stays as it is.
+login-mail-subject = Your login at { $organisation }
+login-mail-text =
+    Open the link below to log in at { $organisation } and choose your password. Your user name is { $person }.
+
+    The link works once, within { $days } days. Do not pass it on: whoever has it can log in as you.
 login-person-code-hint = Only needed for the first operator of a new system.
 password-hint = At least 12 characters. Several words are easy to remember.
 logout = Log out
@@ -163,6 +169,10 @@ work-mine = Mine
 work-all = Everyone’s
 work-none = Nothing to do.
 work-open = Open
+form-hint-time = In the time of the building.
+form-hint-zone = Time zone: { $zone }
+form-hint-lines = One in each line.
+form-hint-document = As YAML or JSON.
 work-complete = Done
 work-visit = Show the visit
 work-votes = { $count } of { $needed } votes
@@ -298,6 +308,7 @@ person-cards = Card numbers
 person-cards-hint = Cards and key fobs of this person, separated by commas.
 person-login = Login
 person-has-login = can log in
+person-invite-mail = Send a login link to { $address }
 person-invite = Create a login link
 person-end-sessions = Log out everywhere
 person-remove-login = Block the login

@@ -1,0 +1,94 @@
+// One new gateway in an empty folder, and a mail server for it.
+
+import { execFileSync, spawn } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { Demo, PROGRAM, until } from "./demo.mjs";
+
+// Below the ports that the system gives to connections.
+const FIRST_PORT = 23510;
+const SCREENSHOTS = new URL("../../target/screenshots/", import.meta.url).pathname;
+
+export class Gateway {
+  // The machine runs in UTC, so the building `soho` has no time zone.
+  static async start() {
+    const gateway = new Gateway();
+    gateway.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
+    gateway.address = `http://127.0.0.1:${FIRST_PORT + 2}`;
+    execFileSync(PROGRAM, ["init", join(gateway.folder, "mesh"), "--site", "soho", "--ports", [0, 1, 2].map((offset) => FIRST_PORT + offset).join()]);
+    const config = join(gateway.folder, "mesh/soho/spalla.toml");
+    gateway.process = spawn(PROGRAM, ["run", "--config", config], { stdio: "ignore", env: { ...process.env, TZ: "UTC" } });
+    gateway.ended = new Promise((resolve) => gateway.process.on("exit", resolve));
+    try {
+      await until("the gateway starts", () => gateway.api("/apply", "{ kind: person, id: olga@example.com, name: Olga, roles: [ operator ] }"), 60_000);
+      gateway.browser = await Demo.launch();
+    } catch (error) {
+      await gateway.stop();
+      throw error;
+    }
+    return gateway;
+  }
+
+  async stop() {
+    await this.browser?.close();
+    this.process.kill("SIGINT");
+    await this.ended;
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  // A text is sent as YAML.
+  async api(path, body) {
+    const token = readFileSync(join(this.folder, "mesh/soho/api.token"), "utf8").trim();
+    const isYaml = typeof body === "string";
+    const headers = { authorization: `Bearer ${token}`, "content-type": isYaml ? "application/yaml" : "application/json" };
+    const response = await fetch(`${this.address}/api/v1${path}`, { method: body ? "POST" : "GET", headers, body: isYaml ? body : body && JSON.stringify(body) });
+    const answer = await response.json();
+    if (!response.ok) throw new Error(`${path}: ${answer.error.message}`);
+    return answer.data;
+  }
+
+  // A browser without a login.
+  async page(options = {}) {
+    const context = await this.browser.newContext({ viewport: { width: 1280, height: 860 }, locale: "en-GB", baseURL: this.address, ...options });
+    return context.newPage();
+  }
+
+  async as(person, options) {
+    const page = await this.page(options);
+    await page.goto((await this.api(`/people/${person}/login-code`, {})).url);
+    await page.click("main button.big");
+    await page.waitForURL((url) => url.pathname !== "/login");
+    return page;
+  }
+}
+
+export function screenshot(page, name) {
+  mkdirSync(SCREENSHOTS, { recursive: true });
+  return page.screenshot({ path: `${SCREENSHOTS}${name}.png`, fullPage: true });
+}
+
+// Accepts mail after a login with `password`. `messages` has the text of each, with quoted-printable decoded.
+export async function startMailServer(password) {
+  const messages = [];
+  const server = createServer(async (socket) => {
+    socket.on("error", () => {});
+    socket.write("220 test\r\n");
+    let content = null;
+    for await (const line of createInterface({ input: socket, crlfDelay: Infinity })) {
+      if (content && line !== ".") content.push(line);
+      else if (content) {
+        messages.push(content.join("\n").replaceAll("=\n", "").replaceAll("=3D", "="));
+        content = null;
+        socket.write("250 2.0.0 queued as 4F2A\r\n");
+      } else if (line.startsWith("EHLO")) socket.write("250-test\r\n250 AUTH PLAIN\r\n");
+      else if (line.startsWith("AUTH")) socket.write(atob(line.split(" ")[2]).endsWith(`\0${password}`) ? "235 welcome\r\n" : "535 5.7.8 wrong password\r\n");
+      else if (line === "DATA") (content = []), socket.write("354 go on\r\n");
+      else socket.write("250 ok\r\n");
+    }
+  });
+  await new Promise((resolve) => server.listen(FIRST_PORT + 3, "127.0.0.1", resolve));
+  return { port: FIRST_PORT + 3, messages, stop: () => server.close() };
+}
