@@ -16,6 +16,7 @@ pub mod flow;
 pub mod flow_test;
 pub mod id;
 mod json_pointer;
+pub mod outside_text;
 pub mod permission;
 pub mod policy_impact;
 pub mod references;

@@ -15,6 +15,7 @@ use crate::flow;
 use crate::flow::catalog::NAMESPACES;
 use crate::flow::plan::Plan;
 use crate::id::{Actor, DeviceId, GroupId};
+use crate::outside_text;
 use crate::resource::policy;
 use crate::resource::{Area, Client, Person, Pool, Resource, Site, check_cards};
 use crate::semantics::{self, BASELINE};
@@ -190,6 +191,9 @@ fn check_area(area: &Area) -> Result<(), String> {
 fn check_person(person: &Person) -> Result<(), String> {
     if person.id.is_empty() || person.id.chars().any(char::is_control) {
         return Err("a person needs an id without control characters".into());
+    }
+    if outside_text::has_placeholder(&person.id) {
+        return Err("the id contains a placeholder of flows, such as `spalla-link[`; choose another one".into());
     }
     Ok(())
 }

@@ -33,6 +33,7 @@ mod monitoring;
 mod muster;
 mod no_quorum;
 mod operator_tools;
+mod outside_text;
 mod policies;
 mod rolling_upgrade;
 mod rotation;

@@ -281,7 +281,9 @@ impl Group for Replica {
         self.node
     }
 
-    async fn propose(&self, command: Command) -> Result<Receipt, ProposeError> {
+    async fn propose(&self, mut command: Command) -> Result<Receipt, ProposeError> {
+        // Here, because every command passes this point once.
+        command.mark_outside_text();
         if command.since() > BASELINE {
             self.wait_known(&command).await?;
         }

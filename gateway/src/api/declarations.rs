@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use spalla_shared::engine;
 use spalla_shared::id::DeviceId;
+use spalla_shared::outside_text::{Texts, mark};
 use spalla_shared::permission::Place;
 use spalla_shared::resource::{FlowDocument, Resource, ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
@@ -93,7 +94,9 @@ fn etag(document: &Value) -> String {
 pub(super) fn differing(state: &engine::State, resources: &[Resource]) -> Vec<String> {
     let mut differing = Vec::new();
     for resource in resources {
-        let ((kind, name), mut wanted) = (resource.kind_and_name(), to_document(resource));
+        let mut stored = resource.clone();
+        stored.edit_texts(&mark);
+        let ((kind, name), mut wanted) = (resource.kind_and_name(), to_document(&stored));
         // What a file leaves out here stays as it is.
         let kept: &[&str] = match resource {
             Resource::Person(_) => &["active"],

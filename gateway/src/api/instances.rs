@@ -222,7 +222,7 @@ pub async fn operate(
 ) -> Result<Json<Value>, ApiError> {
     let by = principal.actor.clone();
     let Operation { reason, output, context } = body.map(|Json(body)| body).unwrap_or_default();
-    let action = match action.as_str() {
+    let mut action = match action.as_str() {
         "cancel" => OperatorAction::Cancel { reason: reason.unwrap_or_else(|| "cancelled by an operator".into()).into() },
         "suspend" => OperatorAction::Suspend,
         "resume" => OperatorAction::Resume,
@@ -238,6 +238,9 @@ pub async fn operate(
     let instance = InstanceId::new(&id);
     let group = app.find_group(&GroupQuery::default(), |state| state.instances.contains_key(&instance))?;
     let running = group.state().read().instances.get(&instance).cloned();
+    if let (OperatorAction::SetContext { context }, Some(running)) = (&mut action, &running) {
+        super::outside_text::mark_context(context, running);
+    }
     match (&action, running) {
         // Whoever may start it may cancel it.
         (OperatorAction::Cancel { .. }, Some(running)) => {

@@ -43,6 +43,7 @@ mod mesh;
 mod muster;
 mod openapi;
 mod organisation;
+mod outside_text;
 mod pagination;
 mod passkeys;
 mod passwords;
@@ -270,6 +271,7 @@ pub fn router(app: App) -> Router {
         .route("/healthz", get(status::healthz))
         .route("/readyz", get(status::readyz))
         .route("/metrics", get(status::metrics))
+        .layer(middleware::from_fn(outside_text::unmark_response))
         .layer(middleware::map_response(error::normalize_error))
         .layer(middleware::from_fn(request_span::record))
         .with_state(app);

@@ -10,6 +10,7 @@ use spalla_consensus::ProposeError;
 use spalla_shared::engine::command::IdentityCommand;
 use spalla_shared::engine::{Accepted, Command, Rejection, State, identity, semantics};
 use spalla_shared::id::Actor;
+use spalla_shared::outside_text::has_placeholder;
 use spalla_shared::semantics::PROVIDER_LOGINS;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -149,6 +150,13 @@ impl Authenticator {
 
     /// Needs a quorum only if something about the person has changed.
     async fn log_in_with_provider(&self, ProvidedIdentity { subject, person, name, roles }: ProvidedIdentity) -> Result<Login, LoginError> {
+        if has_placeholder(&person) {
+            return Err(Rejection::new(
+                "invalid",
+                "this user id contains a placeholder of flows, such as `spalla-link[`; choose another one",
+            )
+            .into());
+        }
         let known = {
             let state = self.group.state().read();
             semantics::require(&state, PROVIDER_LOGINS)?;

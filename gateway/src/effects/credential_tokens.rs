@@ -1,7 +1,7 @@
 //! Keeps the tokens of credentials (the text of QR codes) and the links to work items out of the log: whoever has one can open doors, or answer
 //! for somebody else. Flows use placeholders: `credential.issue` returns one with the id of the credential, and `spalla-link[PERSON]` stands for
 //! the link with which the person answers the work item of this instance. The gateway replaces them when it sends a request, and puts them
-//! back where the response repeats the secret.
+//! back where the response repeats the secret. Text from outside is never a placeholder: see [`spalla_shared::outside_text`].
 
 use super::context::ExecutorContext;
 use crate::auth::credential_token::{self, Content};
@@ -12,6 +12,7 @@ use spalla_shared::engine::state::effect::{HttpRequest, Owner};
 use spalla_shared::engine::{Effect, Outcome, Problem, Request, work_item};
 use spalla_shared::flow::plan::{Authentication, Credentials};
 use spalla_shared::id::{CredentialId, InstanceId};
+use spalla_shared::outside_text::{ID_LEN, Texts, mark, unmark};
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -23,8 +24,6 @@ const PREFIX: &str = "spalla-token-";
 const PASS_PREFIX: &str = "spalla-pass-";
 /// Placeholder of a link, up to the id of the person, which ends with `]`.
 const LINK_PREFIX: &str = "spalla-link[";
-/// Length of a credential id: 16 hexadecimal digits.
-const ID_LEN: usize = 16;
 /// Placeholders in one request: a token is much longer than its placeholder.
 const PLACEHOLDERS_MAX: usize = 64;
 /// Calls between flows that are followed from the effect to the flow that issued the credential: twice the depth of sub-flows in a group.
@@ -57,19 +56,31 @@ impl<'a> TokenInserter<'a> {
         let mut request = self.effect.request.clone();
         match &mut request {
             Request::DeviceCommand { args, .. } => self.insert_into(args)?,
-            Request::Notify { data, .. } => self.insert_into(data)?,
-            Request::AppendRow { values, .. } => self.insert_into(values)?,
+            Request::Notify { to, template, data } => {
+                [to, template].into_iter().for_each(|text| text.edit_texts(&unmark));
+                self.insert_into(data)?;
+            }
+            Request::AppendRow { sheet, values, .. } => {
+                sheet.edit_texts(&unmark);
+                self.insert_into(values)?;
+            }
+            Request::FindRow { sheet, conditions, .. } => {
+                sheet.edit_texts(&unmark);
+                conditions.edit_texts(&unmark);
+            }
             Request::Http(http) => self.insert_into_call(http)?,
             Request::Connection(call) => self.insert_into(&mut call.with)?,
-            Request::ReadDevice { .. } | Request::SignCredential { .. } | Request::FindRow { .. } | Request::Function { .. } => {}
+            Request::ReadDevice { .. } | Request::SignCredential { .. } | Request::Function { .. } => {}
         }
         Ok(request)
     }
 
     fn insert_into_call(&mut self, http: &mut HttpRequest) -> Result<(), Problem> {
         self.insert_into_text(&mut http.uri, percent_encode)?;
-        for (_, value) in http.query.iter_mut().chain(&mut http.headers) {
+        http.uri.edit_texts(&unmark);
+        for (name, value) in http.query.iter_mut().chain(&mut http.headers) {
             self.insert_into_text(value, str::to_owned)?;
+            [name, value].into_iter().for_each(|text| text.edit_texts(&unmark));
         }
         if let Some(Authentication { credentials: Credentials::Inline(properties), .. }) = &mut http.authentication {
             self.insert_into(properties)?;
@@ -78,7 +89,9 @@ impl<'a> TokenInserter<'a> {
     }
 
     fn insert_into(&mut self, value: &mut Value) -> Result<(), Problem> {
-        change_texts(value, &mut |text| self.insert_into_text(text, str::to_owned))
+        change_texts(value, &mut |text| self.insert_into_text(text, str::to_owned))?;
+        value.edit_texts(&unmark);
+        Ok(())
     }
 
     fn insert_into_text(&mut self, text: &mut Arc<str>, encode: fn(&str) -> String) -> Result<(), Problem> {
@@ -86,7 +99,10 @@ impl<'a> TokenInserter<'a> {
             self.insert_links(text)?;
         }
         if text.contains(PASS_PREFIX) {
-            *text = text.replace(PASS_PREFIX, &format!("{}/pass/{PREFIX}", self.context.options.public_url)).into();
+            let page = format!("{}/pass/{PREFIX}", self.context.options.public_url);
+            let mut parts = text.split(PASS_PREFIX);
+            let first = parts.next().unwrap_or_default().to_owned();
+            *text = parts.fold(first, |out, part| out + if split_id(part).is_some() { &page } else { PASS_PREFIX } + part).into();
         }
         if !text.contains(PREFIX) {
             return Ok(());
@@ -94,7 +110,7 @@ impl<'a> TokenInserter<'a> {
         let mut parts = text.split(PREFIX);
         let mut out = parts.next().unwrap_or_default().to_owned();
         for part in parts {
-            match part.split_at_checked(ID_LEN).filter(|(id, _)| id.bytes().all(|digit| digit.is_ascii_hexdigit())) {
+            match split_id(part) {
                 Some((id, rest)) => {
                     // In a link, the token must not end the address.
                     let is_in_address = out.rsplit(char::is_whitespace).next().is_some_and(|word| word.contains("://"));
@@ -210,8 +226,12 @@ impl<'a> TokenInserter<'a> {
         instances
     }
 
-    /// Puts the placeholders back, for example if a service returns the request.
+    /// The outcome as it enters the log. What others have answered is outside text. The placeholders of this request are put back, for
+    /// example if a service returns the request.
     pub fn remove_from(&self, mut outcome: Outcome) -> Outcome {
+        if !matches!(self.effect.request, Request::SignCredential { .. }) {
+            outcome.edit_texts(&mark);
+        }
         if self.tokens.is_empty() {
             return outcome;
         }
@@ -232,6 +252,11 @@ impl<'a> TokenInserter<'a> {
         };
         outcome
     }
+}
+
+/// The id of a credential at the beginning of `text`, and the rest.
+fn split_id(text: &str) -> Option<(&str, &str)> {
+    text.split_at_checked(ID_LEN).filter(|(id, _)| id.bytes().all(|digit| digit.is_ascii_hexdigit()))
 }
 
 /// Applies `change` to all texts in `value`.

@@ -287,7 +287,8 @@ async fn execute(context: &ExecutorContext, effect: &Effect) -> Option<Outcome> 
     let mut tokens = TokenInserter::new(context, effect);
     match tokens.insert() {
         Ok(request) => Some(tokens.remove_from(execute_request(context, effect, &request).await?)),
-        Err(problem) => Some(failed(problem)),
+        // The problem quotes the placeholder, and the flow may send it on.
+        Err(problem) => Some(tokens.remove_from(failed(problem))),
     }
 }
 

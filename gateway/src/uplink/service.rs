@@ -21,6 +21,7 @@ use spalla_shared::engine::command::UplinkCommand;
 use spalla_shared::engine::state::outbox::{LeaseHolder, Outbox, OutboxClass};
 use spalla_shared::engine::{Accepted, Command};
 use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::CloudTopic;
 use std::hash::Hash;
@@ -332,7 +333,9 @@ impl Uplink {
     fn send_batches(&mut self, epoch: u64, incarnation: &str, now: Instant) {
         while self.publisher.has_batch_capacity() {
             let batch = self.window.next_batch(&self.group.state().read().outbox, now, (self.options.now)());
-            let Some(Batch { acknowledged_seq, after_seq, historical, items }) = batch else { return };
+            let Some(Batch { acknowledged_seq, after_seq, historical, mut items }) = batch else { return };
+            // The hashes of audit records cover their text as it is stored.
+            items.iter_mut().filter(|item| item.class != OutboxClass::Audit).for_each(|item| item.event.edit_texts(&unmark));
             let mut body = EventBatch { incarnation: incarnation.into(), epoch, acknowledged_seq, after_seq, historical, items };
             let payload = loop {
                 match encode(&body, self.options.encoding) {

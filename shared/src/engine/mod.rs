@@ -45,6 +45,7 @@ pub mod identity;
 pub mod incarnation;
 pub mod interlock;
 pub mod muster;
+mod outside_commands;
 pub mod pending_change;
 mod people;
 pub mod policy;

@@ -7,6 +7,7 @@
 use lettre::message::header::ContentType;
 use lettre::message::{self, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
+use spalla_shared::outside_text::unmark;
 
 #[derive(Clone, Debug, Default)]
 pub struct Letter {
@@ -39,7 +40,7 @@ impl Letter {
     pub(super) fn message(&self, id: &str, from: Mailbox, to: Address) -> Result<Message, String> {
         let message_id = format!("<{id}@{}>", from.email.domain());
         // A line break would start another header.
-        let subject = self.subject.replace(['\r', '\n'], " ");
+        let subject = as_entered(&self.subject).replace(['\r', '\n'], " ");
         let builder = Message::builder().from(from).to(Mailbox::new(None, to)).subject(subject).message_id(Some(message_id));
         let message = match self.body()? {
             Body::Single(part) => builder.singlepart(part),
@@ -52,7 +53,7 @@ impl Letter {
         let (mut alternatives, mut files) = (Vec::new(), Vec::new());
         if let Some(html) = &self.html {
             let images = self.images.iter().map(|image| image.inline().map(Body::Single)).collect::<Result<_, _>>()?;
-            alternatives.push(Body::Single(SinglePart::html(html.clone())).with(images, MultiPart::related()));
+            alternatives.push(Body::Single(SinglePart::html(as_entered(html))).with(images, MultiPart::related()));
         }
         for file in self.images.iter().filter(|_| self.html.is_none()).chain(&self.attachments) {
             let mut media_type = file.content_type()?;
@@ -64,8 +65,15 @@ impl Letter {
             }
             files.push(Body::Single(message::Attachment::new(file.name.clone()).body(file.bytes.clone(), media_type)));
         }
-        Ok(Body::Single(SinglePart::plain(self.text.clone())).with(alternatives, MultiPart::alternative()).with(files, MultiPart::mixed()))
+        Ok(Body::Single(SinglePart::plain(as_entered(&self.text)))
+            .with(alternatives, MultiPart::alternative())
+            .with(files, MultiPart::mixed()))
     }
+}
+
+/// A letter can be made of texts in the state.
+fn as_entered(text: &str) -> String {
+    unmark(text).unwrap_or_else(|| text.to_owned())
 }
 
 impl Attachment {
