@@ -31,7 +31,8 @@ pub struct Deployed {
     pub pending: Vec<WorkItemId>,
 }
 
-/// Declares the resources that `derive` makes from the declared ones, all or none. `derive` is called again if others were declared in
+/// Declares the resources that `derive` makes from the declared ones, with what they refer to in the library, all or none.
+/// `derive` is called again if others were declared in
 /// between, so that their changes are kept. Also returns the second result of its last call.
 pub async fn update<T, E: From<DeployError>>(
     group: &GroupRef,
@@ -40,7 +41,8 @@ pub async fn update<T, E: From<DeployError>>(
 ) -> Result<(Deployed, T), E> {
     let mut derived = None;
     let deployed = propose(group, |state| {
-        let (resources, result) = derive(state)?;
+        let (mut resources, result) = derive(state)?;
+        spalla_library::add_missing(state, &mut resources).map_err(DeployError::from)?;
         derived = Some(result);
         validation::deploy(state, resources, by.clone()).map_err(|rejection| E::from(rejection.into()))
     });

@@ -57,5 +57,4 @@ pub mod run;
 pub use spalla_history as history;
 use spalla_history::disk;
 pub use spalla_ui as ui;
-use spalla_ui::connector_library;
 pub use spalla_ui::diagram;

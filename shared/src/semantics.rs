@@ -8,7 +8,7 @@
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
-//! | 3 | settings of flows, `$settings` and `$site` |
+//! | 3 | settings of flows, `$settings` and `$site`; removed flows of the library are remembered longest |
 //!
 //! The baseline is the last build without policies: `tests/baseline/1/COMMIT`. A version can change until a release contains it; the first
 //! change after a release begins the next one.

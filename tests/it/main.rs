@@ -25,6 +25,7 @@ mod history;
 mod identity;
 mod import_cycles;
 mod isolated_site;
+mod library;
 mod listeners;
 mod membership;
 mod mesh;

@@ -15,7 +15,7 @@ use axum::response::IntoResponse;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use spalla_shared::engine;
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::permission::Place;
 use spalla_shared::resource::{FlowDocument, Resource, ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
@@ -33,6 +33,10 @@ pub async fn show(
     // The same permissions as for `/devices/{site}/{name}`, `/clients/{name}` and `/webhooks`.
     match kind.as_str() {
         "device" => principal.require(&app, Verb::View, &Place::Site(DeviceId::new(&name).site()))?,
+        "settings" => {
+            let site = name.split_once('@').map(|(_, site)| SiteId::new(site));
+            principal.require(&app, Verb::View, &site.map_or(Place::Everywhere, Place::Site))?;
+        }
         "person" => principal.require(&app, Verb::People, &Place::Anywhere)?,
         "client" | "webhook" | "connection" | "connector" => principal.require(&app, Verb::Connections, &Place::Everywhere)?,
         _ => {}

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use spalla_shared::engine;
 use spalla_shared::flow_test::fault_injection::{Workload, inject_faults};
 use spalla_shared::flow_test::{World, scenario, setup};
+use spalla_shared::id::GroupId;
 use spalla_shared::resource::{self, Resource};
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
@@ -58,7 +59,8 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
         )
     })?;
     let settings = app.group.state().read().settings.clone();
-    let resources = with_drafts(declared(&app.group.state().read()), drafts);
+    let mut resources = with_drafts(declared(&app.group.state().read()), drafts);
+    spalla_library::add_missing(&engine::State::new(GroupId::mesh()), &mut resources)?;
     let play = move || -> Result<Value, String> {
         let mut results = Vec::new();
         for scenario in scenarios {

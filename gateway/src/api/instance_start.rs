@@ -130,10 +130,11 @@ pub(super) fn require_start(
     sites.into_iter().try_for_each(|site| principal.require(app, verb, &Place::Site(site)))
 }
 
-/// The enabled flow with this value of the tag `form`.
+/// The enabled flow with this value of the tag `form`. A flow of the company takes precedence over one of the library.
 fn current_with_form(app: &App, form: &str) -> Result<FlowSelector, ApiError> {
     let current = app.group.state().read().current_flows.clone();
-    let flow = flows::with_form(app, form).into_iter().find(|flow| current.contains(flow));
+    let flow = flows::with_form(app, form).into_iter().filter(|flow| current.contains(flow));
+    let flow = flow.min_by_key(|flow| spalla_library::find(&flow.full_name()).is_some());
     let FlowKey { namespace, name, .. } =
         flow.ok_or_else(|| ApiError::not_found(format!("no enabled flow has the tag `form: {form}`; apply one, e.g. from the library")))?;
     Ok(FlowSelector { namespace, name, version: None })

@@ -28,6 +28,7 @@ mod devices;
 mod diagrams;
 mod error;
 mod floors;
+mod flow_settings;
 mod flow_tests;
 mod flows;
 mod group_selection;
@@ -35,6 +36,7 @@ mod history;
 mod instance_start;
 mod instance_trace;
 mod instances;
+mod library;
 pub mod live_feed;
 mod machine_logins;
 mod mesh;
@@ -161,6 +163,10 @@ pub fn router(app: App) -> Router {
         .route("/flows", get(flows::list))
         .route("/flows/check", post(flows::check))
         .route("/flows/test", post(flow_tests::run))
+        .route("/library", get(library::list))
+        .route("/library/{name}", get(library::show))
+        .route("/library/{name}/deploy", post(library::deploy))
+        .route("/flows/{namespace}/{name}/settings", get(flow_settings::show).post(flow_settings::change))
         .route("/flows/{namespace}/{name}/{version}", delete(flows::remove))
         .route("/flows/{namespace}/{name}/{version}/diagram", get(diagrams::flow))
         .route("/flows/{namespace}/{name}/{version}/{action}", post(flows::set_enabled))

@@ -50,6 +50,16 @@ impl Principal {
         }
     }
 
+    /// Puts what `resources` refer to in the library in front of them. Whoever may declare a device may use any profile of the library.
+    pub fn add_from_library(&self, app: &App, state: &engine::State, resources: &mut Vec<Resource>) -> Result<(), ApiError> {
+        let added = spalla_library::missing(state, resources)?;
+        for resource in added.iter().filter(|resource| !matches!(resource, Resource::Profile(_))) {
+            self.require_declaration(app, state, resource)?;
+        }
+        resources.splice(0..0, added);
+        Ok(())
+    }
+
     /// Requires everything that the role allows: otherwise, whoever manages people could give themselves any permission.
     pub fn require_role(&self, app: &App, state: &engine::State, role: &Role) -> Result<(), ApiError> {
         let sites = role.sites.iter().map(|site| Place::Site(SiteId::new(site)));

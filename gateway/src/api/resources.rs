@@ -5,7 +5,6 @@ use super::devices::missing_egress;
 use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
-use crate::connector_library;
 use crate::home_assistant_templates;
 use crate::secrets::SecretFolder;
 use axum::Json;
@@ -15,10 +14,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_shared::change_control::required_approvals;
 use spalla_shared::engine::state::pending_change::Change;
-use spalla_shared::engine::{self, local_time};
+use spalla_shared::engine::{self, local_time, version_order};
 use spalla_shared::flow::DeclaredNames;
 use spalla_shared::flow::plan::{FlowKey, Plan};
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::permission::Place;
 use spalla_shared::policy_impact;
 use spalla_shared::resource::policy::PolicyMode;
@@ -70,13 +69,15 @@ pub async fn apply(
         let message = if more == 0 { first } else { format!("{first} (and {more} more)") };
         ApiError::invalid(message).with_details(json!(diagnostics))
     })?;
-    connector_library::add_missing(&app.group.state().read(), &mut resources);
     for resource in &resources {
         principal.require_declaration(&app, &app.group.state().read(), resource)?;
         if let Resource::Profile(profile) = resource {
             home_assistant_templates::check_profile(profile).map_err(ApiError::invalid)?;
         }
     }
+    // The headers are about what the request declares.
+    let own = resources.clone();
+    principal.add_from_library(&app, &app.group.state().read(), &mut resources)?;
     let secrets = check_secrets(&app, &resources).await?;
     let declared: Vec<String> = resources
         .iter()
@@ -87,11 +88,12 @@ pub async fn apply(
         .collect();
     let policies = policy_findings(&app.group.state().read(), &resources);
     let mut findings = missing_names(&app, &resources);
+    findings.extend(outranked(&app.group.state().read(), &resources));
     if query.dry_run {
         // Compiles the flows, which must not happen while the state is locked.
         let deployment = Deployment::check(resources.clone())?;
         let state = app.group.state().read();
-        check(&state, &resources)?;
+        check(&state, &own)?;
         let changed = differing(&state, &resources);
         deployment.command(&state, by)?;
         return Ok(Json(json!({ "data": {
@@ -110,7 +112,7 @@ pub async fn apply(
         return Err(ApiError::invalid("`override` needs a reason, which the people who review the change read"));
     }
     let reason = Reason { is_emergency: query.emergency.is_some(), text: query.emergency.unwrap_or(query.reason).into() };
-    let deployed = change_control::declare(&app.group, resources.clone(), &by, &reason, |state| check(state, &resources)).await;
+    let deployed = change_control::declare(&app.group, resources.clone(), &by, &reason, |state| check(state, &own)).await;
     let deployed = deployed.map_err(|error| {
         if error.code != "unknown-outcome" {
             return error;
@@ -144,6 +146,17 @@ fn missing_names(app: &App, resources: &[Resource]) -> Vec<String> {
     findings
 }
 
+/// New versions that will not be used, because the mesh has a higher one: for example the one that it got from the library.
+fn outranked(state: &engine::State, resources: &[Resource]) -> Vec<String> {
+    let keys = resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { FlowKey::of(&flow.document) } else { None });
+    let finding = |key: FlowKey| {
+        let current =
+            state.current_flow(&key.full_name()).filter(|current| version_order::order(&key.version, &current.version).is_lt())?;
+        Some(format!("flow {key} is not used, because {current} is newer; increase its version, or run `spalla flow disable {current}`"))
+    };
+    keys.filter(|key| !state.flows.contains_key(key)).filter_map(finding).collect()
+}
+
 /// Flows that policies block, and the approvals that policies in the mode `monitor` would require for this deploy.
 fn policy_findings(state: &engine::State, resources: &[Resource]) -> Vec<String> {
     let needed = required_approvals(state, &Change::Resources(resources.to_vec()), PolicyMode::Monitor);
@@ -172,12 +185,14 @@ async fn check_secrets(app: &App, resources: &[Resource]) -> Result<BTreeSet<Str
     Ok(secrets)
 }
 
-/// Profiles, pools with their leases, areas, sites and people.
+/// Profiles, pools with their leases, areas, sites, people, and the names of the settings of flows.
 #[utoipa::path(get, path = "/api/v1/resources", responses((status = 200, description = "Declared resources, without flows and devices", body = serde_json::Value)))]
 pub async fn list(State(app): State<App>, principal: Principal) -> Json<Value> {
     let data = {
         let state = app.group.state().read();
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Anywhere).is_ok();
+        let may_view =
+            |site: &Option<SiteId>| principal.decide(&state, Verb::View, &site.clone().map_or(Place::Everywhere, Place::Site)).is_ok();
         json!({
             "profiles": state.profiles.values().map(|profile| json!({ "name": profile.name, "version": profile.version, "title": profile.title })).collect::<Vec<_>>(),
             "pools": state.pools.values().map(|pool| json!({
@@ -187,6 +202,7 @@ pub async fn list(State(app): State<App>, principal: Principal) -> Json<Value> {
                 "waiting": pool.queue.len(),
             })).collect::<Vec<_>>(),
             "areas": state.areas.values().collect::<Vec<_>>(),
+            "settings": state.settings.iter().filter(|(_, settings)| may_view(&settings.site)).map(|(name, _)| name).collect::<Vec<_>>(),
             "sites": sites(&state, app.group.now()),
             "people": state.people.values().map(|person| person_json(person, sees_contacts)).collect::<Vec<_>>(),
         })

@@ -84,6 +84,13 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::GET, "/flows", NeedsEither(Verb::View, Verb::Start, Scope::Any)),
     (Method::POST, "/flows/check", Needs(Verb::View, Scope::Any)),
     (Method::POST, "/flows/test", Needs(Verb::Flows, Scope::Any)),
+    (Method::GET, "/library", Needs(Verb::View, Scope::Any)),
+    (Method::GET, "/library/{name}", Needs(Verb::View, Scope::Any)),
+    // The same permission as for declaring the item.
+    (Method::POST, "/library/{name}/deploy", Handler),
+    // `view` and `flows`, at the building of the request.
+    (Method::GET, "/flows/{namespace}/{name}/settings", Handler),
+    (Method::POST, "/flows/{namespace}/{name}/settings", Handler),
     (Method::DELETE, "/flows/{namespace}/{name}/{version}", Needs(Verb::Flows, Scope::Mesh)),
     (Method::GET, "/flows/{namespace}/{name}/{version}/diagram", Needs(Verb::View, Scope::Any)),
     (Method::POST, "/flows/{namespace}/{name}/{version}/{action}", Needs(Verb::Flows, Scope::Mesh)),

@@ -11,7 +11,7 @@ use std::process::ExitCode;
 
 #[derive(clap::Args)]
 pub struct ApplyArgs {
-    /// YAML file, folder with *.yaml and *.yml files, or `-` for standard input. May be repeated.
+    /// YAML file, folder with *.yaml and *.yml files, a name of the library, or `-` for standard input. May be repeated.
     #[arg(short, long = "file", required = true, value_name = "PATH")]
     file: Vec<PathBuf>,
     /// Validate, and show what would change, without applying.

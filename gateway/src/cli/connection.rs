@@ -4,7 +4,6 @@ use super::client::{Client, encoded};
 use super::connector::{pairs, unknown};
 use super::error::CliError;
 use super::output::{self, Column, cell, format_time, outln};
-use crate::connector_library as library;
 use anyhow::{Result, bail};
 use serde_json::{Map, Value, json};
 use spalla_shared::connector::{Authentication, Connector};
@@ -166,8 +165,8 @@ async fn declared_connector(client: &Client, name: &str) -> Option<Connector> {
 }
 
 async fn add(client: &Client, args: &AddArgs, json: bool) -> Result<ExitCode> {
-    let connector = match library::connector(&args.connector) {
-        Some(connector) => connector,
+    let connector = match spalla_library::connector(&args.connector) {
+        Some(connector) => connector.clone(),
         None => declared_connector(client, &args.connector).await.ok_or_else(|| unknown(&args.connector))?,
     };
     let mut connection = json!({

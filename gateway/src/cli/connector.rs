@@ -5,12 +5,11 @@ use super::error::usage_error;
 use super::input;
 use super::on_deep_stack;
 use super::output::{self, outln};
-use crate::connector_library as library;
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
+use spalla_library::{self as library, Kind};
 use spalla_shared::connector::{CompiledConnector, Connector, run_examples};
 use spalla_shared::resource::Resource;
-use spalla_shared::suggest;
 use spalla_shared::value;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -57,7 +56,7 @@ pub fn run(command: ConnectorCommand, json: bool) -> Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         ConnectorCommand::Show { name } => {
-            let text = library::text(&name).ok_or_else(|| unknown(&name))?;
+            let text = Kind::Connector.get(&name).ok_or_else(|| unknown(&name))?.text();
             outln!("{}", text.trim_end());
             Ok(ExitCode::SUCCESS)
         }
@@ -67,14 +66,13 @@ pub fn run(command: ConnectorCommand, json: bool) -> Result<ExitCode> {
 }
 
 pub(super) fn unknown(name: &str) -> anyhow::Error {
-    let names = library::names();
-    let hint = suggest::nearest(name, names.iter().map(String::as_str));
+    let hint = Kind::Connector.nearest(name);
     let hint = hint.map_or_else(|| "`spalla connector list` shows all".to_owned(), |near| format!("did you mean `{near}`?"));
     usage_error(format!("there is no connector `{name}`; {hint}")).into()
 }
 
 fn list(json: bool) {
-    let connectors: Vec<Connector> = library::names().iter().filter_map(|name| library::connector(name)).collect();
+    let connectors: Vec<&Connector> = Kind::Connector.items().filter_map(|item| library::connector(&item.name)).collect();
     if json {
         return output::json(&json!(connectors));
     }
@@ -87,7 +85,7 @@ fn list(json: bool) {
             names(connector.feeds.keys().map(AsRef::as_ref).collect()),
         ]
     };
-    output::table(&["CONNECTOR", "SYSTEM", "OPERATIONS", "FEEDS"], &connectors.iter().map(row).collect::<Vec<_>>(), "no connectors");
+    output::table(&["CONNECTOR", "SYSTEM", "OPERATIONS", "FEEDS"], &connectors.into_iter().map(row).collect::<Vec<_>>(), "no connectors");
 }
 
 /// Exit code 1 if the result of an example differs.
@@ -124,7 +122,7 @@ fn test(connector: &str, parameters: &[String], json: bool) -> Result<ExitCode> 
 
 fn load(name: &str) -> Result<Vec<Connector>> {
     if !Path::new(name).exists() && !name.contains(['/', '.']) {
-        return library::connector(name).map(|connector| vec![connector]).ok_or_else(|| unknown(name));
+        return library::connector(name).map(|connector| vec![connector.clone()]).ok_or_else(|| unknown(name));
     }
     let resources = input::read_resources(Path::new(name))?;
     let connectors: Vec<Connector> = resources

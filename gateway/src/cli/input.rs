@@ -44,19 +44,24 @@ pub fn list_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-/// Reads a file, or standard input for `-`.
+/// The file of the library that `path` names, such as `spalla/lockdown` or `shelly-strike`, unless a file or folder has this path.
+pub fn library_text(path: &Path) -> Option<String> {
+    spalla_library::find(path.to_str()?).filter(|_| !path.exists()).map(spalla_library::Item::text)
+}
+
+/// Reads a file, an item of the library, or standard input for `-`.
 pub fn read_text(path: &Path) -> Result<String> {
     if path == Path::new("-") {
         let mut text = String::new();
         std::io::stdin().read_to_string(&mut text).context("standard input")?;
         return Ok(text);
     }
-    std::fs::read_to_string(path).with_context(|| path.display().to_string())
+    library_text(path).map_or_else(|| std::fs::read_to_string(path).with_context(|| path.display().to_string()), Ok)
 }
 
 /// The resources that a file declares. The error names the file and position of each mistake.
 pub fn read_resources(file: &Path) -> Result<Vec<Resource>> {
-    let text = std::fs::read_to_string(file).with_context(|| file.display().to_string())?;
+    let text = read_text(file)?;
     resource::read(&text).map_err(|diagnostics| {
         let lines: Vec<String> = diagnostics.iter().map(|diagnostic| format!("{}:{diagnostic}", file.display())).collect();
         usage_error(lines.join("\n")).into()

@@ -21,6 +21,7 @@ mod history;
 mod init;
 mod input;
 mod instance;
+mod library;
 mod login;
 mod mesh;
 mod output;
@@ -102,6 +103,9 @@ enum Command {
     /// Check, test, draw and manage flow definitions.
     #[command(subcommand)]
     Flow(flow::FlowCommand),
+    /// List and deploy the flows, profiles and connectors that are built in.
+    #[command(subcommand)]
+    Library(library::LibraryCommand),
     /// Start, inspect and control flow instances.
     #[command(subcommand)]
     Instance(instance::InstanceCommand),
@@ -235,6 +239,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Apply(args) => with_gateway(&connection, async |client| apply::run(client, args, json).await),
         Command::Delete(args) => with_gateway(&connection, async |client| delete::run(client, args, json).await),
         Command::Flow(command) => flow::run(&connection, command, json),
+        Command::Library(command) => with_gateway(&connection, async |client| library::run(client, command, json).await),
         Command::Instance(command) => with_gateway(&connection, async |client| instance::run(client, command, json).await),
         Command::WorkItem(command) => with_gateway(&connection, async |client| work_item::run(client, command, json).await),
         Command::Visit(command) => with_gateway(&connection, async |client| visit::run(client, command, json).await),

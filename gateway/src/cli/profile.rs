@@ -23,7 +23,7 @@ pub enum ProfileCommand {
 
 #[derive(clap::Args)]
 pub struct TestArgs {
-    /// File with the profile. If it contains several, the first one with a convention is used.
+    /// Name of a profile of the library, or a file. If the file contains several, the first one with a convention is used.
     #[arg(value_name = "PROFILE")]
     file: PathBuf,
     /// Topic of the message.

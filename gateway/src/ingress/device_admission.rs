@@ -140,7 +140,7 @@ impl Ingress {
 /// The resources to deploy, and the device. `None` if a person has to decide.
 fn admission_by_policy(state: &State, proposed: &ProposedDevice) -> Option<(Vec<Resource>, Device)> {
     let bridge = &state.devices.get(&proposed.bridge)?.device;
-    let profile = proposed.declares.as_ref().or_else(|| state.profiles.get(&proposed.profile).map(AsRef::as_ref))?;
+    let profile = proposed.known_profile(state)?;
     if proposed.own_login || !profile.can_be_admitted_automatically(&bridge.admits) {
         return None;
     }

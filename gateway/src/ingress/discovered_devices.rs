@@ -42,6 +42,12 @@ pub struct ProposedDevice {
 }
 
 impl ProposedDevice {
+    /// The profile that it would get: the one that it announced, that of the mesh, or that of the library.
+    pub fn known_profile<'a>(&'a self, state: &'a State) -> Option<&'a Profile> {
+        let declared = || state.profiles.get(&self.profile).map(AsRef::as_ref);
+        self.declares.as_ref().or_else(declared).or_else(|| spalla_library::profile(&self.profile))
+    }
+
     /// Whether the device is already declared, under any id.
     pub fn is_declared(&self, state: &State) -> bool {
         let same = |bridge: Option<&DeviceId>, parameters: &BTreeMap<_, _>| {

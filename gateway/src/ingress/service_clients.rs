@@ -94,7 +94,7 @@ impl Ingress {
     /// Whether the topic belongs to a proposed device that may open something.
     fn is_proposed_opening(&self, state: &State, topic: &str) -> bool {
         self.proposals.undeclared(state).iter().any(|proposed| {
-            let profile = proposed.declares.as_ref().or_else(|| state.profiles.get(&proposed.profile).map(AsRef::as_ref));
+            let profile = proposed.known_profile(state);
             profile.is_none_or(Profile::can_open) && proposed.parameters.values().any(|value| topic.contains(&format!("/{value}/")))
         })
     }

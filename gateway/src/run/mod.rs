@@ -1,6 +1,7 @@
 //! Runs a gateway. Starts consensus first, then the broker, the tasks of each group, the uplinks and the API. Stops the listeners first,
 //! consensus last.
 
+mod default_flows;
 mod gauges;
 mod groups;
 mod summaries;
@@ -166,6 +167,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
     CertificateService::new(config.clone(), &mesh, tls_reloader.clone()).register(&mesh);
     tasks.spawn(register_signing_key(group.clone(), config.node, signing_key.public()));
     tasks.spawn(time_zones::declare_own_site(group.clone(), config.site.clone()));
+    tasks.spawn(default_flows::deploy_default_flows(group.clone()));
     tasks.spawn(time_zones::renew_time_zones(group.clone()));
     tasks.spawn(ingress.clone().report_connections());
     tasks.spawn(ingress.clone().end_outdated_sessions(broker.clone()));

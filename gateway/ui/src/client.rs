@@ -83,7 +83,7 @@ impl Client {
     }
 
     async fn call(&self, method: Method, path: &str, body: Option<(&str, String)>) -> Result<Value, ApiRefusal> {
-        let internal = |message: String| ApiRefusal { status: 500, code: "internal".into(), message };
+        let internal = |message: String| ApiRefusal::new(500, "internal", message);
         let mut request = Request::builder().method(method).uri(format!("/api/v1{path}"));
         if let Some(host) = &self.host {
             request = request.header(header::HOST, host);
@@ -111,7 +111,12 @@ impl Client {
         }
         let text = |key: &str| body["error"][key].as_str().unwrap_or_default().to_owned();
         let (code, message) = (text("code"), text("message"));
-        Err(ApiRefusal { status: status.as_u16(), message: translations::refusal(&self.language, &code, message), code })
+        Err(ApiRefusal {
+            status: status.as_u16(),
+            message: translations::refusal(&self.language, &code, message),
+            code,
+            details: body["error"]["details"].clone(),
+        })
     }
 
     /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`).

@@ -2,13 +2,13 @@
 
 use super::client::Client;
 use super::{PageError, Ui, segment};
-use crate::connector_library as library;
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
+use spalla_library::{self as library, Kind};
 use spalla_shared::connector::{Authentication, Connector};
 use std::collections::BTreeMap;
 
@@ -63,7 +63,7 @@ async fn form(
     values: &BTreeMap<String, String>,
     problem: Option<String>,
 ) -> Result<Response, PageError> {
-    let describe = |connector: Connector| {
+    let describe = |connector: &Connector| {
         json!({
             "name": connector.name, "title": connector.title, "needs_secret": connector.authentication.is_some(),
             "operations": connector.operations.values().map(|operation| &operation.title).collect::<Vec<_>>(),
@@ -76,7 +76,7 @@ async fn form(
     let connector = chosen.and_then(library::connector).map(describe);
     let all: Vec<Value> = match &connector {
         Some(_) => Vec::new(),
-        None => library::names().iter().filter_map(|name| library::connector(name)).map(describe).collect(),
+        None => Kind::Connector.items().filter_map(|item| library::connector(&item.name)).map(describe).collect(),
     };
     client.page("pages/connection_new.html", json!({ "connector": connector, "all": all, "values": values, "problem": problem })).await
 }

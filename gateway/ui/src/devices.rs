@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Devices on one page.
 const PAGE_LEN: usize = 100;
@@ -82,7 +83,12 @@ struct NewDevice {
 }
 
 async fn new_page(client: &Client, form: &NewDevice, problem: Option<Value>) -> Result<Response, PageError> {
-    let profiles = client.get("/resources").await?["data"]["profiles"].take();
+    let (built_in, declared) = (client.get("/library?kind=profile").await?, client.get("/resources").await?);
+    // A profile of the mesh takes precedence over that of the library with the same name.
+    let all = [&built_in["data"], &declared["data"]["profiles"]].into_iter().filter_map(Value::as_array).flatten();
+    let by_name: BTreeMap<&str, &Value> = all.map(|profile| (profile["name"].as_str().unwrap_or_default(), profile)).collect();
+    let mut profiles: Vec<&Value> = by_name.into_values().collect();
+    profiles.sort_by_key(|profile| profile["title"].as_str().map(str::to_lowercase));
     client.page("pages/device_new.html", json!({ "form": form, "profiles": profiles, "problem": problem })).await
 }
 

@@ -9,16 +9,22 @@ const TIME_MAX: Duration = Duration::from_millis(200);
 /// Unchanged lines around a change.
 const CONTEXT: usize = 3;
 
-/// The changed lines with some lines around them: `[{sign, text}]`. `sign` is `+`, `-`, a space, or `…` for lines that are left out. Empty if the
-/// documents are equal. `before` is null for a new resource.
-pub fn lines(before: &Value, after: &Value) -> Vec<Value> {
+#[derive(Debug, serde::Serialize)]
+pub struct Line {
+    /// `+`, `-`, a space, or `…` for lines that are left out.
+    pub sign: &'static str,
+    pub text: String,
+}
+
+/// The changed lines with some lines around them. Empty if the documents are equal. `before` is null for a new resource.
+pub fn lines(before: &Value, after: &Value) -> Vec<Line> {
     let text = |document: &Value| if document.is_null() { String::new() } else { super::yaml::text(document) };
     let (before, after) = (text(before), text(after));
     let diff = TextDiff::configure().algorithm(Algorithm::Myers).timeout(TIME_MAX).diff_lines(&*before, &*after);
     let mut lines = Vec::new();
     for group in diff.grouped_ops(CONTEXT) {
         if !lines.is_empty() {
-            lines.push(json!({ "sign": "…", "text": "" }));
+            lines.push(Line { sign: "…", text: String::new() });
         }
         for change in group.iter().flat_map(|operation| diff.iter_changes(operation)) {
             let sign = match change.tag() {
@@ -26,7 +32,7 @@ pub fn lines(before: &Value, after: &Value) -> Vec<Value> {
                 ChangeTag::Delete => "-",
                 ChangeTag::Equal => " ",
             };
-            lines.push(json!({ "sign": sign, "text": change.value().trim_end_matches('\n') }));
+            lines.push(Line { sign, text: change.value().trim_end_matches('\n').to_owned() });
         }
     }
     lines
@@ -50,10 +56,7 @@ mod tests {
     fn only_changed_lines_and_their_neighbours_are_shown() {
         let document = |version: &str| json!({ "title": "Visit", "version": version, "tags": { "a": 1, "b": 2, "c": 3, "d": 4, "e": 5 } });
         let shown = |before: &Value, after: &Value| -> String {
-            lines(before, after)
-                .iter()
-                .map(|line| format!("{}{}\n", line["sign"].as_str().unwrap(), line["text"].as_str().unwrap()))
-                .collect()
+            lines(before, after).iter().map(|line| format!("{}{}\n", line.sign, line.text)).collect()
         };
         let changed = shown(&document("1.0.0"), &document("1.1.0"));
         let signs: Vec<&str> = changed.lines().filter(|line| line.contains("version")).map(|line| &line[..1]).collect();

@@ -94,7 +94,7 @@ async fn show(client: Client, Path((site, name)): Path<(String, String)>) -> Res
     let id = format!("{site}/{name}");
     let found = client.get(&format!("/devices?states=true&ids={}", segment(&id))).await?;
     let door = found["data"].get(0).cloned();
-    let not_found = || ApiRefusal { status: 404, code: "not-found".into(), message: String::new() };
+    let not_found = || ApiRefusal::new(404, "not-found", String::new());
     let mut door = door.ok_or_else(not_found)?;
     door["state"] = json!(DoorState::of(&door));
     let path = format!("/instances?status=finished&limit={HISTORY_LEN}&site={}&key={}", segment(&site), segment(&id));

@@ -10,9 +10,15 @@ pub struct ApiRefusal {
     pub status: u16,
     pub code: String,
     pub message: String,
+    /// `error.details` of the API; null if it has none.
+    pub details: Value,
 }
 
 impl ApiRefusal {
+    pub fn new(status: u16, code: impl Into<String>, message: String) -> Self {
+        Self { status, code: code.into(), message, details: Value::Null }
+    }
+
     /// For the macro `problem` of the templates, which adds a link to the manual.
     pub fn problem(&self) -> Value {
         json!({ "message": self.message, "code": self.code })

@@ -32,7 +32,7 @@ pub async fn show(client: Client, request: Request, next: Next) -> Response {
         Ok(page) => {
             let mut response = (status, page).into_response();
             if is_form {
-                response.extensions_mut().insert(ApiRefusal { status: status.as_u16(), code, message });
+                response.extensions_mut().insert(ApiRefusal::new(status.as_u16(), code, message));
             }
             response
         }

@@ -37,9 +37,7 @@ async fn find(client: &Client, name: &str) -> Result<Value, PageError> {
         flow["current"] == true && flow["flow"].as_str().and_then(|flow| flow.rsplit_once(':')).is_some_and(|flow| flow.0 == name)
     };
     let found = flows.as_array_mut().and_then(|flows| flows.iter_mut().find(is_wanted)).map(Value::take);
-    found.ok_or_else(|| {
-        ApiRefusal { status: 404, code: "not-found".into(), message: format!("there is no flow `{name}` that can be started") }.into()
-    })
+    found.ok_or_else(|| ApiRefusal::new(404, "not-found", format!("there is no flow `{name}` that can be started")).into())
 }
 
 async fn form_page(client: &Client, flow: &Value, typed: &BTreeMap<String, String>, problem: Option<Value>) -> Result<Response, PageError> {

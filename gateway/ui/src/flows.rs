@@ -27,7 +27,8 @@ async fn list(client: Client) -> Result<Response, PageError> {
     let flows = client.get("/flows").await?["data"].take();
     let incidents = client.get(&format!("/instances?status=incident&limit={PAGE_LEN}")).await?["data"].take();
     let pending = super::settings::pending(&client).await;
-    client.page("pages/flows.html", json!({ "flows": flows, "incidents": incidents, "pending": pending })).await
+    let newer = client.get("/library?newer=true").await?["data"].as_array().map_or(0, Vec::len);
+    client.page("pages/flows.html", json!({ "newer": newer, "flows": flows, "incidents": incidents, "pending": pending })).await
 }
 
 #[derive(Deserialize)]
@@ -49,10 +50,11 @@ async fn edit(client: Client, Query(query): Query<EditQuery>) -> Result<Response
         }
         None => (json!(super::assets::text("new_flow.yaml")), String::new()),
     };
+    let settings = query.flow.as_deref().and_then(|flow| flow.rsplit_once(':')).map(|(name, _)| name);
     client
         .page(
             "pages/flow_edit.html",
-            json!({ "flow": query.flow, "text": text, "picture": picture, "scenario": example_scenario(query.flow.as_deref()), "reason": "", "start": start }),
+            json!({ "flow": query.flow, "text": text, "picture": picture, "scenario": example_scenario(query.flow.as_deref()), "reason": "", "start": start, "settings": settings }),
         )
         .await
 }

@@ -15,12 +15,11 @@ mod browser_security;
 mod buildings;
 mod client;
 mod connections;
-pub mod connector_library;
 mod cookies;
 mod deletion;
 mod devices;
 pub mod diagram;
-mod diff;
+pub mod diff;
 mod doors;
 mod error;
 mod error_page;
@@ -32,6 +31,7 @@ mod flows;
 mod form_responses;
 mod help;
 mod kiosk;
+mod library;
 mod machine_login;
 mod muster;
 mod passkeys;
@@ -94,6 +94,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(flow_start::routes())
         .merge(help::routes())
         .merge(kiosk::routes())
+        .merge(library::routes())
         .merge(machine_login::routes())
         .merge(muster::routes())
         .merge(passkeys::routes())

@@ -40,6 +40,8 @@ fn load() -> Environment<'static> {
     environment.add_filter("step_line", move |state: &State, line: &str| of_lines.step_line(&language(state), line));
     let of_results = words.clone();
     environment.add_filter("step_result", move |state: &State, result: &str| of_results.step_result(&language(state), result));
+    let of_library = words.clone();
+    environment.add_filter("library_text", move |state: &State, text: &str| of_library.library_text(&language(state), text));
     let of_choices = words.clone();
     environment.add_filter("choice", move |state: &State, choice: &str| of_choices.choice(&language(state), choice));
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));

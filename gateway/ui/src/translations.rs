@@ -76,6 +76,12 @@ impl Words {
         }
     }
 
+    /// A title, summary or label of a ready flow. `words/library.LANGUAGE.json` has the translations by their English text, so that they need no
+    /// new version of the flow. Texts of other flows stay as they are.
+    pub fn library_text(&self, language: &str, text: &str) -> String {
+        LIBRARY_TEXTS.get(language).and_then(|texts| texts.get(text)).map_or(text, String::as_str).to_owned()
+    }
+
     /// A detail of a step.
     pub fn step_line(&self, language: &str, line: &str) -> String {
         let known = LINES.into_iter().find_map(|(start, name)| Some((line.strip_prefix(start)?, name)));
@@ -180,6 +186,11 @@ impl Words {
 fn event_words(kind: &str) -> String {
     kind.rsplit('.').next().unwrap_or(kind).replace('-', " ")
 }
+
+static LIBRARY_TEXTS: LazyLock<BTreeMap<&str, BTreeMap<String, String>>> = LazyLock::new(|| {
+    let texts = |code: &str| serde_json::from_str(&assets::text(&format!("words/library.{code}.json"))?).ok();
+    LANGUAGES.into_iter().filter_map(|(code, _)| Some((code, texts(code)?))).collect()
+});
 
 static WORDS: LazyLock<Words> = LazyLock::new(Words::load);
 

@@ -9,8 +9,8 @@ use super::schedule;
 use super::state::{RemovedFlow, State};
 use crate::flow::plan::FlowKey;
 use crate::id::Actor;
+use crate::semantics::SETTINGS;
 use crate::value::Value;
-use std::collections::VecDeque;
 
 /// Removed versions whose content is remembered: far more than have running instances at a site.
 const REMOVED_MAX: usize = 1_000;
@@ -34,7 +34,7 @@ pub(super) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
                 return Err(Rejection::new("conflict", message));
             }
             if let Some(removed) = context.state.flows.remove(flow) {
-                remember(&mut context.state.removed_flows, RemovedFlow { key: flow.clone(), hash: removed.hash });
+                remember(context.state, RemovedFlow { key: flow.clone(), hash: removed.hash });
             }
             context.state.plans.remove(flow);
             "flow.removed"
@@ -46,10 +46,13 @@ pub(super) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
     Ok(Accepted::Flow { key: flow.clone() })
 }
 
-fn remember(removed_flows: &mut VecDeque<RemovedFlow>, removed: RemovedFlow) {
+fn remember(state: &mut State, removed: RemovedFlow) {
+    let (keeps_library, removed_flows) = (state.semantics >= SETTINGS, &mut state.removed_flows);
     removed_flows.retain(|earlier| earlier.key != removed.key);
     if removed_flows.len() >= REMOVED_MAX {
-        removed_flows.pop_front();
+        // Gateways deploy a default flow of the library unless the mesh remembers that it was removed.
+        let oldest = removed_flows.iter().position(|earlier| !keeps_library || &*earlier.key.namespace != "spalla");
+        removed_flows.remove(oldest.unwrap_or(0));
     }
     removed_flows.push_back(removed);
 }

@@ -20,7 +20,30 @@ pub const VALUES_SIZE_MAX: usize = 128 * 1024;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingError {
     pub setting: Option<Arc<str>>,
+    pub kind: ErrorKind,
     pub problem: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorKind {
+    /// A required setting has no value.
+    Missing,
+    /// The value does not fit the schema.
+    Invalid,
+    /// What the value names does not exist.
+    Unknown,
+    OtherBuilding,
+}
+
+impl ErrorKind {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Missing => "missing",
+            Self::Invalid => "invalid",
+            Self::Unknown => "unknown",
+            Self::OtherBuilding => "other-building",
+        }
+    }
 }
 
 impl fmt::Display for SettingError {
@@ -51,7 +74,7 @@ impl SettingsCheck<'_> {
     /// All errors of the settings. Values that are declared already are not checked again for what they name: whatever has happened to
     /// the mesh since, the other values can be changed and the flow can be switched off.
     pub fn errors(&self, settings: &FlowSettings) -> Vec<SettingError> {
-        let whole = |problem: String| vec![SettingError { setting: None, problem }];
+        let whole = |problem: String| vec![SettingError { setting: None, kind: ErrorKind::Invalid, problem }];
         let Some(plan) = self.plan(&settings.flow) else {
             let names: BTreeSet<String> = self.state.flows.keys().map(FlowKey::full_name).collect();
             let near = suggest::nearest(&settings.flow, names.iter().map(String::as_str));
@@ -74,14 +97,17 @@ impl SettingsCheck<'_> {
         let mut errors = Vec::new();
         for (name, value) in &settings.values {
             let is_unchanged = before.is_some_and(|before| before.values.get(name) == Some(value));
+            let invalid = |problem| (ErrorKind::Invalid, problem);
             let checked = match plan.settings.find(name) {
-                Ok(setting) if is_unchanged => setting.check(value),
-                Ok(setting) => setting.check(value).and_then(|()| self.check_names(&plan, setting, value, settings.site.as_ref())),
+                Ok(setting) if is_unchanged => setting.check(value).map_err(invalid),
+                Ok(setting) => {
+                    setting.check(value).map_err(invalid).and_then(|()| self.check_names(&plan, setting, value, settings.site.as_ref()))
+                }
                 // The setting of another version.
                 Err(_) if is_unchanged => Ok(()),
-                Err(problem) => Err(problem),
+                Err(problem) => Err(invalid(problem)),
             };
-            errors.extend(checked.err().map(|problem| SettingError { setting: Some(name.clone()), problem }));
+            errors.extend(checked.err().map(|(kind, problem)| SettingError { setting: Some(name.clone()), kind, problem }));
         }
         errors.extend(self.missing(&plan, settings));
         errors
@@ -182,10 +208,12 @@ impl SettingsCheck<'_> {
         };
         let problem = "needs a value; set one, or switch the flow off for this building";
         let missing = plan.settings.settings.iter().filter(is_missing);
-        missing.map(|setting| SettingError { setting: Some(setting.name.clone()), problem: problem.into() }).collect()
+        missing
+            .map(|setting| SettingError { setting: Some(setting.name.clone()), kind: ErrorKind::Missing, problem: problem.into() })
+            .collect()
     }
 
-    fn check_names(&self, plan: &Plan, setting: &Setting, value: &Value, site: Option<&SiteId>) -> Result<(), String> {
+    fn check_names(&self, plan: &Plan, setting: &Setting, value: &Value, site: Option<&SiteId>) -> Result<(), (ErrorKind, String)> {
         let Some((reference, _)) = setting.names(value).next() else { return Ok(()) };
         let choices = self.choices(reference);
         // A site group knows only its own devices, so a value for all buildings must fit each one that runs the flow.
@@ -197,10 +225,12 @@ impl SettingsCheck<'_> {
             None => Vec::new(),
         };
         for (_, name) in setting.names(value) {
-            let Some(choice) = choices.get(name) else { return self.check_name(reference, name, site) };
+            let Some(choice) = choices.get(name) else {
+                return self.check_name(reference, name, site).map_err(|problem| (ErrorKind::Unknown, problem));
+            };
             if let Some((other, own)) = sites.iter().find(|site| !choice.fits(site)).zip(choice.sites.first()) {
                 let fix = if site.is_some() { format!("choose one of `{other}`") } else { format!("set it for `{own}` only") };
-                return Err(format!("`{name}` belongs to `{own}`, not to `{other}`; {fix}"));
+                return Err((ErrorKind::OtherBuilding, format!("`{name}` belongs to `{own}`, not to `{other}`; {fix}")));
             }
         }
         Ok(())

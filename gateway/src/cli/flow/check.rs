@@ -4,7 +4,6 @@ use super::diagnostic::DiagnosticRenderer;
 use crate::cli::error::usage_error;
 use crate::cli::input;
 use crate::cli::output::{self, outln};
-use crate::connector_library;
 use crate::secrets::SecretFolder;
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
@@ -18,6 +17,7 @@ use spalla_shared::policy_impact;
 use spalla_shared::resource::{Resource, egress_warning, read_with_warnings};
 use spalla_shared::suggest::nearest;
 use spalla_shared::validation::describe_schedules;
+use spalla_shared::validation::settings::SettingsCheck;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -56,6 +56,7 @@ pub fn check(paths: &[PathBuf], secrets: Option<PathBuf>, json: bool) -> Result<
     report_duplicates(&mut checked);
     report_missing_egress(&mut checked);
     report_connection_calls(&mut checked);
+    report_settings(&mut checked);
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     runtime.block_on(check_secrets(&mut checked, secrets));
     let invalid = checked.iter().any(|file| !file.is_valid());
@@ -101,7 +102,7 @@ fn report_duplicates(checked: &mut [CheckedFile]) {
     }
 }
 
-/// Adds a warning for each door without a declared way out, if one of the files has its profile.
+/// Adds a warning for each door without a declared way out, if one of the files or the library has its profile.
 fn report_missing_egress(checked: &mut [CheckedFile]) {
     let all = checked.iter().flat_map(|file| &file.resources);
     let profiles: BTreeMap<Arc<str>, Profile> = all
@@ -110,7 +111,10 @@ fn report_missing_egress(checked: &mut [CheckedFile]) {
     for file in checked {
         for (resource, line) in file.resources.iter().zip(&file.lines) {
             let Resource::Device(device) = resource else { continue };
-            let warning = profiles.get(&device.profile).and_then(|profile| egress_warning(device, profile));
+            let warning = profiles
+                .get(&device.profile)
+                .or_else(|| spalla_library::profile(&device.profile))
+                .and_then(|profile| egress_warning(device, profile));
             file.diagnostics.extend(warning.map(|warning| warning.at_line(*line, 1)));
         }
     }
@@ -124,7 +128,7 @@ fn report_connection_calls(checked: &mut [CheckedFile]) {
             Resource::Connector(connector) if *connector.name == *name => Some(connector.clone()),
             _ => None,
         });
-        declared.or_else(|| connector_library::connector(name)).map(Arc::new)
+        declared.or_else(|| spalla_library::connector(name).cloned()).map(Arc::new)
     };
     let connections: BTreeMap<_, _> = all()
         .filter_map(|resource| match resource {
@@ -146,6 +150,25 @@ fn report_connection_calls(checked: &mut [CheckedFile]) {
             }
             let unraised = check_caught_errors(&plan, &connections).into_iter();
             file.diagnostics.extend(unraised.map(|finding| document.locate(finding)));
+        }
+    }
+}
+
+/// Checks the form of the values of settings whose flow is in the files or in the library. What they name is checked by the mesh.
+fn report_settings(checked: &mut [CheckedFile]) {
+    let (state, resources) = (State::new(GroupId::mesh()), checked.iter().flat_map(|file| file.resources.clone()).collect::<Vec<_>>());
+    let plan = |resources: &[Resource], flow: &str| SettingsCheck { state: &state, resources }.plan(flow);
+    for file in checked {
+        for (document, resource) in document::read_all(&file.text).unwrap_or_default().iter().zip(&file.resources) {
+            let Resource::Settings(settings) = resource else { continue };
+            let of_library = || plan(std::slice::from_ref(spalla_library::find(&settings.flow)?.resource()?), &settings.flow);
+            let Some(plan) = plan(&resources, &settings.flow).or_else(of_library) else { continue };
+            for (name, value) in &settings.values {
+                if let Err(problem) = plan.settings.find(name).and_then(|setting| setting.check(value)) {
+                    let error = Diagnostic::error("bad-value", format!("/values/{name}"), format!("`{name}`: {problem}"));
+                    file.diagnostics.push(document.locate(error));
+                }
+            }
         }
     }
 }

@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use spalla_shared::flow_test::World;
 use spalla_shared::flow_test::fault_injection::{Fault, Report, Workload, inject_faults};
 use spalla_shared::flow_test::scenario::{self, Scenario};
-use spalla_shared::flow_test::setup;
 use spalla_shared::resource::Resource;
 use spalla_shared::time::Timestamp;
 use std::io::IsTerminal;
@@ -119,7 +118,7 @@ fn load_subjects(scenarios: &[PathBuf], args: &FaultArgs) -> Result<Result<Vec<S
         Ok(tested) => tested,
         Err(invalid) => return Ok(Err(invalid)),
     };
-    let world = setup::create_world(START_TIME, resources).map_err(|message| CliError::new("invalid", message))?;
+    let world = files::create_world(START_TIME, resources).map_err(|message| CliError::new("invalid", message))?;
     for resource in tested.iter().filter(|resource| matches!(resource, Resource::Flow(_))) {
         let (_, title) = resource.kind_and_name();
         let Some(plan) = world.state.plans.values().find(|plan| plan.key.to_string() == title) else { continue };

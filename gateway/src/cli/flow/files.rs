@@ -2,6 +2,7 @@
 //! column.
 
 use crate::cli::error::{CliError, usage_error};
+use crate::cli::input::library_text;
 use anyhow::{Result, bail};
 use spalla_shared::flow::{Checked, Diagnostic};
 use spalla_shared::flow_test::scenario::Scenario;
@@ -10,6 +11,7 @@ use spalla_shared::resource::Resource;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Maximum number of files per command.
 const FILES_MAX: usize = 1_000;
@@ -31,7 +33,7 @@ impl InvalidFile {
 }
 
 pub fn read_text(file: &Path) -> Result<String> {
-    match std::fs::read_to_string(file) {
+    match library_text(file).map_or_else(|| std::fs::read_to_string(file), Ok) {
         Ok(text) => Ok(text),
         Err(error) => bail!(usage_error(format!("cannot read {}: {error}", file.display()))),
     }
@@ -85,6 +87,12 @@ fn is_yaml(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml")
 }
 
+/// A world with these resources, and with what they refer to in the library.
+pub fn create_world(at: Timestamp, mut resources: Vec<Resource>) -> Result<World, String> {
+    spalla_library::add_missing(&World::new(at).state, &mut resources).map_err(|rejection| rejection.to_string())?;
+    setup::create_world(at, resources)
+}
+
 /// The initial worlds of scenarios, by their resource files, clock and time zones. Scenarios with the same `given` share one.
 #[derive(Default)]
 pub struct WorldCache {
@@ -105,7 +113,9 @@ impl WorldCache {
 
     fn with_resources(&mut self, file: &Path, scenario: &Scenario) -> Result<Result<World, Vec<InvalidFile>>> {
         let folder = file.parent().unwrap_or(Path::new(""));
-        let paths: Vec<PathBuf> = scenario.given.resources.iter().map(|path| folder.join(&**path)).collect();
+        let is_built_in = |name: &str| spalla_library::find(name).is_some() && !folder.join(name).exists();
+        let path = |name: &Arc<str>| if is_built_in(name) { PathBuf::from(&**name) } else { folder.join(&**name) };
+        let paths: Vec<PathBuf> = scenario.given.resources.iter().map(path).collect();
         let key = (expand(&paths)?, scenario.given.clock, scenario.given.time_zones.clone());
         if let Some(world) = self.worlds.get(&key) {
             return Ok(Ok(world.clone()));
@@ -115,7 +125,7 @@ impl WorldCache {
             Err(invalid) => return Ok(Err(invalid)),
         };
         setup::set_time_zones(&mut resources, &key.2);
-        let world = match setup::create_world(key.1, resources) {
+        let world = match create_world(key.1, resources) {
             Ok(world) => world,
             Err(message) => bail!(CliError::new("invalid", format!("{}:{}: given.resources: {message}", file.display(), scenario.line))),
         };

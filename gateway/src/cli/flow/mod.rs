@@ -8,6 +8,7 @@ mod files;
 mod functions;
 mod live_run;
 mod run;
+mod settings;
 mod terminal;
 mod test;
 
@@ -24,6 +25,8 @@ use std::process::ExitCode;
 pub enum FlowCommand {
     /// List the deployed versions of all flows.
     List,
+    /// Show or change the settings of a flow, and switch it on or off, in one building or in all.
+    Settings(settings::SettingsArgs),
     /// Validate flows and other resources without a gateway.
     Check {
         /// YAML file, folder with *.yaml and *.yml files, or `-` for standard input.
@@ -81,6 +84,7 @@ pub enum FlowCommand {
 pub fn run(connection: &Connection, command: FlowCommand, json: bool) -> Result<ExitCode> {
     match command {
         FlowCommand::List => with_gateway(connection, async |client| print_list(&client.get("/flows").await?, json)),
+        FlowCommand::Settings(args) => with_gateway(connection, async |client| settings::run(client, args, json).await),
         FlowCommand::Check { explain: Some(code), .. } => check::explain(&code, json),
         FlowCommand::Check { files, secrets, .. } => check::check(&files, secrets, json),
         FlowCommand::Schema => functions::schema(),

@@ -331,6 +331,47 @@ role-may = Kann
 role-where = Wo
 
 # Abläufe
+library-title = Fertige Abläufe
+library-help = Wählen Sie einen Ablauf, schalten Sie ihn für ein Gebäude ein und füllen Sie seine Einstellungen aus.
+library-all = Alle Abläufe
+library-on = Eingeschaltet
+library-off = Ausgeschaltet
+library-on-at = { $count ->
+    [one] Eingeschaltet: { $site }
+   *[other] In { $count } Gebäuden eingeschaltet
+}
+library-disabled = Ausgeschaltet: Alle Fassungen dieses Ablaufs sind abgeschaltet
+library-incomplete = Ausgeschaltet, bis die Pflichtfelder ausgefüllt sind
+library-newer = Neuere Fassungen
+library-newer-count = { $count ->
+    [one] Dieses Programm enthält eine neuere Fassung von etwas, das Sie verwenden.
+   *[other] Dieses Programm enthält { $count } neuere Fassungen von dem, was Sie verwenden.
+}
+library-versions = Von Version { $old } auf { $new }
+library-update = Version { $version } verwenden
+library-update-help = Ihre Einstellungen bleiben erhalten, und was gerade läuft, endet mit der alten Fassung. Eigene Änderungen am Text werden nicht übernommen. Prüfen Sie danach die Einstellungen: Die neue Fassung kann weitere haben.
+library-differences = Unterschiede
+library-no-update = Es gibt keine neuere Fassung.
+library-settings = Einstellungen
+library-all-buildings = Alle Gebäude
+library-all-buildings-help = Diese Werte gelten in jedem Gebäude, das keine eigenen hat.
+library-use-at = Diesen Ablauf verwenden: { $site }
+library-use-everywhere = Diesen Ablauf in allen Gebäuden verwenden
+library-required = Pflichtfeld
+library-no-value = Keine Angabe
+library-missing-choice = { $name } (gibt es hier nicht)
+library-no-choices = Es gibt noch nichts zur Auswahl.
+library-one-per-line = Eine Angabe pro Zeile.
+library-inherited = Dies ist der Wert für alle Gebäude.
+library-unassigned = Noch hat niemand diese Rolle, also erhält niemand diese Aufgaben.
+library-save = Speichern
+library-refused = Nichts wurde gespeichert. Korrigieren Sie die markierten Felder.
+library-problem-missing = Geben Sie einen Wert an, oder schalten Sie den Ablauf für dieses Gebäude aus.
+library-problem-invalid = Dieser Wert ist ungültig ({ $message }).
+library-problem-unknown = Das gibt es nicht. Wählen Sie einen anderen Wert ({ $message }).
+library-problem-other-building = Das gehört zu einem anderen Gebäude ({ $message }).
+done-library-saved = Die Einstellungen sind gespeichert.
+done-library-updated = Die neue Fassung ist in Betrieb.
 flows-title = Abläufe
 flows-none = Noch kein Ablauf ist in Betrieb.
 flow-new = Neuer Ablauf

@@ -331,6 +331,47 @@ role-may = Can
 role-where = Where
 
 # Flows
+library-title = Ready flows
+library-help = Choose a flow, switch it on for a building, and fill in its settings.
+library-all = All flows
+library-on = On
+library-off = Off
+library-on-at = { $count ->
+    [one] On at { $site }
+   *[other] On in { $count } buildings
+}
+library-disabled = Off: all versions of this flow are disabled
+library-incomplete = Off until the required settings have values
+library-newer = Newer versions
+library-newer-count = { $count ->
+    [one] This program has a newer version of something that you use.
+   *[other] This program has newer versions of { $count } things that you use.
+}
+library-versions = From version { $old } to { $new }
+library-update = Use version { $version }
+library-update-help = Your settings are kept, and whatever is running ends with its old version. Changes that you made in the text are not kept. Afterwards, check the settings: the new version may have more.
+library-differences = Differences
+library-no-update = There is no newer version.
+library-settings = Settings
+library-all-buildings = All buildings
+library-all-buildings-help = These values apply in each building that has none of its own.
+library-use-at = Use this flow at { $site }
+library-use-everywhere = Use this flow in all buildings
+library-required = required
+library-no-value = None
+library-missing-choice = { $name } (does not exist here)
+library-no-choices = There is nothing to choose from yet.
+library-one-per-line = One in each line.
+library-inherited = This is the value for all buildings.
+library-unassigned = No one has this role yet, so no one receives these tasks.
+library-save = Save
+library-refused = Nothing was saved. Correct the marked fields.
+library-problem-missing = Enter a value, or switch the flow off for this building.
+library-problem-invalid = This value is not valid: { $message }
+library-problem-unknown = Choose another value: { $message }
+library-problem-other-building = Choose another value: { $message }
+done-library-saved = The settings are saved.
+done-library-updated = The new version is in use.
 flows-title = Flows
 flows-none = No flows are deployed yet.
 flow-new = New flow

@@ -70,14 +70,21 @@ impl State {
     pub(in crate::engine) fn site_of_event(&self, attributes: &Value) -> Option<SiteId> {
         let of_source = || Some(SiteId::new(attributes.get("source")?.as_str()?.strip_prefix("/sites/")?.split('/').next()?));
         let of_data = || Some(SiteId::new(attributes.get("data")?.get("site")?.as_str()?)).filter(|site| self.has_site(site));
-        self.group.site().or_else(of_source).or_else(of_data).or_else(|| self.group.default_site())
+        self.group.site().or_else(of_source).or_else(of_data).or_else(|| self.group.default_site()).or_else(|| self.only_site())
     }
 
     /// The building of a new instance. `origin`: that of the event or flow that starts it.
     pub(in crate::engine) fn site_of_start(&self, plan: &Plan, input: &Value, origin: Option<SiteId>) -> Option<SiteId> {
         let named = || input.get("site")?.as_str().map(SiteId::new);
         let of_time_zone = || plan.time_zone.as_ref().map(SiteId::new);
-        self.group.site().or_else(named).or(origin).or_else(of_time_zone).or_else(|| self.group.default_site())
+        self.group.site().or_else(named).or(origin).or_else(of_time_zone).or_else(|| self.group.default_site()).or_else(|| self.only_site())
+    }
+
+    /// The building of a mesh that has no other.
+    fn only_site(&self) -> Option<SiteId> {
+        let mut sites = self.sites.keys().map(AsRef::as_ref).chain(self.nodes.values().map(|node| node.site.as_str()));
+        let first: &str = sites.next()?;
+        sites.all(|site| site == first).then(|| SiteId::new(first))
     }
 
     /// The value of the variable `settings` or `site`.

@@ -91,6 +91,13 @@ fn values_of_the_building_replace_those_for_all_which_replace_the_defaults() {
 }
 
 #[test]
+fn in_a_mesh_with_one_building_every_instance_is_there() {
+    let mut group = Harness::new(&[&flow_with("1.0.0", "", SETTINGS, REPORT)]);
+    group.declare("{ kind: site, name: soho }\n---\n{ kind: settings, flow: test/flow, site: soho, values: { limit: 3 } }").unwrap();
+    assert_eq!(group.output_of("{}"), r#"["soho",3,"UTC"]"#);
+}
+
+#[test]
 fn a_site_group_is_the_building_whatever_the_input_says() {
     let flow = flow_with("1.0.0", "spalla/scope: site,", SETTINGS, REPORT);
     let mut group = Harness::of(State::new(GroupId::of_site(&"pune".into())), &[&flow]);

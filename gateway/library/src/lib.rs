@@ -1,0 +1,16 @@
+//! The library: the profiles, connectors and ready flows of `config/`, embedded in the program.
+//!
+//! Nothing here is part of a mesh until a gateway deploys it like any file, so builds with different libraries can share a mesh.
+//!
+//! ```text
+//! config/… -> Item -> missing (what a deploy refers to), default_flows (what the pages need) -> Command::Deploy
+//! ```
+
+mod additions;
+mod item;
+
+pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, missing};
+pub use item::{Item, Kind, connector, find, items, profile};
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,116 @@
+use super::*;
+use spalla_shared::connector::{CompiledConnector, run_examples};
+use spalla_shared::engine::command::FlowAction;
+use spalla_shared::engine::{Command, State};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::flow_test::World;
+use spalla_shared::id::Actor;
+use spalla_shared::resource::{self, Resource};
+use spalla_shared::time::Timestamp;
+use spalla_shared::validation;
+use spalla_shared::value::Value;
+
+fn apply(world: &mut World, text: &str) {
+    let mut resources = resource::read(text).unwrap();
+    add_missing(&world.state, &mut resources).unwrap();
+    world.apply(validation::deploy(&world.state, resources, Actor::system()).unwrap()).reply.unwrap();
+}
+
+fn added(state: &State, text: &str) -> Vec<String> {
+    let name = |resource: &Resource| resource.kind_and_name().1.split(':').next().unwrap().to_owned();
+    missing(state, &resource::read(text).unwrap()).unwrap().iter().map(name).collect()
+}
+
+fn flow(name: &str, version: &str, tags: &str) -> String {
+    let (namespace, name) = name.split_once('/').unwrap();
+    format!(
+        "document: {{ dsl: '1.0.3', namespace: {namespace}, name: {name}, version: '{version}', tags: {{ {tags} }} }}\ndo: [ {{ a: {{ wait: PT1S }} }} ]"
+    )
+}
+
+fn change(world: &mut World, name: &str, action: FlowAction) {
+    let flow: FlowKey = world.state.flows.keys().rfind(|key| key.has_name(name)).unwrap().clone();
+    world.apply(Command::Flow { flow, action, by: Actor::system() }).reply.unwrap();
+}
+
+#[test]
+fn each_file_has_one_valid_resource_with_its_name() {
+    for item in items() {
+        let read = resource::read(&item.text()).unwrap_or_else(|errors| panic!("{}: {errors:#?}", item.name));
+        let [resource] = &*read else { panic!("{}: one resource per file", item.name) };
+        let (kind, name) = resource.kind_and_name();
+        assert_eq!((kind, name.split(':').next()), (item.kind.as_str(), Some(&*item.name)));
+        assert_eq!(find(&item.name).map(|found| found.kind), Some(item.kind), "two items are called {}", item.name);
+        assert!(!item.title().is_empty(), "{}", item.name);
+    }
+    assert!(Kind::ALL.into_iter().all(|kind| kind.items().count() > 20));
+}
+
+#[test]
+fn every_connector_has_examples_that_it_understands() {
+    for Item { name, .. } in Kind::Connector.items() {
+        let connector = connector(name).unwrap();
+        let results = run_examples(&CompiledConnector::new(connector).unwrap(), &Value::Null);
+        assert!(results.len() >= connector.operations.len() + connector.feeds.len(), "{name}: each operation and feed needs an example");
+        for result in results {
+            assert_eq!(result.problem, None, "{name}: {}: {}", result.name, result.request);
+        }
+    }
+}
+
+#[test]
+fn a_deploy_brings_what_it_refers_to_unless_the_mesh_has_its_own() {
+    let mut world = World::new(Timestamp(0));
+    let doors = "{ kind: device, id: soho/front, profile: shelly-strike }\n---\n{ kind: device, id: soho/back, profile: shelly-strike }";
+    assert_eq!(added(&world.state, doors), ["shelly-strike"]);
+    assert_eq!(added(&world.state, "{ kind: connection, name: hrms, connector: scim }"), ["scim"]);
+    assert_eq!(added(&world.state, "{ kind: settings, flow: spalla/evacuation }"), ["spalla/evacuation", "spalla/evacuate-building"]);
+    let own = "{ kind: profile, name: shelly-strike, version: 1 }";
+    assert_eq!(added(&world.state, &format!("{doors}\n---\n{own}")), [""; 0]);
+    apply(&mut world, own);
+    assert_eq!(added(&world.state, doors), [""; 0]);
+    let misspelled = resource::read("{ kind: device, id: soho/side, profile: tasmota-strik }").unwrap();
+    assert!(missing(&world.state, &misspelled).unwrap_err().message.ends_with("did you mean `tasmota-strike`?"));
+}
+
+#[test]
+fn a_flow_that_is_switched_on_for_one_building_is_off_in_the_others() {
+    let mut world = World::new(Timestamp(0));
+    apply(&mut world, "{ kind: site, name: leeds }\n---\n{ kind: site, name: pune }");
+    apply(&mut world, "{ kind: settings, flow: spalla/door-open, site: pune, enabled: true }");
+    let flow = world.state.current_flow("spalla/door-open").unwrap();
+    assert_eq!(["leeds", "pune"].map(|site| world.state.is_switched_on(flow, Some(&site.into()))), [false, true]);
+}
+
+#[test]
+fn default_flows_are_deployed_once_and_never_beside_those_of_the_mesh() {
+    let wants = |world: &World, name: &str| default_flows(&world.state).iter().any(|item| item.name == name);
+    let mut world = World::new(Timestamp(0));
+    assert!(["alarm", "open-door", "lockdown", "end-lockdown", "visitor"].iter().all(|name| wants(&world, &format!("spalla/{name}"))));
+    apply(&mut world, &format!("{}\n---\n{}", flow("spalla/alarm", "0.1.0", ""), flow("acme/lock", "1.0.0", "form: lockdown")));
+    assert!(!wants(&world, "spalla/alarm") && !wants(&world, "spalla/lockdown"));
+    for item in default_flows(&world.state) {
+        apply(&mut world, &item.text());
+    }
+    // Nobody approves what a gateway deploys by itself.
+    assert!(world.state.plans.values().all(|plan| !plan.life_safety));
+    change(&mut world, "spalla/end-lockdown", FlowAction::Disable);
+    change(&mut world, "spalla/open-door", FlowAction::Remove);
+    // More removed versions than a mesh remembers.
+    for number in 0..1_001 {
+        apply(&mut world, &flow("acme/test", &format!("1.0.{number}"), ""));
+        change(&mut world, "acme/test", FlowAction::Remove);
+    }
+    assert!(default_flows(&world.state).is_empty());
+}
+
+#[test]
+fn a_newer_version_is_offered_until_the_mesh_has_it() {
+    let (mut world, item) = (World::new(Timestamp(0)), find("spalla/alarm").unwrap());
+    assert!(!item.is_newer(&world.state), "nothing is deployed");
+    apply(&mut world, &flow("spalla/alarm", "0.9.0", ""));
+    assert!(item.is_newer(&world.state));
+    apply(&mut world, &item.text());
+    change(&mut world, "spalla/alarm", FlowAction::Disable);
+    assert_eq!((item.is_newer(&world.state), item.deployed_version(&world.state).as_deref()), (false, Some("0.9.0")));
+}

@@ -1,0 +1,102 @@
+//! `spalla library …`: the flows, profiles and connectors that are built into the gateway's program.
+
+use super::client::{Client, encoded};
+use super::output::{self, Column, cell, outln};
+use anyhow::Result;
+use serde_json::{Value, json};
+use std::process::ExitCode;
+
+#[derive(clap::Subcommand)]
+pub enum LibraryCommand {
+    /// List what the library has, which versions the mesh uses, and where each flow is switched on.
+    List {
+        /// Only this kind.
+        #[arg(long, value_parser = ["flow", "profile", "connector"])]
+        kind: Option<String>,
+    },
+    /// Print the file of a flow, profile or connector, to copy and edit it.
+    Show {
+        /// Name, e.g. spalla/lockdown or shelly-strike.
+        name: String,
+    },
+    /// Show how the version of the library differs from the one that the mesh uses.
+    Diff {
+        /// Name, e.g. spalla/lockdown or shelly-strike.
+        name: String,
+    },
+    /// Deploy the version of the library. A flow keeps its settings; for one building only, use `spalla flow settings`.
+    Deploy {
+        /// Name, e.g. spalla/lockdown or shelly-strike.
+        name: String,
+        /// What the change is for. Shown to the people who must approve it.
+        #[arg(long, default_value = "")]
+        reason: String,
+    },
+}
+
+pub async fn run(client: &Client, command: LibraryCommand, json: bool) -> Result<ExitCode> {
+    match command {
+        LibraryCommand::List { kind } => {
+            print_list(&client.get(&format!("/library{}", kind.map(|kind| format!("?kind={kind}")).unwrap_or_default())).await?, json);
+        }
+        LibraryCommand::Show { name } | LibraryCommand::Diff { name } if json => output::json(&item(client, &name).await?),
+        LibraryCommand::Show { name } => {
+            item(client, &name).await?["text"].as_str().unwrap_or_default().lines().for_each(|line| outln!("{line}"))
+        }
+        LibraryCommand::Diff { name } => print_differences(&item(client, &name).await?),
+        LibraryCommand::Deploy { name, reason } => {
+            let result = client.post(&format!("/library/{}/deploy", encoded(&name)), &json!({ "reason": reason })).await?;
+            if json { output::json(&result["data"]) } else { print_change(&result["data"]) }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn item(client: &Client, name: &str) -> Result<Value> {
+    Ok(client.get(&format!("/library/{}", encoded(name))).await?["data"].take())
+}
+
+/// `result`: `{changed, pending}`.
+pub fn print_change(result: &Value) {
+    let list = |key: &str| result[key].as_array().cloned().unwrap_or_default();
+    if !list("pending").is_empty() {
+        outln!("nothing was changed yet: other people must approve this; `spalla change list` shows it");
+        list("pending").iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
+    } else if list("changed").is_empty() {
+        outln!("nothing has changed");
+    }
+    list("changed").iter().for_each(|name| outln!("changed: {}", cell(name)));
+}
+
+fn print_list(body: &Value, json: bool) {
+    let columns: [Column; 6] = [
+        ("KIND", |item| cell(&item["kind"])),
+        ("NAME", |item| cell(&item["name"])),
+        ("VERSION", |item| cell(&item["version"])),
+        ("DEPLOYED", |item| format!("{}{}", cell(&item["deployed"]), if item["is_newer"] == true { " (older)" } else { "" })),
+        ("ON AT", |item| match item["sites"].as_array().filter(|sites| !sites.is_empty()) {
+            Some(sites) => sites.iter().map(cell).collect::<Vec<_>>().join(", "),
+            None => cell(&Value::Null),
+        }),
+        ("TITLE", |item| cell(&item["title"])),
+    ];
+    output::list(body, json, &columns, "the library is empty");
+    for item in body["data"].as_array().into_iter().flatten().filter(|item| !json && item["is_newer"] == true) {
+        let name = cell(&item["name"]);
+        outln!("{name} has a newer version: see `spalla library diff {name}`, then run `spalla library deploy {name}`");
+    }
+}
+
+fn print_differences(item: &Value) {
+    let (name, lines) = (cell(&item["name"]), item["differences"].as_array().cloned().unwrap_or_default());
+    if item["deployed"].is_null() {
+        return outln!("the mesh does not have {name}; `spalla library show {name}` prints it");
+    }
+    if lines.is_empty() {
+        return outln!("the mesh uses {name} as the library has it, version {}", cell(&item["version"]));
+    }
+    outln!("- {name} {} in the mesh", cell(&item["deployed"]));
+    outln!("+ {name} {} in the library", cell(&item["version"]));
+    let text = |line: &Value, key: &str| line[key].as_str().unwrap_or_default().to_owned();
+    lines.iter().for_each(|line| outln!("{} {}", text(line, "sign"), text(line, "text")));
+}

@@ -1,0 +1,55 @@
+//! Deploys the flows of the library that the pages depend on, so that a new or upgraded mesh has them without any step.
+
+use spalla_consensus::{GroupRef, ProposeError};
+use spalla_library as library;
+use spalla_shared::engine::deploy::STALE;
+use spalla_shared::engine::{Command, Rejection, State};
+use spalla_shared::id::Actor;
+use spalla_shared::semantics::SETTINGS;
+use spalla_shared::validation;
+use std::time::Duration;
+
+/// Pause after a proposal that found no quorum.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// `group`: the mesh group. Runs until the mesh lacks none. Each gateway does this at its start: of several equal proposals, the log accepts
+/// the first and rejects the others as stale.
+pub async fn deploy_default_flows(group: GroupRef) {
+    // While a gateway runs a build without the library, the mesh stays as that build knows it.
+    if !wait_for_semantics(&group).await {
+        return;
+    }
+    loop {
+        // Compiling takes too long for a lock on the state, and for a thread of the runtime.
+        let state = group.state().read().snapshot();
+        let command = match tokio::task::spawn_blocking(move || deployment(&state)).await {
+            Ok(None) | Err(_) => return,
+            Ok(Some(Ok(command))) => command,
+            Ok(Some(Err(problem))) => return tracing::warn!(%problem, "cannot deploy the default flows; see `spalla library list`"),
+        };
+        match group.propose(command).await.map(|receipt| receipt.reply) {
+            Ok(Ok(_)) => tracing::info!("default flows of the library deployed"),
+            Ok(Err(rejection)) if &*rejection.code == STALE => {}
+            Ok(Err(problem)) if &*problem.code != "unsupported" => return tracing::warn!(%problem, "cannot deploy the default flows"),
+            Err(ProposeError::Stopping | ProposeError::Halted(_) | ProposeError::TooLarge { .. }) => return,
+            Ok(Err(_)) | Err(_) => tokio::time::sleep(RETRY_DELAY).await,
+        }
+    }
+}
+
+/// False if the group has stopped.
+async fn wait_for_semantics(group: &GroupRef) -> bool {
+    let mut applied = group.applied();
+    while group.state().read().semantics < SETTINGS {
+        if applied.changed().await.is_err() {
+            return false;
+        }
+    }
+    true
+}
+
+/// `None` if the mesh lacks no default flow.
+fn deployment(state: &State) -> Option<Result<Command, Rejection>> {
+    let flows: Vec<_> = library::default_flows(state).into_iter().filter_map(|item| item.resource().cloned()).collect();
+    (!flows.is_empty()).then(|| validation::deploy(state, flows, Actor::system()))
+}
