@@ -62,7 +62,12 @@ pub fn references(state: &State, resource: &ResourceKey) -> Vec<String> {
                 state.webhooks.get(name).into_iter().flat_map(|hook| hook.events.iter().map(|event| event.kind.clone())).collect();
             Box::new(move |key, text| key == "type" && types.contains(text))
         }
-        ResourceKind::Profile | ResourceKind::Client | ResourceKind::Policy | ResourceKind::Connector | ResourceKind::Settings => {
+        ResourceKind::Profile
+        | ResourceKind::Client
+        | ResourceKind::Policy
+        | ResourceKind::Connector
+        | ResourceKind::Organisation
+        | ResourceKind::Settings => {
             return found;
         }
     };
@@ -150,6 +155,7 @@ fn declared_references(state: &State, resource: &ResourceKey) -> Vec<String> {
         | ResourceKind::Policy
         | ResourceKind::Webhook
         | ResourceKind::Connection
+        | ResourceKind::Organisation
         | ResourceKind::Settings => {}
     }
     found

@@ -29,6 +29,7 @@ mod library;
 mod listeners;
 mod membership;
 mod mesh;
+mod mesh_settings;
 mod monitoring;
 mod muster;
 mod no_quorum;

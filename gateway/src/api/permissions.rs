@@ -21,6 +21,7 @@ impl Principal {
                 .try_for_each(|site| self.require_in(app, state, Verb::Devices, &Place::Site(site))),
             Resource::Site(site) => self.require_in(app, state, Verb::Devices, &Place::Site(SiteId::new(&site.name))),
             Resource::Profile(_) | Resource::Pool(_) | Resource::Area(_) => everywhere(Verb::Devices),
+            Resource::Organisation(_) => everywhere(Verb::Mesh),
             Resource::Flow(_) => everywhere(Verb::Flows),
             Resource::Settings(settings) => {
                 self.require_in(app, state, Verb::Flows, &settings.site.clone().map_or(Place::Everywhere, Place::Site))

@@ -14,6 +14,7 @@ pub enum ResourceKind {
     Person,
     Client,
     Site,
+    Organisation,
     Role,
     Settings,
     Policy,
@@ -30,7 +31,7 @@ pub struct ResourceKey {
 }
 
 impl ResourceKind {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Profile,
         Self::Device,
         Self::Pool,
@@ -38,6 +39,7 @@ impl ResourceKind {
         Self::Person,
         Self::Client,
         Self::Site,
+        Self::Organisation,
         Self::Role,
         Self::Settings,
         Self::Policy,
@@ -55,6 +57,7 @@ impl ResourceKind {
             Self::Person => "person",
             Self::Client => "client",
             Self::Site => "site",
+            Self::Organisation => "organisation",
             Self::Role => "role",
             Self::Settings => "settings",
             Self::Policy => "policy",

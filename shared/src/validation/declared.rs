@@ -102,7 +102,7 @@ impl<'a> Declared<'a> {
                 if errors.is_empty() { Ok(()) } else { Err(errors.join("; ")) }
             }
             Resource::Site(site) => self.check_site(site),
-            Resource::Policy(_) | Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) => Ok(()),
+            Resource::Policy(_) | Resource::Pool(_) | Resource::Person(_) | Resource::Role(_) | Resource::Organisation(_) => Ok(()),
         }
     }
 
