@@ -15,12 +15,11 @@ mod browser_security;
 mod buildings;
 mod client;
 mod connections;
-pub mod connector_library;
 mod cookies;
 mod deletion;
 mod devices;
 pub mod diagram;
-mod diff;
+pub mod diff;
 mod doors;
 #[cfg(test)]
 mod enter_tests;
@@ -35,6 +34,7 @@ mod form_responses;
 mod forms;
 mod help;
 mod kiosk;
+mod library;
 mod machine_login;
 mod mail;
 mod muster;
@@ -101,6 +101,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(flow_start::routes())
         .merge(help::routes())
         .merge(kiosk::routes())
+        .merge(library::routes())
         .merge(machine_login::routes())
         .merge(mail::routes())
         .merge(muster::routes())
