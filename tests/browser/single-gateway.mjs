@@ -58,7 +58,7 @@ export class Gateway {
 
   async as(person, options) {
     const page = await this.page(options);
-    await page.goto((await this.api(`/people/${person}/login-code`, {})).url);
+    await page.goto(`/login?code=${(await this.api(`/people/${person}/login-code`, {})).code}`);
     await page.click("main button.big");
     await page.waitForURL((url) => url.pathname !== "/login");
     return page;

@@ -51,7 +51,7 @@ site: hq
 authentication: { header: { use: notes, name: x-token } }
 events: [ { type: it.note, data: .note } ]
 ---
-{ kind: person, id: anna }
+{ kind: person, id: anna, roles: [ host ] }
 "#;
 const NAME: &str = "Vera spalla-link[anna] spalla-link[x] spalla-token-0123456789abcdef";
 

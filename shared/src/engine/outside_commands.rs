@@ -133,7 +133,7 @@ mod tests {
         {"Identity": {"LogInWithProvider": {"subject": "a", "person": "b", "name": "T", "roles": []}}}
         {"Muster": {"Mark": {"marks": [{"id": "1", "person": "a", "name": "T", "state": null, "at": 0}], "by": "x"}}}
         {"Deploy": {"resources": RESOURCES, "checked": CHECKED, "by": "x"}}
-        {"Change": {"Propose": {"change": {"Resources": RESOURCES}, "checked": CHECKED, "by": "x", "reason": "", "approvals": []}}}"#;
+        {"Change": {"Propose": {"change": {"resources": RESOURCES}, "checked": CHECKED, "by": "x", "reason": "", "approvals": []}}}"#;
     const PARTS: [(&str, &str); 5] = [
         ("EVENT", r#"{"id": "T", "source": "webhook:a", "type": "b", "subject": "T", "time": 0, "data": "T", "extensions": {"a": "T"}}"#),
         ("CHANGES", r#"[{"Changed": {"id": "T", "digest": 1, "data": "T"}}, {"Deleted": {"id": "T"}}]"#),
