@@ -1,21 +1,37 @@
-# A delivery at the plant's goods gate: the camera reads the number plate, the flow looks up the order, reserves a dock, opens the barrier,
+# A delivery at the goods gate: the camera reads the number plate, the flow looks up the order, reserves a dock, opens the barrier,
 # weighs the vehicle before and after unloading, and books the goods receipt. If the ERP system is unavailable, the flow uses the workbook
 # `expected-deliveries` with the columns plate, number and expectedKg. If there is no order, the staff of the stores decide.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: goods-gate
-  version: '1.0.0'
+  version: '2.0.0'
   title: Delivery vehicle at the goods gate
+  summary: A lorry without an announcement is looked up, weighed and unloaded, and its goods are booked.
   metadata:
     spalla/business-key: ${ .[0].data.plate }
     spalla/singleton: ${ .[0].data.plate }
+    spalla/settings:
+      required: [ camera, entry_barrier, exit_barrier, scale, docks, stores_staff ]
+      properties:
+        camera: { order: 1, format: device, title: Camera for number plates at the gate }
+        entry_barrier: { order: 2, format: door, title: Barrier at the entrance }
+        exit_barrier: { order: 3, format: door, title: Barrier at the exit }
+        scale: { order: 4, format: device, title: Weighbridge }
+        docks: { order: 5, format: pool, title: Pool of the docks }
+        erp_url:
+          { order: 6, format: uri, title: Address of the ERP system,
+            description: 'It has /purchase-orders and /goods-receipts, and gets the secret erpToken. Without it, the flow uses workbooks.' }
+        fleet_url:
+          { order: 7, format: uri, title: Address of the fleet system,
+            description: It has /vehicles/PLATE. The flow also works without it. }
+        stores_staff: { order: 8, format: role, default: reception, title: Role of the staff of the stores }
 schedule:
   on:
     one:
       with:
         type: spalla.device.plate-seen
-        source: /sites/plant/devices/goods-camera
+        subject: ${ $settings.camera }
 timeout: { after: { hours: 12 } }
 use:
   secrets: [ erpToken ]
@@ -41,7 +57,7 @@ do:
                     timeout: { after: { seconds: 10 } }
                     with:
                       method: get
-                      endpoint: http://127.0.0.1:8091/fleet/vehicles/{plate}
+                      endpoint: ${ $settings.fleet_url + "/vehicles/" + ($context.plate | @uri) }
               catch:
                 do:
                   - noFleetSystem:
@@ -54,7 +70,7 @@ do:
                     with:
                       method: get
                       endpoint:
-                        uri: http://127.0.0.1:8092/erp/purchase-orders
+                        uri: ${ $settings.erp_url + "/purchase-orders" }
                         authentication: { use: erp }
                       query:
                         plate: ${ $context.plate }
@@ -79,7 +95,7 @@ do:
       call: human.approval:1.0.0@default
       timeout: { after: { minutes: 15 } }
       with:
-        to: 'role:stores'
+        to: ${ "role:" + $settings.stores_staff }
         question: ${ "No open purchase order for " + $context.plate + ". Admit?" }
         choices: [ approve, reject ]
   - stopIfRejected:
@@ -89,7 +105,7 @@ do:
       call: resource.allocate:1.0.0@default
       timeout: { after: { minutes: 30 } }
       with:
-        pool: goods-docks
+        pool: ${ $settings.docks }
         holder: ${ $workflow.id }
         queue: fifo
       export:
@@ -98,14 +114,14 @@ do:
       try:
         - openIn:
             call: device.command:1.0.0@default
-            with: { target: plant/goods-barrier-in, command: open, ack: { within: PT5S } }
+            with: { target: '${ $settings.entry_barrier }', command: open, ack: { within: PT5S } }
         - weighIn:
             listen:
               to:
                 one:
                   with:
                     type: spalla.device.weight-stable
-                    source: /sites/plant/devices/weighbridge
+                    subject: ${ $settings.scale }
                   correlate:
                     plate: { from: .data.plate, expect: $context.plate }
             timeout: { after: { minutes: 30 } }
@@ -115,7 +131,7 @@ do:
             call: human.task:1.0.0@default
             timeout: { after: { hours: 4 } }
             with:
-              to: 'role:stores'
+              to: ${ "role:" + $settings.stores_staff }
               title: ${ "Unload " + $context.plate + " at dock " + $context.dock }
               checklist: [ seal intact, quantity counted, goods receipt signed ]
         - weighOut:
@@ -124,7 +140,7 @@ do:
                 one:
                   with:
                     type: spalla.device.weight-stable
-                    source: /sites/plant/devices/weighbridge
+                    subject: ${ $settings.scale }
                   correlate:
                     plate: { from: .data.plate, expect: $context.plate }
             timeout: { after: { hours: 2 } }
@@ -135,7 +151,7 @@ do:
             call: human.task:1.0.0@default
             timeout: { after: { hours: 1 } }
             with:
-              to: 'role:stores'
+              to: ${ "role:" + $settings.stores_staff }
               title: ${ "The weight of " + $context.plate + " differs from the order by more than 2 percent" }
         - goodsReceipt:
             try:
@@ -144,12 +160,13 @@ do:
                   timeout: { after: { seconds: 10 } }
                   with:
                     method: post
-                    endpoint: { uri: 'http://127.0.0.1:8092/erp/goods-receipts', authentication: { use: erp } }
+                    endpoint: { uri: '${ $settings.erp_url + "/goods-receipts" }', authentication: { use: erp } }
                     headers:
                       idempotency-key: ${ $workflow.id + $task.reference }
                     body: '${ { po: $context.po.number, netKg: $context.netKg } }'
             catch:
               retry:
+                when: $settings.erp_url != null
                 delay: { seconds: 5 }
                 backoff: { exponential: {} }
                 limit: { attempt: { count: 3 } }
@@ -162,10 +179,10 @@ do:
                       values: '${ { plate: $context.plate, po: $context.po.number, netKg: $context.netKg } }'
         - openOut:
             call: device.command:1.0.0@default
-            with: { target: plant/goods-barrier-out, command: open, ack: { within: PT5S } }
+            with: { target: '${ $settings.exit_barrier }', command: open, ack: { within: PT5S } }
         - freeDock:
             call: resource.release:1.0.0@default
-            with: { pool: goods-docks, holder: '${ $workflow.id }' }
+            with: { pool: '${ $settings.docks }', holder: '${ $workflow.id }' }
         - announce:
             emit:
               event:
@@ -182,7 +199,7 @@ do:
           - notifyStores:
               call: notify.send:1.0.0@default
               with:
-                to: 'role:stores'
+                to: ${ "role:" + $settings.stores_staff }
                 template: delivery-stuck
                 data: '${ { plate: $context.plate, reason: $problem.title } }'
           - rethrow:

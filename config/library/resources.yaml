@@ -19,28 +19,6 @@ kind: pool
 name: spare-cold-rooms
 units: [ { name: cold-2 }, { name: cold-3 } ]
 ---
-# Reads the tag of a guard at a checkpoint of a tour. The event `checkpoint` contains {card}.
-kind: profile
-name: checkpoint
-version: 1
-title: Checkpoint of a guard tour
-capabilities:
-  - id: reader
-    type: reader
-    events:
-      checkpoint: { title: A guard has been here }
----
-kind: profile
-name: vibration-sensor
-version: 1
-title: Vibration sensor of a machine
-capabilities:
-  - id: machine
-    type: sensor
-    state:
-      # Velocity in mm/s.
-      vibration: { unit: mm/s, stale_after_ms: 300000 }
----
 kind: device
 id: hq/checkpoint-gate
 profile: checkpoint

@@ -16,3 +16,16 @@ when:
   - event: { type: spalla.device.held, source: /sites/hq/devices/contact-orion, data: {} }
   - event: { type: spalla.device.held, source: /sites/hq/devices/contact-orion, data: {} }
   - expect: { workItems: [ { to: 'role:guard', kind: approval } ] }
+---
+scenario: A door without a connection is an alarm, and another device only if it was chosen
+given:
+  resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]
+  site: hq
+  settings: { alarm: { devices: [ hq/temperature-2 ] } }
+when:
+  - event: { type: spalla.connection.lost, source: /sites/hq/devices/temperature-1, data: { device: hq/temperature-1, kinds: [ sensor ] } }
+  - expect: { running: 0 }
+  - event: { type: spalla.connection.lost, source: /sites/hq/devices/temperature-2, data: { device: hq/temperature-2, kinds: [ sensor ] } }
+  - event: { type: spalla.connection.lost, source: /sites/hq/devices/lock-orion, data: { device: hq/lock-orion, kinds: [ lock ] } }
+expect:
+  running: 2

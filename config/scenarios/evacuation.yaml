@@ -1,7 +1,7 @@
 # Tests of the flow `evacuation`.
 scenario: 'A fire releases all doors and lifts until two fire chiefs give the all-clear; a second alarm has no effect'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -19,7 +19,7 @@ expect:
 ---
 scenario: 'A door does not respond: a fire warden opens it by hand, and the evacuation continues'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   silent: [ hq/turnstile-1 ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -40,7 +40,7 @@ expect:
 ---
 scenario: 'A lift is offline: a fire warden checks that it is empty'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   offline: [ depot/lift-1 ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -56,7 +56,7 @@ expect:
 ---
 scenario: 'The broadcast fails: the doors are released anyway'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses: [ { function: notify.broadcast, error: communication } ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -70,7 +70,7 @@ expect:
 ---
 scenario: 'Everyone checks in at the muster points: no search is started'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
   - event: { type: spalla.device.passed, source: /sites/plant/devices/turnstile-1, data: { personId: paul, direction: in } }
@@ -91,7 +91,7 @@ expect:
 ---
 scenario: 'A person is missing: after ten minutes, the fire chiefs get a work item for the search'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -111,7 +111,7 @@ expect:
 ---
 scenario: 'The missing person checks in during the search: the roll call ends and the work item is withdrawn'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
@@ -124,7 +124,7 @@ expect:
 ---
 scenario: 'The all-clear of the second fire chief is missing: the doors are still released after a week'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
   - person: { who: max@example.com, choose: all-clear }
@@ -133,3 +133,45 @@ expect:
   instance: evacuation
   at: [ allClear ]
   deviceCommands: { release: 9, resume: 0 }
+---
+scenario: 'One building without groups and lifts: its doors are released, and a guard opens the one that cannot be'
+given:
+  resources: [ ../flows/evacuation.yaml, ../office ]
+  settings: { evacuation: { approvals: 1 } }
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/soho/devices/smoke, data: {} }
+  - expect:
+      deviceCommands: [ soho/lab release, soho/meeting release ]
+      workItems: [ { to: 'role:guard', data: { doors: [ soho/front ] } }, { to: 'role:guard', kind: approval } ]
+  - person: { who: gwen@example.com, complete: {}, task: otherDoors }
+  - person: { who: gwen@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  deviceCommands: { resume: 2 }
+  running: 0
+---
+scenario: Only the chosen panel starts it, and only the chosen buildings are evacuated
+given:
+  resources: [ ../flows, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml ]
+  site: plant
+  settings: { evacuation: { panels: [ plant/fire-panel ], buildings: [ depot ] } }
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/temperature-1, data: {} }
+  - expect: { running: 0 }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: {} }
+expect:
+  deviceCommands: { release: 4, recallToGround: 2 }
+  emitted: [ { type: spalla.site.evacuating, data: { buildings: [ depot, plant ] } } ]
+---
+scenario: 'The flow of one building cannot start: the others are released, and the fire chiefs learn of it'
+given:
+  resources: [ ../flows, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml ]
+  silent: [ depot/lift-1 ]
+when:
+  - start: { flow: evacuate-building, input: { site: depot, incident: earlier } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: {} }
+expect:
+  instance: evacuation
+  deviceCommands: { release: 9 }
+  workItems: [ { to: 'role:fire-chief', text: '${ endswith("by hand in depot") }' } ]

@@ -1,7 +1,7 @@
 # Tests of the flow `goods-gate`.
 scenario: A delivery with a purchase order is weighed, unloaded, weighed again and booked
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -23,7 +23,7 @@ expect:
 ---
 scenario: 'The weight differs by more than 2 percent: the stores check it'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -42,7 +42,7 @@ expect:
 ---
 scenario: 'The ERP system is unavailable: the flow uses spreadsheets for the order and the receipt'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses: [ { function: sheet.findRow, response: { number: '4711', expectedKg: 10000 } } ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
@@ -57,7 +57,7 @@ expect:
 ---
 scenario: 'There is no order and the stores reject the delivery'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
   - expect: { at: [ askStores ] }
@@ -70,7 +70,7 @@ expect:
 ---
 scenario: 'There is no order and the stores accept the delivery'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
   - person: { who: sam@example.com, choose: approve }
@@ -80,7 +80,7 @@ expect:
 ---
 scenario: 'There is no order and the stores do not respond: an operator must decide'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
   - wait: PT16M
@@ -92,7 +92,7 @@ expect:
 ---
 scenario: 'No dock becomes available: an operator must decide'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -111,7 +111,7 @@ expect:
 ---
 scenario: 'The entry barrier does not respond: the dock is released and the stores are notified'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -128,7 +128,7 @@ expect:
 ---
 scenario: The vehicle is never weighed on entry
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -143,7 +143,7 @@ expect:
 ---
 scenario: The vehicle is never unloaded
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -159,7 +159,7 @@ expect:
 ---
 scenario: The vehicle is never weighed on exit
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -176,7 +176,7 @@ expect:
 ---
 scenario: Two detections of the same plate start one instance
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -190,7 +190,7 @@ expect:
 ---
 scenario: 'Two vehicles need the last free dock: the second one enters after the first one has left'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -213,7 +213,7 @@ expect:
 ---
 scenario: 'The stores do not check a differing weight: the delivery fails and the stores are notified'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
@@ -233,7 +233,7 @@ expect:
 ---
 scenario: 'The exit barrier does not respond: the receipt is booked, the dock is released and the stores are notified'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
   responses:
     - { function: http, task: askFleet, response: { known: true } }
     - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }

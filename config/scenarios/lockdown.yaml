@@ -50,3 +50,35 @@ when:
   - start: { flow: spalla/open-door, input: { door: hq/turnstile-1, command: open, reason: Delivery } }
 expect:
   status: faulted
+---
+scenario: 'Doors in no group: those that can be locked are, and a guard locks the others by hand'
+given:
+  resources: [ ../site-flows, ../office ]
+  silent: [ soho/lab ]
+when:
+  - start: { flow: spalla/lockdown, input: { site: soho, reason: A drill } }
+  - wait: PT1M
+  - expect:
+      status: running
+      deviceCommands: [ soho/lab lockdown, soho/meeting lockdown ]
+      workItems: [ { to: 'role:guard', data: { doors: [ soho/front, soho/lab ] } } ]
+  - person: { who: gwen@example.com, complete: {} }
+  - event: { type: spalla.site.lockdown-ended, source: /sites/soho, data: { until: '2026-11-23T10:00:00Z' } }
+  - expect: { status: running, workItems: [] }
+  - wait: PT2H
+expect:
+  status: completed
+  deviceCommands: { resume: 2 }
+  released: true
+---
+scenario: A lockdown of a building without doors begins and ends without an incident
+given:
+  resources: [ ../site-flows ]
+  site: annex
+when:
+  - start: { flow: spalla/lockdown, input: { site: annex, reason: A drill } }
+  - expect: { status: running, deviceCommands: [] }
+  - start: { flow: spalla/end-lockdown, input: { site: annex, reason: Over } }
+expect:
+  instance: lockdown
+  status: completed

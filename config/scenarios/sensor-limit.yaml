@@ -1,7 +1,7 @@
 # Tests of the flow `sensor-limit`.
 scenario: 'The facility staff respond; a second reading does not start another instance'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 31 } }
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 32 } }
@@ -17,7 +17,7 @@ expect:
 ---
 scenario: A reading within the limit does not start the flow
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 27 } }
 expect:
@@ -25,7 +25,7 @@ expect:
 ---
 scenario: 'The facility staff do not respond: their manager does'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 31 } }
   - wait: PT2M
@@ -39,7 +39,7 @@ expect:
 ---
 scenario: 'No one responds: the instance ends, and the next reading starts a new one'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 31 } }
   - wait: PT8M
@@ -50,7 +50,7 @@ expect:
 ---
 scenario: Each sensor has an instance of its own
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/depot/devices/temperature-1, data: { value: 31 } }
   - event: { type: spalla.telemetry.temperature, source: /sites/hq/devices/temperature-1, data: { value: 28 } }

@@ -5,13 +5,21 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: alarm
-  version: '1.0.0'
+  version: '2.0.0'
   title: Alarm of a device
+  summary: An alarm of a device stays open until a guard acknowledges it.
   tags: { form: alarm }
   metadata:
     spalla/scope: site
     spalla/business-key: '${ .[0].source | split("/") | .[2] + "/" + .[4] }'
     spalla/singleton: '${ .[0].source + " " + .[0].type }'
+    spalla/settings:
+      required: [ guards ]
+      properties:
+        devices:
+          { order: 1, type: array, uniqueItems: true, items: { format: device }, title: More devices that must stay connected,
+            description: Doors and alarm panels always raise an alarm when they lose their connection. }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
 schedule:
   on:
     any:
@@ -21,8 +29,9 @@ schedule:
       - with: { type: spalla.device.jammed }
       - with: { type: spalla.device.fire-suspected }
       - with: { type: spalla.device.fire-confirmed }
-      # Adapt this to the names of the devices that must never be without a connection.
-      - with: { type: spalla.connection.lost, source: '${ test("/devices/(fire-panel|lock|turnstile)(-[^/]+)?$") }' }
+      - with:
+          type: spalla.connection.lost
+          data: '${ any(.kinds[]?; IN("alarm", "lock", "barrier")) or (.device | IN($settings.devices[]?)) }'
 do:
   - remember:
       set: >-
@@ -32,7 +41,7 @@ do:
   - acknowledge:
       call: human.approval:1.0.0@default
       with:
-        to: 'role:guard'
+        to: ${ "role:" + $settings.guards }
         question: '${ "Alarm “" + $context.alarm + "” at " + $context.device }'
         choices: [ acknowledge ]
         data: ${ $context }

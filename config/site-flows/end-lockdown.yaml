@@ -3,8 +3,9 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: end-lockdown
-  version: '1.0.0'
+  version: '1.0.1'
   title: End a lockdown
+  summary: Ends the lockdown of a building, at once or at a time.
   tags: { form: end-lockdown }
   metadata:
     spalla/scope: site

@@ -3,8 +3,9 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: open-door
-  version: '1.0.0'
+  version: '1.0.1'
   title: Open a door once
+  summary: A guard opens a door from the page of the doors, and gives a reason.
   tags: { form: open-door }
   metadata:
     spalla/scope: site

@@ -72,7 +72,10 @@ pub fn references(state: &State, resource: &ResourceKey) -> Vec<String> {
         }
     };
     let flows = used_flows(state).into_iter().filter_map(|key| Some((key, state.flows.get(key)?)));
-    let flows = flows.filter(|(_, flow)| any_text(&flow.document, "", &*names_it));
+    let is_chosen = |key: &FlowKey| {
+        resource.kind == ResourceKind::Connection && state.plans.get(key).is_some_and(|plan| plan.settings.chooses_connection(name))
+    };
+    let flows = flows.filter(|(key, flow)| !is_chosen(key) && any_text(&flow.document, "", &*names_it));
     found.extend(flows.map(|(key, _)| format!("flow {key} uses it; deploy a version without it, or disable the flow")));
     found
 }

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
-//! | 3 | settings of flows, `$settings` and `$site`; removed flows of the library are remembered longest; the organisation, addresses of sites, and encrypted secrets |
+//! | 3 | settings of flows, `$settings` and `$site`; removed flows of the library are remembered longest; `device.list`, commands to a list of devices, and `kinds` in the events of lost connections; the organisation, addresses of sites, and encrypted secrets |
 //!
 //! The baseline is the last build without policies: `tests/baseline/1/COMMIT`. A version can change until a release contains it; the first
 //! change after a release begins the next one.
@@ -49,6 +49,8 @@ pub const LARGE_MESHES: u32 = 2;
 pub const SKIPPED_ENTRIES: u32 = 2;
 /// Settings of flows, and the building of an instance.
 pub const SETTINGS: u32 = 3;
+/// Flows select devices by what they can do: `targets` of `device.command`, and `kinds` in the events of lost connections.
+pub const DEVICE_SELECTION: u32 = 3;
 /// The command `Secret`.
 pub const MESH_SECRETS: u32 = 3;
 
@@ -66,6 +68,8 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("device", "watched_by", 2),
     ("flow", "grant=urn:ietf:params:oauth:grant-type:jwt-bearer", 2),
     ("flow", "spalla/settings", 3),
+    ("function", "device.command.targets", 3),
+    ("function", "device.list*", 3),
     ("function", "visit.update*", 2),
     ("organisation", "*", 3),
     ("person", "active", 2),

@@ -24,7 +24,7 @@ fn files(folder: &Path, found: &mut Vec<PathBuf>) {
 
 fn all_resources() -> Vec<Resource> {
     let mut paths = Vec::new();
-    for folder in ["flows", "site-flows", "library/flows", "profiles", "connectors", "three-buildings"] {
+    for folder in ["flows", "site-flows", "library/flows", "profiles", "connectors", "three-buildings", "library/settings"] {
         files(&config().join(folder), &mut paths);
     }
     paths.extend(
@@ -58,7 +58,7 @@ fn every_file_loads_without_warnings_and_names_are_unique() {
         assert!(seen.insert(resource.kind_and_name()), "{:?} is declared twice", resource.kind_and_name());
     }
     for name in ["visitor", "goods-gate", "evacuation", "evacuate-building", "sensor-limit"] {
-        assert!(seen.contains(&("flow", format!("spalla/{name}:1.0.0"))), "{name}");
+        assert!(seen.iter().any(|(kind, title)| *kind == "flow" && title.starts_with(&format!("spalla/{name}:"))), "{name}");
     }
     let sites: BTreeSet<_> = all
         .iter()

@@ -92,6 +92,23 @@ async fn a_new_mesh_has_the_library_and_gets_its_default_flows_once() {
 }
 
 #[tokio::test]
+async fn a_lockdown_in_a_new_mesh_names_the_doors_that_it_has_not_locked() {
+    let mesh = Mesh::start(PROGRAM, &["soho"]).await;
+    let api = &mesh.nodes[0].api;
+    let office = "{ kind: device, id: soho/front, profile: shelly-strike }\n---\n{ kind: person, id: gwen, roles: [ guard ] }";
+    assert_eq!(api.apply(office).await.status, 200);
+    wait_default_flows(api).await;
+    let gwen = api.log_in("gwen").await;
+    let started = gwen.post("/instances", &json!({ "form": "lockdown", "input": { "site": "soho", "reason": "A drill" } })).await;
+    assert_eq!(started.status, 200, "{}", started.text);
+    until("every page names the door", async || {
+        page(&gwen, "/doors", "en", None).await.contains("Not locked: soho&#x2f;front").then_some(())
+    })
+    .await;
+    assert!(gwen.get("/work-items").await.text.contains("Lock them by hand: soho/front"));
+}
+
+#[tokio::test]
 async fn each_building_runs_a_flow_with_its_own_settings() {
     let mesh = Mesh::start(PROGRAM, &["leeds", "pune"]).await;
     let doors = ["leeds", "pune"].map(|site| format!("{{ kind: device, id: {site}/gate, profile: turnstile }}\n---\n")).concat();
@@ -142,6 +159,7 @@ async fn a_ready_flow_is_switched_on_for_one_building_and_a_newer_version_keeps_
     page(&olga, "/flows/settings/spalla/connection-lost?site=annex", "en", Some("enabled=on")).await;
     assert_eq!(run(node, "library show spalla/connection-lost")["sites"], json!(["annex"]));
 
+    assert!(run(node, "library deploy spalla/parking")["findings"].to_string().contains("does not start until `entry_camera`"));
     run(node, "flow settings spalla/door-open --site annex --off");
     assert!(String::from_utf8_lossy(&node.cli(&["library", "list"]).stdout).contains("spalla/door-open has a newer version"));
     assert!(String::from_utf8_lossy(&node.cli(&["library", "diff", "spalla/door-open"]).stdout).contains(r#"-   version: "0.9.0""#));

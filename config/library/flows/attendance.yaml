@@ -4,18 +4,26 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: attendance
-  version: '1.0.0'
+  version: '2.0.0'
   title: Working time of a day
+  summary: Records in a workbook when employees come and go.
   metadata:
-    spalla/time-zone: hq
     spalla/business-key: ${ .[0].data.holder }
     spalla/singleton: ${ .[0].data.holder }
+    spalla/settings:
+      required: [ entrances, guards, hr_staff ]
+      properties:
+        entrances:
+          { order: 1, type: array, uniqueItems: true, items: { format: device }, title: Entrances and exits,
+            description: 'The turnstiles, doors or readers that report who passes.' }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
+        hr_staff: { order: 3, format: role, default: operator, title: Role of human resources }
 schedule:
   on:
     one:
       with:
         type: spalla.device.passed
-        source: '${ test("^/sites/hq/devices/turnstile-[0-9]+$") }'
+        subject: '${ IN($settings.entrances[]?) }'
         data: '${ .direction == "in" and .holder != null }'
 do:
   - comesIn:
@@ -31,7 +39,7 @@ do:
                   one:
                     with:
                       type: spalla.device.passed
-                      source: '${ test("^/sites/hq/devices/turnstile-[0-9]+$") }'
+                      subject: '${ IN($settings.entrances[]?) }'
                       data: '${ .direction == "out" }'
                     correlate: { person: { from: .data.holder, expect: $context.person } }
               output: { as: '{ next: "record" }' }
@@ -45,7 +53,7 @@ do:
                           call: human.approval
                           timeout: { after: { hours: 1 } }
                           with:
-                            to: 'role:guard'
+                            to: ${ "role:" + $settings.guards }
                             question: ${ $context.person + " came in 14 hours ago and has not left. Call or look. Are they still here?" }
                             choices: [ they have left, they are OK and stay ]
                     catch:
@@ -89,7 +97,7 @@ do:
           - enterByHand:
               call: human.task
               with:
-                to: 'role:hr'
+                to: ${ "role:" + $settings.hr_staff }
                 title: '${ "Enter the working time of " + $context.person + " by hand. " + $context.day + ", " + $context.from + " to " + $input.until }'
       output: { as: $input }
 output:

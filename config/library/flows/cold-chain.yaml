@@ -1,19 +1,31 @@
 # A cold room is too warm for ten minutes, or its sensor has no connection: unknown is not cold. If it is not cold again within 45 minutes, the
-# goods are moved. Then the quality department releases or rejects them. To use another limit, change `8` (degrees Celsius) at both places.
+# goods are moved. Then the quality department releases or rejects them.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: cold-chain
-  version: '1.0.0'
+  version: '2.0.0'
   title: Cold room too warm
+  summary: The goods of a cold room that is too warm are moved, and then released or rejected.
   metadata:
     spalla/business-key: ${ .[0].data.device }
     spalla/singleton: ${ .[0].data.device }
+    spalla/settings:
+      required: [ sensors, limit, facility_staff, stores_staff, quality_staff ]
+      properties:
+        sensors: { order: 1, type: array, uniqueItems: true, items: { format: device }, title: Sensors }
+        limit: { order: 2, type: number, default: 8, title: Highest temperature in °C }
+        spare_rooms:
+          { order: 3, format: pool, title: Pool of the spare cold rooms,
+            description: 'Without a free one, the goods go to a refrigerated lorry.' }
+        facility_staff: { order: 4, format: role, default: engineer, title: Role of the facility staff }
+        stores_staff: { order: 5, format: role, default: reception, title: Role of the staff of the stores }
+        quality_staff: { order: 6, format: role, default: operator, title: Role of the quality department }
 schedule:
   on:
     any:
-      - with: { type: spalla.changed.temperature, source: '${ test("/devices/cold-room-[0-9]+$") }', data: '${ .value > 8 }', lasted: PT10M }
-      - with: { type: spalla.connection.lost, source: '${ test("/devices/cold-room-[0-9]+$") }' }
+      - with: { type: spalla.changed.temperature, subject: '${ IN($settings.sensors[]?) }', data: '${ .value > $settings.limit }', lasted: PT10M }
+      - with: { type: spalla.connection.lost, subject: '${ IN($settings.sensors[]?) }' }
 do:
   - remember:
       set: '${ $workflow.input[0] | { source: .source, room: .data.device, lost: (.type == "spalla.connection.lost") } }'
@@ -35,7 +47,7 @@ do:
                     listen:
                       to:
                         one:
-                          with: { type: spalla.changed.temperature, source: '${ $context.source }', data: '${ .value <= 8 }', lasted: PT5M }
+                          with: { type: spalla.changed.temperature, source: '${ $context.source }', data: '${ .value <= $settings.limit }', lasted: PT5M }
               output: { as: '{ outcome: "cold again" }' }
           - people:
               do:
@@ -46,7 +58,7 @@ do:
                         - askFacility:
                             call: human.task
                             with:
-                              to: 'role:facility'
+                              to: ${ "role:" + $settings.facility_staff }
                               title: '${ $context.room + (if $context.lost then " does not report its temperature." else " is too warm." end) + " Measure by hand, close the door, check the cooling." }'
                               form: { type: object, required: [ cold ], properties: { cold: { type: boolean, title: The room is cold and stays cold } } }
                             output: { as: '{ outcome: (if .answers.cold then "checked by hand" else "warm" end) }' }
@@ -61,7 +73,7 @@ do:
                     try:
                       - allocate:
                           call: resource.allocate
-                          with: { pool: spare-cold-rooms, queue: none }
+                          with: { pool: '${ $settings.spare_rooms }', queue: none }
                     catch:
                       do:
                         - noRoom:
@@ -69,7 +81,7 @@ do:
                 - move:
                     call: human.task
                     with:
-                      to: 'role:stores'
+                      to: ${ "role:" + $settings.stores_staff }
                       title: ${ "Move the goods from " + $context.room + " to " + .unit }
                       checklist: [ everything moved, temperature of the goods measured ]
                     output: { as: '{ outcome: "moved" }' }
@@ -77,7 +89,7 @@ do:
   - judge:
       call: human.approval
       with:
-        to: 'role:quality'
+        to: ${ "role:" + $settings.quality_staff }
         question: '${ "The cold chain of " + $context.room + " was interrupted: " + $context.outcome + ". Release the goods?" }'
         choices: [ release, reject ]
   - decide:
@@ -87,7 +99,7 @@ do:
   - quarantine:
       call: human.task
       with:
-        to: 'role:stores'
+        to: ${ "role:" + $settings.stores_staff }
         title: ${ "Put the goods from " + $context.room + " into quarantine." }
       output: { as: '{ choice: "reject" }' }
   - record:

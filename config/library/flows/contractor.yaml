@@ -5,22 +5,31 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: contractor
-  version: '1.0.0'
+  version: '2.0.0'
   title: Contractor with a work permit
+  summary: A contractor gets access for the time of a signed work permit.
   metadata:
     spalla/business-key: ${ .permit }
     spalla/singleton: ${ .permit }
+    spalla/settings:
+      required: [ facility_staff, fire_chiefs, reception, guards ]
+      properties:
+        facility_staff: { order: 1, format: role, default: engineer, title: Role of the facility staff }
+        fire_chiefs: { order: 2, format: role, default: guard, title: Role of the fire chiefs }
+        reception: { order: 3, format: role, default: reception, title: Role of the reception }
+        guards: { order: 4, format: role, default: guard, title: Role of the guards }
 input:
   schema:
     document:
       type: object
       required: [ permit, contractor, phone, work, area, from, until, supervisor ]
       properties:
+        site: { type: string, minLength: 1, description: The building }
         permit: { type: string, minLength: 1 }
         contractor: { type: string, minLength: 1, examples: [ carl@contractor.example ] }
         phone: { type: string, minLength: 1 }
         work: { type: string, minLength: 1 }
-        area: { type: string, minLength: 1, examples: [ plant ] }
+        area: { type: string, minLength: 1, examples: [ workshop ] }
         from: { type: string, format: date-time }
         until: { type: string, format: date-time }
         supervisor: { type: string, minLength: 1, examples: [ max@example.com ] }
@@ -56,7 +65,7 @@ do:
             call: human.task
             timeout: { after: { days: 1 } }
             with:
-              to: 'role:facility'
+              to: ${ "role:" + $settings.facility_staff }
               title: ${ "Insurance or safety briefing of " + $context.contractor + " ends before the work. Ask for the certificate, and brief them." }
               form:
                 type: object
@@ -90,7 +99,7 @@ do:
                           call: human.approval
                           timeout: { after: { days: 1 } }
                           with:
-                            to: 'role:fire-chief'
+                            to: ${ "role:" + $settings.fire_chiefs }
                             question: ${ "Sign the permit for hot work in " + $context.area + "? " + $context.work }
                             choices: [ approve, reject ]
         - stopIfRejected:
@@ -150,7 +159,7 @@ do:
                     call: human.task
                     timeout: { after: { hours: 2 } }
                     with:
-                      to: 'role:reception'
+                      to: ${ "role:" + $settings.reception }
                       title: ${ "Print the QR code " + $context.credential.credentialId + " for " + $context.contractor }
               catch:
                 do:
@@ -170,7 +179,13 @@ do:
               output: { as: '{ outcome: "finished" }' }
           # After an evacuation, every work needs a new permit.
           - evacuated:
-              listen: { to: { one: { with: { type: spalla.site.evacuating, source: '${ startswith("/flows/spalla/evacuation/") }' } } } }
+              listen:
+                to:
+                  one:
+                    with:
+                      type: spalla.site.evacuating
+                      source: '${ startswith("/flows/spalla/evacuation/") }'
+                      data: '${ $site == null or .buildings == null or any(.buildings[]; . == $site) }'
               output: { as: '{ outcome: "stopped by an evacuation" }' }
           - overdue:
               do:
@@ -182,7 +197,7 @@ do:
                           call: human.task
                           timeout: { after: { hours: 2 } }
                           with:
-                            to: 'role:guard'
+                            to: ${ "role:" + $settings.guards }
                             title: ${ "The permit " + $context.permit + " has ended. See that the work in " + $context.area + " has stopped, and escort " + $context.contractor + " to the exit." }
                     catch:
                       do:
@@ -206,7 +221,7 @@ do:
             call: human.task
             timeout: { after: { minutes: 30 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: ${ "Hot work ended an hour ago in " + $context.area + ". Look for smoke and embers, also behind walls." }
       catch:
         errors:
@@ -215,7 +230,7 @@ do:
           - fireChief:
               call: human.task
               with:
-                to: 'role:fire-chief'
+                to: ${ "role:" + $settings.fire_chiefs }
                 title: ${ "No guard has checked the place of the hot work in " + $context.area + ". Look for smoke and embers." }
 output:
   as: '{ permit: $context.permit, outcome: ($context.outcome // .outcome) }'

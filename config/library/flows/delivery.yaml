@@ -5,17 +5,28 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: delivery
-  version: '1.0.0'
+  version: '2.0.0'
   title: Announced delivery
+  summary: An announced lorry is recognised at the gate, gets a dock, and is unloaded.
   metadata:
     spalla/business-key: ${ .delivery }
     spalla/singleton: ${ .delivery }
+    spalla/settings:
+      required: [ camera, entry_barrier, docks, stores_staff, guards, managers ]
+      properties:
+        camera: { order: 1, format: device, title: Camera for number plates at the gate }
+        entry_barrier: { order: 2, format: door, title: Barrier at the entrance }
+        docks: { order: 3, format: pool, title: Pool of the docks }
+        stores_staff: { order: 4, format: role, default: reception, title: Role of the staff of the stores }
+        guards: { order: 5, format: role, default: guard, title: Role of the guards }
+        managers: { order: 6, format: role, default: operator, title: Role of the managers }
 input:
   schema:
     document:
       type: object
       required: [ delivery, supplier, plate, driver, from, until ]
       properties:
+        site: { type: string, minLength: 1, description: The building }
         delivery: { type: string, minLength: 1 }
         supplier: { type: string, minLength: 1 }
         plate: { type: string, minLength: 1 }
@@ -34,7 +45,7 @@ do:
               listen:
                 to:
                   one:
-                    with: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera }
+                    with: { type: spalla.device.plate-seen, subject: '${ $settings.camera }' }
                     correlate: { plate: { from: .data.plate, expect: $context.plate } }
               output: { as: '{ choice: "it is here" }' }
           - notSeen:
@@ -48,7 +59,7 @@ do:
                           call: human.approval
                           timeout: { after: { hours: 12 } }
                           with:
-                            to: 'role:stores'
+                            to: ${ "role:" + $settings.stores_staff }
                             question: ${ "The delivery of " + $context.supplier + " with " + $context.plate + " was not seen at the gate. Where is it?" }
                             choices: [ it is here, it does not come ]
                     catch:
@@ -70,7 +81,7 @@ do:
         - allocate:
             call: resource.allocate
             timeout: { after: { minutes: 45 } }
-            with: { pool: goods-docks, queue: fifo }
+            with: { pool: '${ $settings.docks }', queue: fifo }
       catch:
         errors:
           with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
@@ -81,7 +92,7 @@ do:
                     call: human.approval
                     timeout: { after: { minutes: 15 } }
                     with:
-                      to: 'role:stores'
+                      to: ${ "role:" + $settings.stores_staff }
                       question: ${ "All docks are in use, and " + $context.plate + " has waited for 45 minutes. Let it wait?" }
                       choices: [ send it away, wait ]
               catch:
@@ -105,7 +116,7 @@ do:
       try:
         - raise:
             call: device.command
-            with: { target: plant/goods-barrier-in, command: open, ack: { within: PT5S } }
+            with: { target: '${ $settings.entry_barrier }', command: open, ack: { within: PT5S } }
             output: { as: '{ opened: true }' }
       catch:
         as: problem
@@ -121,7 +132,7 @@ do:
           - askGuard:
               call: human.task
               with:
-                to: 'role:guard'
+                to: ${ "role:" + $settings.guards }
                 title: ${ "The barrier at the goods gate does not open for " + $context.plate + ". Open it by hand." }
               output: { as: '{ opened: true }' }
   - admitted:
@@ -130,7 +141,7 @@ do:
         - denied: { then: denied }
   - denied:
       call: resource.release
-      with: { pool: goods-docks }
+      with: { pool: '${ $settings.docks }' }
       output: { as: '{ outcome: "not allowed now" }' }
       then: informDriver
 
@@ -140,7 +151,7 @@ do:
             call: human.task
             timeout: { after: { hours: 4 } }
             with:
-              to: 'role:stores'
+              to: ${ "role:" + $settings.stores_staff }
               title: ${ "Unload " + $context.plate + " of " + $context.supplier + " at dock " + $context.dock }
               checklist: [ seal intact, quantity counted, temperature correct ]
               form:
@@ -157,13 +168,13 @@ do:
           - askManager:
               call: human.task
               with:
-                to: 'role:facility-manager'
+                to: ${ "role:" + $settings.managers }
                 title: ${ $context.plate + " has been at dock " + $context.dock + " for four hours. Find out why, and let it leave." }
               output: { as: '{ outcome: "not unloaded" }' }
       export: { as: '$context + .' }
   - freeDock:
       call: resource.release
-      with: { pool: goods-docks }
+      with: { pool: '${ $settings.docks }' }
   - record:
       try:
         - append:
@@ -191,7 +202,7 @@ do:
           - tellAtGate:
               call: human.task
               with:
-                to: 'role:guard'
+                to: ${ "role:" + $settings.guards }
                 title: ${ "Tell the driver of " + $context.plate + " to come back another time." }
       output: { as: '{ outcome: $input.outcome }' }
 output:

@@ -4,8 +4,9 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: employee-change
-  version: '1.0.0'
+  version: '1.0.1'
   title: An employee moves, leaves or has lost the badge
+  summary: Reports to the flow for employees that somebody moves, leaves or has lost the badge.
   metadata:
     spalla/business-key: ${ .person }
 input:

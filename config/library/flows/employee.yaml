@@ -6,13 +6,27 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: employee
-  version: '1.0.0'
+  version: '2.0.0'
   title: Employee, from the first day to the last
+  summary: The badge and the access of an employee follow the department, and end on the last day.
   metadata:
     spalla/business-key: ${ .person }
     spalla/singleton: ${ .person }
     # An employee who leaves must not keep access because the flow was busy with something else.
     spalla/event-ttl: PT24H
+    spalla/settings:
+      required: [ areas, reception, hr_staff, guards ]
+      properties:
+        areas: { order: 1, type: array, uniqueItems: true, items: { format: area }, title: Areas for every employee }
+        department_areas:
+          { order: 2, type: array, uniqueItems: true, items: { type: string, pattern: '^[^=]+=[^=]+$' }, title: More areas for departments,
+            description: 'Write DEPARTMENT=AREA, for example production=workshop.' }
+        tickets:
+          { order: 3, format: connection, default: tickets, title: Ticketing system,
+            description: The flow also works without it. }
+        reception: { order: 4, format: role, default: reception, title: Role of the reception }
+        hr_staff: { order: 5, format: role, default: operator, title: Role of human resources }
+        guards: { order: 6, format: role, default: guard, title: Role of the guards }
 input:
   schema:
     document:
@@ -22,7 +36,7 @@ input:
         person: { type: string, minLength: 1, examples: [ anna@example.com ] }
         department: { type: string, minLength: 1, examples: [ production ] }
         manager: { type: string, minLength: 1, examples: [ max@example.com ] }
-        site: { type: string, minLength: 1, examples: [ hq ] }
+        site: { type: string, minLength: 1, examples: [ main-building ] }
         firstDay: { type: string, pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}$', examples: [ '2026-11-23' ] }
 use:
   functions:
@@ -48,10 +62,7 @@ do:
         lastDay: null
         badge: null
         blocked: false
-        # Adapt this to your departments and areas.
-        areas: { office: [ main-entrance ], production: [ main-entrance, plant ], logistics: [ main-entrance, depot ] }
       export: { as: . }
-  # Without a ticketing system, remove this task and `closeAccounts`.
   - orderEquipment:
       try:
         - create:
@@ -69,7 +80,7 @@ do:
           - checkIdentity:
               call: human.task
               with:
-                to: 'role:reception'
+                to: ${ "role:" + $settings.reception }
                 title: ${ "First day of " + $context.person + " on " + $context.firstDay + ". Check an identity document and take the photo for the badge." }
                 form: { type: object, required: [ samePerson ], properties: { samePerson: { type: boolean, title: This is the right person } } }
               output: { as: '{ next: (if .answers.samePerson then "badge" else "wrong person" end) }' }
@@ -100,7 +111,7 @@ do:
         - send:
             call: notify.send
             with:
-              to: 'role:hr'
+              to: ${ "role:" + $settings.hr_staff }
               template: wrong-person
               data: '${ { person: $context.person, text: ("Somebody else came on the first day of " + $context.person + ".") } }'
       catch:
@@ -124,7 +135,11 @@ do:
         retry: { delay: { seconds: 2 }, limit: { attempt: { count: 3 } } }
       export: { as: '$context + { previous: (if $context.blocked then null else $context.badge end), badge: .credentialId, issuedAt: $task.startedAt.epoch.seconds, blocked: false, printed: false }' }
   - giveAccess:
-      for: { each: area, in: 'if $context.blocked then [] else $context.areas[$context.department] // ["main-entrance"] end' }
+      for:
+        each: area
+        in: >-
+          if $context.blocked then [] else
+          $settings.areas + [ $settings.department_areas[]? | split("=") | select(.[0] == $context.department) | .[1] ] | unique end
       do:
         - grant:
             call: access.grant
@@ -160,7 +175,7 @@ do:
                 - print:
                     call: human.task
                     with:
-                      to: 'role:reception'
+                      to: ${ "role:" + $settings.reception }
                       title: ${ "Print the badge " + $context.badge + " and give it to " + $context.person }
                     export: { as: '$context + { printed: true }' }
                     output: { as: '{ change: "printed" }' }
@@ -185,7 +200,7 @@ do:
                         - askHr:
                             call: human.approval
                             with:
-                              to: 'role:hr'
+                              to: ${ "role:" + $settings.hr_staff }
                               question: ${ "The manager did not answer. Does " + $context.person + " still work here?" }
                               choices: [ no, yes ]
                     output: { as: '{ change: (if .choice == "yes" then "badge-needed" else "leaves" end) }' }
@@ -262,7 +277,7 @@ do:
             call: human.task
             timeout: { after: { hours: 1 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: ${ $context.person + " is in the building without a valid badge. Escort them to the exit." }
       catch:
         do:
@@ -285,7 +300,7 @@ do:
           - askHrForReturns:
               call: human.task
               with:
-                to: 'role:hr'
+                to: ${ "role:" + $settings.hr_staff }
                 title: ${ "The manager did not confirm what " + $context.person + " has returned. Ask for it." }
 output:
   as: '{ person: $context.person, outcome: (.outcome // "left") }'

@@ -4,19 +4,28 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: guard-tour
-  version: '1.0.0'
+  version: '2.0.0'
   title: Guard tour
+  summary: A guard walks from checkpoint to checkpoint, and help is sent if they do not answer.
   metadata:
-    spalla/time-zone: hq
+    spalla/scope: site
     spalla/singleton: '"tour"'
     # A tag from an earlier tour does not count.
     spalla/event-ttl: PT0S
+    spalla/settings:
+      required: [ checkpoints, starts, guards, managers, facility_staff, operators ]
+      properties:
+        checkpoints: { order: 1, type: array, uniqueItems: true, items: { format: device }, title: Checkpoints }
+        starts: { order: 2, type: array, uniqueItems: true, items: { format: time }, default: [ '22:00' ], title: When a tour starts }
+        guards: { order: 3, format: role, default: guard, title: Role of the guards }
+        managers: { order: 4, format: role, default: operator, title: Role of the managers }
+        facility_staff: { order: 5, format: role, default: engineer, title: Role of the facility staff }
+        operators: { order: 6, format: role, default: operator, title: Role of the operators }
 schedule:
-  cron: '0 22 * * *'
+  cron: ${ $settings.starts }
 do:
   - plan:
-      # Adapt this to your checkpoints.
-      set: { missing: [ hq/checkpoint-gate, hq/checkpoint-roof, hq/checkpoint-cellar ], last: the start }
+      set: { missing: '${ $settings.checkpoints }', last: the start }
       export: { as: . }
   - start:
       try:
@@ -24,7 +33,7 @@ do:
             call: human.task
             timeout: { after: { minutes: 20 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: Start the tour
               checklist: [ radio and torch work, keys taken ]
             output: { as: '{ guard: .by }' }
@@ -42,7 +51,7 @@ do:
   - findGuard:
       call: human.task
       with:
-        to: 'role:facility-manager'
+        to: ${ "role:" + $settings.managers }
         title: No guard has started the tour. Find out whether the guards are OK, and send a replacement.
       output: { as: '{ outcome: "not started" }' }
       then: end
@@ -53,10 +62,10 @@ do:
             listen:
               to:
                 one:
-                  with: { type: spalla.device.checkpoint, source: '${ test("^/sites/hq/devices/checkpoint-") }' }
+                  with: { type: spalla.device.checkpoint, subject: '${ IN($settings.checkpoints[]?) }' }
               read: envelope
             timeout: { after: { minutes: 15 } }
-            output: { as: '{ reached: (.[0].source | split("/") | .[2] + "/" + .[4]) }' }
+            output: { as: '{ reached: .[0].subject }' }
       catch:
         errors:
           with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
@@ -89,7 +98,7 @@ do:
   - repairCheckpoint:
       call: human.task
       with:
-        to: 'role:facility'
+        to: ${ "role:" + $settings.facility_staff }
         title: '${ "A checkpoint of the guard tour does not work. Not reached: " + ($context.missing | join(", ")) }'
       output: { as: '{ outcome: "incomplete" }' }
       then: end
@@ -101,7 +110,7 @@ do:
                 - send:
                     call: notify.send
                     with:
-                      to: 'role:operator'
+                      to: ${ "role:" + $settings.operators }
                       template: guard-needs-help
                       data: '${ { guard: $context.guard, last: $context.last, text: ($context.guard + " needs help or does not answer. Last checkpoint: " + $context.last) } }'
               catch:
@@ -112,7 +121,7 @@ do:
           - look:
               call: human.task
               with:
-                to: 'role:guard'
+                to: ${ "role:" + $settings.guards }
                 title: ${ "Find " + $context.guard + ", who needs help or does not answer. The last checkpoint was " + $context.last }
                 checklist: [ do not go alone, emergency call made if necessary ]
       output: { as: '{ outcome: "help was sent" }' }

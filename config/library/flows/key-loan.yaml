@@ -4,17 +4,25 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: key-loan
-  version: '1.0.0'
+  version: '2.0.0'
   title: A key or an asset is lent
+  summary: Reception lends a key or a laptop, and takes it back.
   metadata:
     spalla/business-key: ${ .person }
+    spalla/settings:
+      required: [ reception, guards, facility_staff ]
+      properties:
+        reception: { order: 1, format: role, default: reception, title: Role of the reception }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
+        facility_staff: { order: 3, format: role, default: engineer, title: Role of the facility staff }
 input:
   schema:
     document:
       type: object
       required: [ asset, person, until ]
       properties:
-        asset: { type: string, minLength: 1, examples: [ key-server-room ] }
+        site: { type: string, minLength: 1, description: The building }
+        asset: { type: string, minLength: 1, examples: [ master-keys ] }
         person: { type: string, minLength: 1, examples: [ anna@example.com ] }
         until: { type: string, format: date-time }
 do:
@@ -59,7 +67,7 @@ do:
             call: human.task
             timeout: { after: { hours: 2 } }
             with:
-              to: 'role:reception'
+              to: ${ "role:" + $settings.reception }
               title: ${ "Give " + $context.unit + " of " + $context.asset + " to " + $context.person + ". Compare the photo on the badge." }
               form: { type: object, required: [ samePerson ], properties: { samePerson: { type: boolean, title: This is the right person } } }
             output: { as: '{ outcome: (if .answers.samePerson then "lent" else "wrong person" end) }' }
@@ -80,7 +88,7 @@ do:
             call: human.task
             timeout: { after: { minutes: 30 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: ${ "Somebody asked for " + $context.asset + " in the name of " + $context.person + ". Go to the reception." }
       catch:
         do:
@@ -97,7 +105,7 @@ do:
           - takeBack:
               call: human.task
               with:
-                to: 'role:reception'
+                to: ${ "role:" + $settings.reception }
                 title: ${ "Take back " + $context.unit + " of " + $context.asset + " from " + $context.person }
                 form: { type: object, required: [ condition ], properties: { condition: { type: string, enum: [ complete, damaged, lost ] } } }
               output: { as: '{ condition: .answers.condition }' }
@@ -123,7 +131,7 @@ do:
                 - search:
                     call: human.approval
                     with:
-                      to: 'role:guard'
+                      to: ${ "role:" + $settings.guards }
                       question: ${ $context.unit + " of " + $context.asset + " is overdue. Ask " + $context.person + " for it." }
                       choices: [ complete, damaged, lost ]
                     output: { as: '{ condition: .choice }' }
@@ -138,7 +146,7 @@ do:
   - replace:
       call: human.task
       with:
-        to: 'role:facility'
+        to: ${ "role:" + $settings.facility_staff }
         title: '${ $context.unit + " of " + $context.asset + " is " + .condition + ". Replace it. If a key is lost, change the lock." }'
       output: { as: '{ outcome: ("replaced, because it was " + $input.condition) }' }
 output:

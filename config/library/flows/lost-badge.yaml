@@ -5,17 +5,27 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: lost-badge
-  version: '1.0.0'
+  version: '2.0.0'
   title: Lost badge
+  summary: A lost badge is blocked at once, and its owner gets a badge for the day.
   metadata:
     spalla/business-key: ${ .person }
     spalla/singleton: ${ .credential }
+    spalla/settings:
+      required: [ reception, guards ]
+      properties:
+        areas:
+          { order: 1, type: array, uniqueItems: true, items: { format: area }, title: Areas that the badge for the day opens,
+            description: 'Without a choice, there is no badge for the day.' }
+        reception: { order: 2, format: role, default: reception, title: Role of the reception }
+        guards: { order: 3, format: role, default: guard, title: Role of the guards }
 input:
   schema:
     document:
       type: object
       required: [ person, credential ]
       properties:
+        site: { type: string, minLength: 1, description: The building }
         person: { type: string, minLength: 1, examples: [ anna@example.com ] }
         credential: { type: string, minLength: 1 }
 do:
@@ -39,7 +49,7 @@ do:
             call: human.approval
             timeout: { after: { hours: 1 } }
             with:
-              to: 'role:reception'
+              to: ${ "role:" + $settings.reception }
               question: ${ "The badge of " + $context.person + " is blocked. Is this person in front of you, and does the photo match?" }
               choices: [ badge for today, wrong person, not here ]
       catch:
@@ -59,7 +69,7 @@ do:
   - callGuard:
       call: human.task
       with:
-        to: 'role:guard'
+        to: ${ "role:" + $settings.guards }
         title: ${ "Somebody asks for a badge of " + $context.person + ". Go to the reception." }
         checklist: [ identity checked, the owner of the badge called ]
       output: { as: '{ outcome: "wrong person" }' }
@@ -73,6 +83,10 @@ do:
             type: employee.changed
             subject: ${ $context.person }
             data: '${ { person: $context.person, change: "badge-needed" } }'
+  - hasDayBadge:
+      switch:
+        - none: { when: '($settings.areas // []) == []', then: today }
+        - some: { then: dayBadge }
   - dayBadge:
       try:
         - issue:
@@ -85,8 +99,11 @@ do:
         retry: { delay: { seconds: 2 }, limit: { attempt: { count: 3 } } }
       export: { as: '$context + { dayBadge: . }' }
   - dayAccess:
-      call: access.grant
-      with: { credential: '${ $context.dayBadge.credentialId }', area: main-entrance }
+      for: { each: area, in: $settings.areas }
+      do:
+        - grant:
+            call: access.grant
+            with: { credential: '${ $context.dayBadge.credentialId }', area: '${ $area }' }
   - handOver:
       try:
         - send:
@@ -103,7 +120,7 @@ do:
                     call: human.task
                     timeout: { after: { hours: 1 } }
                     with:
-                      to: 'role:reception'
+                      to: ${ "role:" + $settings.reception }
                       title: ${ "The day badge could not be sent to " + $context.person + ". Print the QR code of " + $context.dayBadge.credentialId }
               catch:
                 do:
@@ -132,7 +149,7 @@ do:
                           call: human.task
                           timeout: { after: { minutes: 15 } }
                           with:
-                            to: 'role:guard'
+                            to: ${ "role:" + $settings.guards }
                             title: ${ "Somebody uses the lost badge of " + $context.person + ". See who it is, and take the badge." }
                     catch:
                       do:

@@ -1,19 +1,37 @@
 # A machine vibrates too much for ten minutes: a ticket is opened, an engineer repairs the machine, the sensor must confirm the repair, and the
-# ticket is closed. After three repairs without success, or if no one takes the work, a manager decides. To use other limits, change `7.1` and
-# `4.5` (mm/s). Without a ticketing system, remove the tasks `openTicket` and `closeTicket`.
+# ticket is closed. After three repairs without success, or if no one takes the work, a manager decides.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: maintenance
-  version: '1.0.0'
+  version: '2.0.0'
   title: Maintenance, from the sensor to the closed ticket
+  summary: A machine that vibrates too much is repaired, and its sensor must confirm the repair.
   metadata:
     spalla/business-key: ${ .[0].source }
     spalla/singleton: ${ .[0].source }
+    spalla/settings:
+      required: [ limit, repaired, engineers, stores_staff, managers ]
+      properties:
+        limit: { order: 1, type: number, minimum: 0, default: 7.1, title: 'Vibration that needs a repair, in mm/s' }
+        repaired: { order: 2, type: number, minimum: 0, default: 4.5, title: 'Vibration that confirms a repair, in mm/s' }
+        sensors:
+          { order: 3, type: array, uniqueItems: true, items: { format: device }, title: Sensors,
+            description: 'Without a choice, all sensors are watched.' }
+        tickets:
+          { order: 4, format: connection, default: tickets, title: Ticketing system,
+            description: The flow also works without it. }
+        engineers: { order: 5, format: role, default: engineer, title: Role of the engineers }
+        stores_staff: { order: 6, format: role, default: reception, title: Role of the staff of the stores }
+        managers: { order: 7, format: role, default: operator, title: Role of the managers }
 schedule:
   on:
     one:
-      with: { type: spalla.changed.vibration, data: '${ .value > 7.1 }', lasted: PT10M }
+      with:
+        type: spalla.changed.vibration
+        subject: '${ ($settings.sensors // []) as $chosen | $chosen == [] or IN($chosen[]) }'
+        data: '${ .value > $settings.limit }'
+        lasted: PT10M
 do:
   - remember:
       set: '${ { source: $workflow.input[0].source, machine: $workflow.input[0].data.device, value: $workflow.input[0].data.value, repairs: 0 } }'
@@ -38,7 +56,7 @@ do:
             call: human.task
             timeout: { after: { hours: 4 } }
             with:
-              to: 'role:engineer'
+              to: ${ "role:" + $settings.engineers }
               title: '${ "Vibration of " + ($context.value | tostring) + " mm/s at " + $context.machine + ". Check the machine." }'
               checklist: [ switched off and locked against restart, bearings and fixing checked, lock removed and machine running ]
               form: { type: object, required: [ result ], properties: { result: { type: string, enum: [ repaired, needs a part ] } } }
@@ -57,7 +75,7 @@ do:
   - orderPart:
       call: human.task
       with:
-        to: 'role:stores'
+        to: ${ "role:" + $settings.stores_staff }
         title: ${ "Order the part for " + $context.machine + ", and confirm when it is here." }
       then: repair
   - confirm:
@@ -66,7 +84,7 @@ do:
             listen:
               to:
                 one:
-                  with: { type: spalla.changed.vibration, source: '${ $context.source }', data: '${ .value < 4.5 }', lasted: PT30M }
+                  with: { type: spalla.changed.vibration, source: '${ $context.source }', data: '${ .value < $settings.repaired }', lasted: PT30M }
             timeout: { after: { hours: 2 } }
             output: { as: '{ confirmed: true }' }
       catch:
@@ -94,7 +112,7 @@ do:
           - closeByHand:
               call: human.task
               with:
-                to: 'role:engineer'
+                to: ${ "role:" + $settings.engineers }
                 title: ${ "Close the ticket " + $context.ticket + " by hand. " + $context.machine + " is repaired." }
   - repaired:
       set: { outcome: repaired }
@@ -102,7 +120,7 @@ do:
   - askManager:
       call: human.approval
       with:
-        to: 'role:facility-manager'
+        to: ${ "role:" + $settings.managers }
         question: '${ $context.machine + " still vibrates too much, or no engineer has answered. Repairs so far: " + ($context.repairs | tostring) + ". What now?" }'
         choices: [ take it out of service, try again ]
   - decide:

@@ -4,17 +4,25 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: material-pass
-  version: '1.0.0'
+  version: '2.0.0'
   title: Material leaves the building
+  summary: A manager allows that material leaves the building, and a guard checks it at the gate.
   metadata:
     spalla/business-key: ${ .pass }
     spalla/singleton: ${ .pass }
+    spalla/settings:
+      required: [ managers, guards, stores_staff ]
+      properties:
+        managers: { order: 1, format: role, default: operator, title: Role of the managers }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
+        stores_staff: { order: 3, format: role, default: reception, title: Role of the staff of the stores }
 input:
   schema:
     document:
       type: object
       required: [ pass, carrier, material ]
       properties:
+        site: { type: string, minLength: 1, description: The building }
         pass: { type: string, minLength: 1 }
         carrier: { type: string, minLength: 1, examples: [ anna@example.com ] }
         material: { type: string, minLength: 1, description: 'What, how many, and serial numbers' }
@@ -29,7 +37,7 @@ do:
             call: human.approval
             timeout: { after: { days: 1 } }
             with:
-              to: 'role:facility-manager'
+              to: ${ "role:" + $settings.managers }
               question: ${ "May " + $context.carrier + " take this out of the building? " + $context.material }
               choices: [ approve, reject ]
       catch:
@@ -51,7 +59,7 @@ do:
             call: human.task
             timeout: { after: { days: 2 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: ${ $context.carrier + " leaves with material. Check it against the pass. " + $context.material }
               form: { type: object, required: [ matches ], properties: { matches: { type: boolean, title: Material and person match the pass } } }
             output: { as: '{ outcome: (if .answers.matches then "taken out" else "kept at the gate" end) }' }
@@ -70,7 +78,7 @@ do:
   - fetchMaterial:
       call: human.task
       with:
-        to: 'role:stores'
+        to: ${ "role:" + $settings.stores_staff }
         title: ${ "Fetch material that did not match the pass " + $context.pass + " from the gate, and find out whose it is." }
       then: end
 
@@ -81,7 +89,7 @@ do:
           - returned:
               call: human.task
               with:
-                to: 'role:stores'
+                to: ${ "role:" + $settings.stores_staff }
                 title: ${ "Take back from " + $context.carrier + ". " + $context.material }
                 form: { type: object, required: [ complete ], properties: { complete: { type: boolean, title: Everything is back and works } } }
               output: { as: '{ outcome: (if .answers.complete then "returned" else "incomplete" end) }' }
@@ -117,7 +125,7 @@ do:
   - askWhatNow:
       call: human.approval
       with:
-        to: 'role:facility-manager'
+        to: ${ "role:" + $settings.managers }
         question: '${ "Material of the pass " + $context.pass + " is " + .outcome + ". What now? " + $context.material }'
         choices: [ write it off, four more weeks ]
   - whatNow:

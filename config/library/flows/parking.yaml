@@ -4,17 +4,27 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: parking
-  version: '1.0.0'
+  version: '2.0.0'
   title: Car at the entrance of the car park
+  summary: The barrier of the car park opens for cars with a permit while there is a free spot.
   metadata:
     spalla/business-key: ${ .[0].data.plate }
     spalla/singleton: ${ .[0].data.plate }
     # Cameras report the same car several times.
     spalla/event-ttl: PT0S
+    spalla/settings:
+      required: [ entry_camera, exit_camera, entry_barrier, spots, reception, guards ]
+      properties:
+        entry_camera: { order: 1, format: device, title: Camera at the entrance }
+        exit_camera: { order: 2, format: device, title: Camera at the exit }
+        entry_barrier: { order: 3, format: door, title: Barrier at the entrance }
+        spots: { order: 4, format: pool, title: Pool of the parking spots }
+        reception: { order: 5, format: role, default: reception, title: Role of the reception }
+        guards: { order: 6, format: role, default: guard, title: Role of the guards }
 schedule:
   on:
     one:
-      with: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in }
+      with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }
 do:
   - remember:
       set: '${ { plate: $workflow.input[0].data.plate } }'
@@ -40,7 +50,7 @@ do:
             call: human.approval
             timeout: { after: { minutes: 3 } }
             with:
-              to: 'role:reception'
+              to: ${ "role:" + $settings.reception }
               question: ${ "There is no permit for " + $context.plate + ", which waits at the car park. Ask the driver." }
               choices: [ let in, refuse ]
       catch:
@@ -60,7 +70,7 @@ do:
       try:
         - allocate:
             call: resource.allocate
-            with: { pool: car-park, queue: none }
+            with: { pool: '${ $settings.spots }', queue: none }
             output: { as: '{ spot: .unit }' }
       catch:
         do:
@@ -76,7 +86,7 @@ do:
         - tellReception:
             call: notify.send
             with:
-              to: 'role:reception'
+              to: ${ "role:" + $settings.reception }
               template: car-park-full
               data: '${ { plate: $context.plate, text: ("The car park is full. " + $context.plate + " waits at the barrier.") } }'
       catch:
@@ -92,7 +102,7 @@ do:
       try:
         - open:
             call: device.command
-            with: { target: hq/parking-barrier, command: open, ack: { within: PT5S } }
+            with: { target: '${ $settings.entry_barrier }', command: open, ack: { within: PT5S } }
       catch:
         do:
           - openByHand:
@@ -101,7 +111,7 @@ do:
                     call: human.task
                     timeout: { after: { minutes: 15 } }
                     with:
-                      to: 'role:guard'
+                      to: ${ "role:" + $settings.guards }
                       title: ${ "The barrier of the car park does not open for " + $context.plate + ". Open it by hand." }
               catch:
                 do:
@@ -116,7 +126,7 @@ do:
               listen:
                 to:
                   one:
-                    with: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-out }
+                    with: { type: spalla.device.plate-seen, subject: '${ $settings.exit_camera }' }
                     correlate: { plate: { from: .data.plate, expect: $context.plate } }
               output: { as: '{ next: "left" }' }
           # The camera at the exit has missed the car, and now it comes again.
@@ -128,7 +138,7 @@ do:
                     listen:
                       to:
                         one:
-                          with: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in }
+                          with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }
                           correlate: { plate: { from: .data.plate, expect: $context.plate } }
                     output: { as: '{ next: "open" }' }
           - longStay:
@@ -138,7 +148,7 @@ do:
                 - look:
                     call: human.approval
                     with:
-                      to: 'role:guard'
+                      to: ${ "role:" + $settings.guards }
                       question: ${ $context.plate + " has been on spot " + $context.spot + " for three days. Is it still there?" }
                       choices: [ it has left, it may stay ]
                     output: { as: '{ next: (if .choice == "it may stay" then "stay" else "left" end) }' }

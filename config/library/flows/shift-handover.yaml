@@ -4,12 +4,21 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: shift-handover
-  version: '1.0.0'
+  version: '2.0.0'
   title: Handover between two shifts
+  summary: A guard writes down what is open, and the next guard takes over.
   metadata:
-    spalla/time-zone: hq
+    spalla/scope: site
+    spalla/settings:
+      required: [ starts, guards, managers ]
+      properties:
+        starts:
+          { order: 1, type: array, uniqueItems: true, items: { format: time }, default: [ '05:45', '13:45', '21:45' ], title: When a handover starts,
+            description: A quarter of an hour before the end of each shift. }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
+        managers: { order: 3, format: role, default: operator, title: Role of the managers }
 schedule:
-  cron: '45 5,13,21 * * *'
+  cron: ${ $settings.starts }
 do:
   - write:
       try:
@@ -17,7 +26,7 @@ do:
             call: human.task
             timeout: { after: { minutes: 30 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               title: Hand over the shift
               checklist: [ keys counted, radios charging, alarms and open doors checked, visitors still inside checked ]
               form:
@@ -40,7 +49,7 @@ do:
             call: human.approval
             timeout: { after: { minutes: 30 } }
             with:
-              to: 'role:guard'
+              to: ${ "role:" + $settings.guards }
               question: '${ "Take over the shift? " + (if $context.complete then "Keys and radios are complete." else "Keys or radios are missing." end) + " Open: " + $context.open }'
               choices: [ take over, ask a question ]
       catch:
@@ -77,7 +86,7 @@ do:
   - findReplacement:
       call: human.task
       with:
-        to: 'role:facility-manager'
+        to: ${ "role:" + $settings.managers }
         title: No other guard has taken over the shift. The last shift stays until you have found somebody.
       output: { as: '{ by }' }
   - remember:
@@ -87,7 +96,7 @@ do:
       try:
         - append:
             call: sheet.appendRow
-            with: { workbook: shift-log, values: '${ { day: $local.date, time: $local.time, from: $context.from, to: $context.to, complete: $context.complete, open: $context.open } }' }
+            with: { workbook: shift-log, values: '${ { building: $site, day: $local.date, time: $local.time, from: $context.from, to: $context.to, complete: $context.complete, open: $context.open } }' }
       catch:
         do:
           - noteMissingRow:

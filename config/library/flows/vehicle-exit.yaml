@@ -4,8 +4,9 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: vehicle-exit
-  version: '1.0.0'
+  version: '2.0.0'
   title: Vehicle at an exit
+  summary: The barrier at an exit opens for every vehicle that stands at it.
   metadata:
     # No policy and no lockdown keeps people in.
     spalla/priority: life-safety
@@ -13,13 +14,17 @@ document:
     spalla/singleton: ${ .[0].source }
     # A vehicle that has left must not open the barrier again.
     spalla/event-ttl: PT0S
+    spalla/settings:
+      required: [ barriers, guards ]
+      properties:
+        barriers: { order: 1, type: array, uniqueItems: true, items: { format: door }, title: Barriers at the exits }
+        guards: { order: 2, format: role, default: guard, title: Role of the guards }
 schedule:
   on:
     one:
       with:
         type: spalla.changed.occupied
-        # Adapt this to the names of your exit barriers.
-        source: '${ test("^/sites/[^/]+/devices/[a-z-]+-barrier-out$") }'
+        subject: '${ IN($settings.barriers[]?) }'
         data: '${ .value == true }'
 do:
   - remember:
@@ -63,7 +68,7 @@ do:
   - openByHand:
       call: human.task
       with:
-        to: 'role:guard'
+        to: ${ "role:" + $settings.guards }
         title: ${ "A vehicle cannot leave at " + $context.barrier + ". Go there now, and open the barrier by hand." }
 output:
   as: '{ barrier: $context.barrier, times: $context.times }'

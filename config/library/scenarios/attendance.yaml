@@ -1,7 +1,7 @@
 # Tests of the flow `attendance`.
 scenario: 'An employee comes and leaves: the stay is recorded in local time. Visitors, who have no declared card, are not recorded'
 given:
-  resources: [ ../flows/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/attendance.yaml, ../settings/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, credentialId: c1 } }
   - expect: { running: 0 }
@@ -15,7 +15,7 @@ expect:
 ---
 scenario: 'The exit is missing: a guard looks, and the employee enters the time'
 given:
-  resources: [ ../flows/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/attendance.yaml, ../settings/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, card: '8165538', holder: anna@example.com } }
   - wait: PT14H
@@ -27,7 +27,7 @@ expect:
 ---
 scenario: The employee is still at work and well
 given:
-  resources: [ ../flows/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/attendance.yaml, ../settings/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, card: '8165538', holder: anna@example.com } }
   - wait: PT14H
@@ -38,7 +38,7 @@ expect:
 ---
 scenario: 'No one answers: the end is recorded as unknown'
 given:
-  resources: [ ../flows/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/attendance.yaml, ../settings/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, card: '8165538', holder: anna@example.com } }
   - wait: P4D
@@ -48,7 +48,7 @@ expect:
 ---
 scenario: 'The workbook cannot be written: HR enters the time by hand'
 given:
-  resources: [ ../flows/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/attendance.yaml, ../settings/attendance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.appendRow, error: configuration } ]
 when:
   - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, card: '8165538', holder: anna@example.com } }

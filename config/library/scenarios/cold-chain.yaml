@@ -1,7 +1,7 @@
 # Tests of the flow `cold-chain`.
 scenario: An operator starts it by hand, with the event as input
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: cold-chain, input: [ { type: spalla.changed.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 11 } } ] }
   - person: { who: fay@example.com, complete: { cold: false } }
@@ -14,7 +14,7 @@ expect:
 ---
 scenario: 'The door is closed and the room is cold again: the goods are released'
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 11 } }
   - wait: PT10M
@@ -29,7 +29,7 @@ expect:
 ---
 scenario: 'The cooling does not work: the goods are moved, and then rejected'
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 11 } }
   - wait: PT10M
@@ -45,7 +45,7 @@ expect:
 ---
 scenario: No one looks, and all other rooms are full
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   taken: { spare-cold-rooms: all }
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 11 } }
@@ -55,7 +55,7 @@ expect:
 ---
 scenario: 'The sensor has no connection: its last reading does not count, and somebody measures by hand'
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 4 } }
   - wait: PT10M
@@ -70,7 +70,7 @@ expect:
 ---
 scenario: The sensor is connected again, and the room is cold
 given:
-  resources: [ ../flows/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 4 } }
   - event: { type: spalla.connection.lost, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1 } }

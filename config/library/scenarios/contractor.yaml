@@ -1,7 +1,7 @@
 # Tests of the flow `contractor`.
 scenario: 'Papers are valid and both permits are signed: access until the work is finished, then a fire watch'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
@@ -21,7 +21,7 @@ expect:
 ---
 scenario: 'The insurance has expired: facility asks for a new certificate, and the work can start'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2026-10-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
@@ -36,7 +36,7 @@ expect:
 ---
 scenario: 'There is no workbook, and no one brings the papers: the permit is refused'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, error: configuration } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
@@ -49,7 +49,7 @@ expect:
 ---
 scenario: 'The fire chief refuses the hot work: no access'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
@@ -63,7 +63,7 @@ expect:
 ---
 scenario: 'A policy refuses the credential: the contractor is notified'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }, { function: credential.issue, error: authorization } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
@@ -76,7 +76,7 @@ expect:
 ---
 scenario: 'The permit ends before the work is reported as finished: a guard stops it'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
@@ -90,7 +90,7 @@ expect:
 ---
 scenario: An evacuation ends the permit
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
@@ -104,7 +104,7 @@ expect:
 ---
 scenario: 'No guard looks for smoke after hot work: a fire chief does'
 given:
-  resources: [ ../flows/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }

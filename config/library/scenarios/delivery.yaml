@@ -1,7 +1,8 @@
 # Tests of the flow `delivery`.
 scenario: The lorry is seen, gets a dock, is unloaded and leaves
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
@@ -16,7 +17,8 @@ expect:
 ---
 scenario: 'The goods are refused: the lorry leaves with them'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
@@ -29,7 +31,8 @@ expect:
 ---
 scenario: 'The lorry comes with another number plate: the stores let it in'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
   - wait: PT3H
@@ -39,7 +42,8 @@ expect:
 ---
 scenario: The lorry never comes, and no one answers
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
   - wait: PT15H
@@ -51,7 +55,8 @@ expect:
 ---
 scenario: 'All docks are in use: the stores let the lorry wait, and then send it away'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
   taken: { goods-docks: all }
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
@@ -68,7 +73,8 @@ expect:
 ---
 scenario: 'A policy forbids deliveries at night: the driver is asked to come back'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
   responses: [ { function: device.command, error: authorization }, { function: notify.send, error: communication } ]
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
@@ -81,7 +87,8 @@ expect:
 ---
 scenario: 'The barrier does not respond: a guard opens it by hand, and the opening is not repeated'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
   silent: [ plant/goods-barrier-in ]
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
@@ -97,7 +104,8 @@ expect:
 ---
 scenario: 'No one unloads the lorry: a manager looks after it'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
@@ -111,7 +119,8 @@ expect:
 ---
 scenario: 'All docks are in use, and no one answers: the lorry waits for the next one'
 given:
-  resources: [ ../flows/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
   taken: { goods-docks: all }
 when:
   - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-23T10:00:00Z', until: '2026-11-23T12:00:00Z' } }

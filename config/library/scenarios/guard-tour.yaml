@@ -1,7 +1,8 @@
 # Tests of the flow `guard-tour`.
 scenario: The guard reaches all checkpoints, in any order
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: guard-tour }
   - person: { who: gus@example.com, complete: {} }
@@ -17,7 +18,8 @@ expect:
 ---
 scenario: The tour starts at ten in the evening, local time
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - wait: PT11H59M
   - expect: { running: 0 }
@@ -28,7 +30,8 @@ expect:
 ---
 scenario: No guard starts the tour
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: guard-tour }
   - wait: PT20M
@@ -39,7 +42,8 @@ expect:
 ---
 scenario: The guard needs more time and continues the tour
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: guard-tour }
   - person: { who: gus@example.com, complete: {} }
@@ -52,7 +56,8 @@ expect:
 ---
 scenario: 'The guard does not answer: another guard looks for them'
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: guard-tour }
   - person: { who: gus@example.com, complete: {} }
@@ -67,7 +72,8 @@ expect:
 ---
 scenario: 'A checkpoint does not work: the tour ends, and facility repairs it'
 given:
-  resources: [ ../flows/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/guard-tour.yaml, ../settings/guard-tour.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: guard-tour }
   - person: { who: gus@example.com, complete: {} }

@@ -1,7 +1,7 @@
 # Tests of the flow `key-loan`.
 scenario: A key is lent and returned
 given:
-  resources: [ ../flows/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/key-loan.yaml, ../settings/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: key-loan, input: { asset: key-server-room, person: anna@example.com, until: '2026-11-23T12:00:00Z' } }
   - expect: { leases: { key-server-room: [ S1 ] } }
@@ -14,7 +14,7 @@ expect:
 ---
 scenario: 'All keys are lent: the person is notified after an hour'
 given:
-  resources: [ ../flows/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/key-loan.yaml, ../settings/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   taken: { key-server-room: all }
 when:
   - start: { flow: key-loan, input: { asset: key-server-room, person: anna@example.com, until: '2026-11-23T12:00:00Z' } }
@@ -27,7 +27,7 @@ expect:
 ---
 scenario: 'Somebody else asks for the key: a guard comes, and the key stays'
 given:
-  resources: [ ../flows/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/key-loan.yaml, ../settings/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: key-loan, input: { asset: key-server-room, person: anna@example.com, until: '2026-11-23T12:00:00Z' } }
   - person: { who: rita@example.com, complete: { samePerson: false } }
@@ -39,7 +39,7 @@ expect:
 ---
 scenario: The key is not fetched
 given:
-  resources: [ ../flows/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/key-loan.yaml, ../settings/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: key-loan, input: { asset: key-server-room, person: anna@example.com, until: '2026-11-23T12:00:00Z' } }
   - wait: PT2H
@@ -50,7 +50,7 @@ expect:
 ---
 scenario: 'The key is overdue and lost: it stays reserved until the lock is changed'
 given:
-  resources: [ ../flows/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/key-loan.yaml, ../settings/key-loan.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: key-loan, input: { asset: key-server-room, person: anna@example.com, until: '2026-11-23T12:00:00Z' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }

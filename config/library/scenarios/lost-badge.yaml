@@ -1,7 +1,7 @@
 # Tests of the flow `lost-badge`.
 scenario: 'The lost badge is blocked at once; the owner gets one for the day and a new one'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -18,7 +18,7 @@ expect:
 ---
 scenario: 'Somebody uses the lost badge: the door stays closed, and a guard goes there each time'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: badge for today }
@@ -35,7 +35,7 @@ expect:
 ---
 scenario: 'The wrong person asks for a replacement: a guard comes, and no badge is made'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: wrong person }
@@ -48,7 +48,7 @@ expect:
 ---
 scenario: 'Reception does not answer: the badge stays blocked'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
   - wait: PT1H
@@ -58,7 +58,7 @@ expect:
 ---
 scenario: 'The day badge cannot be sent: reception prints it'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: notify.send, error: communication } ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
@@ -70,7 +70,7 @@ expect:
 ---
 scenario: 'No message can be sent, and reception prints nothing: the flow continues'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: notify.send, error: communication } ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
@@ -81,7 +81,7 @@ expect:
 ---
 scenario: 'The gateway cannot sign the day badge: an operator is asked, and the lost badge stays blocked'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: credential.issue, error: communication } ]
 when:
   - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }

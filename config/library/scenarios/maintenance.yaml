@@ -1,7 +1,7 @@
 # Tests of the flow `maintenance`.
 scenario: An operator starts it by hand, with the event as input
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: maintenance, input: [ { type: spalla.changed.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } } ] }
   - person: { who: emil@example.com, complete: { result: repaired } }
@@ -14,7 +14,7 @@ expect:
 ---
 scenario: The machine is repaired, and the sensor confirms it
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -30,7 +30,7 @@ expect:
 ---
 scenario: 'The ticketing system has no connection: the repair does not wait for it'
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: tickets.create, error: communication } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
@@ -44,7 +44,7 @@ expect:
 ---
 scenario: 'The ticketing system does not respond: the repair starts a minute later, and the ticket is closed by hand'
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: tickets.create, response: { id: '12' }, after: PT50S }, { function: tickets.close, never: true } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
@@ -59,7 +59,7 @@ expect:
 ---
 scenario: A short vibration starts nothing, a long one does
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT5M
@@ -73,7 +73,7 @@ expect:
 ---
 scenario: 'A part is missing: the repair continues when it is here'
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -84,7 +84,7 @@ expect:
 ---
 scenario: 'Three repairs do not help, or the sensor is silent: the manager decides'
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -101,7 +101,7 @@ expect:
 ---
 scenario: 'No engineer answers: the manager lets them try again'
 given:
-  resources: [ ../flows/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT4H10M

@@ -1,7 +1,7 @@
 # Tests of the flow `parking`.
 scenario: A car with a permit gets a spot, which is free again when it leaves
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { holder: anna@example.com } } ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in, data: { plate: B-AB 1 } }
@@ -18,7 +18,7 @@ expect:
 ---
 scenario: 'There is no permit: reception lets the car in'
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in, data: { plate: B-AB 1 } }
   - person: { who: rita@example.com, choose: let in }
@@ -28,7 +28,7 @@ expect:
 ---
 scenario: 'There is no permit and no workbook, and reception does not answer: the barrier stays closed'
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, error: configuration } ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in, data: { plate: B-AB 1 } }
@@ -40,7 +40,7 @@ expect:
 ---
 scenario: The car park is full
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { holder: anna@example.com } } ]
   taken: { car-park: all }
 when:
@@ -53,7 +53,7 @@ expect:
 ---
 scenario: 'The barrier does not respond: a guard opens it by hand, and the opening is not repeated'
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { holder: anna@example.com } } ]
   silent: [ hq/parking-barrier ]
 when:
@@ -66,7 +66,7 @@ expect:
 ---
 scenario: 'The camera at the exit misses the car: it can come in again the next day'
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { holder: anna@example.com } } ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in, data: { plate: B-AB 1 } }
@@ -79,7 +79,7 @@ expect:
 ---
 scenario: 'A car stays for days: a guard looks'
 given:
-  resources: [ ../flows/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/parking.yaml, ../settings/parking.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: sheet.findRow, response: { holder: anna@example.com } } ]
 when:
   - event: { type: spalla.device.plate-seen, source: /sites/hq/devices/parking-camera-in, data: { plate: B-AB 1 } }

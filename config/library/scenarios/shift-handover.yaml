@@ -1,7 +1,8 @@
 # Tests of the flow `shift-handover`.
 scenario: One guard hands over and another takes over
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: shift-handover }
   - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
@@ -14,7 +15,8 @@ expect:
 ---
 scenario: The next shift asks a question first
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: shift-handover }
   - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
@@ -27,7 +29,8 @@ expect:
 ---
 scenario: No one answers the question
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: shift-handover }
   - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
@@ -38,7 +41,8 @@ expect:
 ---
 scenario: 'No one takes over: the last shift stays until the manager has found somebody'
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: shift-handover }
   - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
@@ -50,7 +54,8 @@ expect:
 ---
 scenario: 'The same guard takes over: the manager is asked'
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
 when:
   - start: { flow: shift-handover }
   - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
@@ -60,7 +65,8 @@ expect:
 ---
 scenario: The last shift writes nothing, and the workbook cannot be written
 given:
-  resources: [ ../flows/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: hq
   responses: [ { function: sheet.appendRow, error: configuration } ]
 when:
   - start: { flow: shift-handover }

@@ -1,7 +1,7 @@
 # Tests of the flow `vehicle-exit`.
 scenario: An operator starts it by hand, with the event as input
 given:
-  resources: [ ../flows/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/vehicle-exit.yaml, ../settings/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: vehicle-exit, input: [ { type: spalla.changed.occupied, source: /sites/hq/devices/parking-barrier-out, data: { value: true } } ] }
   - event: { type: spalla.telemetry.occupied, source: /sites/hq/devices/parking-barrier-out, data: { device: hq/parking-barrier-out, value: true } }
@@ -13,7 +13,7 @@ expect:
 ---
 scenario: Every vehicle can leave
 given:
-  resources: [ ../flows/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/vehicle-exit.yaml, ../settings/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.occupied, source: /sites/hq/devices/parking-barrier-out, data: { device: hq/parking-barrier-out, value: true } }
   - expect: { deviceCommands: [ hq/parking-barrier-out open ] }
@@ -25,7 +25,7 @@ expect:
 ---
 scenario: 'The driver is slow: the barrier opens three times, and then a guard comes'
 given:
-  resources: [ ../flows/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/vehicle-exit.yaml, ../settings/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.occupied, source: /sites/hq/devices/parking-barrier-out, data: { device: hq/parking-barrier-out, value: true } }
   - wait: PT3M
@@ -35,7 +35,7 @@ expect:
 ---
 scenario: 'The barrier does not respond: a guard opens it by hand, and the opening is not repeated'
 given:
-  resources: [ ../flows/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/vehicle-exit.yaml, ../settings/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   silent: [ hq/parking-barrier-out ]
 when:
   - event: { type: spalla.telemetry.occupied, source: /sites/hq/devices/parking-barrier-out, data: { device: hq/parking-barrier-out, value: true } }
@@ -47,7 +47,7 @@ expect:
 ---
 scenario: 'The barrier has no connection: no command is sent, and a guard comes'
 given:
-  resources: [ ../flows/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/vehicle-exit.yaml, ../settings/vehicle-exit.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   offline: [ hq/parking-barrier-out ]
 when:
   - event: { type: spalla.telemetry.occupied, source: /sites/hq/devices/parking-barrier-out, data: { device: hq/parking-barrier-out, value: true } }

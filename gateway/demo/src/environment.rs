@@ -44,39 +44,19 @@ const DEVICE_PASSWORD: &str = "demo-device-password";
 /// Buffered device actions.
 const ACTIONS_LEN_MAX: usize = 10_000;
 
-/// The resources that the demo applies: files of `config/`, embedded in the program.
+/// The resources that the demo applies: files of `config/`, embedded in the program. Profiles and flows come from the library.
 const RESOURCES: &[&str] = &[
-    include_str!("../../../config/profiles/door-contact.yaml"),
-    include_str!("../../../config/profiles/fire-panel.yaml"),
-    include_str!("../../../config/profiles/goods-barrier.yaml"),
-    include_str!("../../../config/profiles/id-scanner.yaml"),
-    include_str!("../../../config/profiles/lift.yaml"),
-    include_str!("../../../config/profiles/muster-reader.yaml"),
-    include_str!("../../../config/profiles/parking-barrier.yaml"),
-    include_str!("../../../config/profiles/plate-camera.yaml"),
-    include_str!("../../../config/profiles/qr-reader.yaml"),
-    include_str!("../../../config/profiles/room-lock.yaml"),
-    include_str!("../../../config/profiles/temperature-sensor.yaml"),
-    include_str!("../../../config/profiles/turnstile.yaml"),
-    include_str!("../../../config/profiles/weighbridge.yaml"),
     include_str!("../../../config/sites.yaml"),
     include_str!("../../../config/pools.yaml"),
     include_str!("../../../config/three-buildings/devices.yaml"),
     include_str!("../../../config/areas.yaml"),
     PEOPLE,
     include_str!("../../../config/roles.yaml"),
+    include_str!("../../../config/three-buildings/flow-settings.yaml"),
     include_str!("../../../config/flows/visitor.yaml"),
-    include_str!("../../../config/flows/sensor-limit.yaml"),
-    include_str!("../../../config/flows/goods-gate.yaml"),
-    include_str!("../../../config/flows/evacuate-building.yaml"),
-    include_str!("../../../config/flows/evacuation.yaml"),
-    include_str!("../../../config/site-flows/alarm.yaml"),
-    include_str!("../../../config/site-flows/open-door.yaml"),
-    include_str!("../../../config/site-flows/lockdown.yaml"),
-    include_str!("../../../config/site-flows/end-lockdown.yaml"),
 ];
 /// Resources that are applied after the devices.
-const REFERS_TO_DEVICES: [&str; 2] = ["kind: area", "kind: site"];
+const REFERS_TO_DEVICES: [&str; 3] = ["kind: area", "kind: site", "kind: settings"];
 /// The address of the camera in `config/three-buildings`. The demo has a picture instead.
 const CAMERA: &str = "http://goods-camera.plant.example/still.jpg";
 
@@ -159,11 +139,7 @@ impl Environment {
         let connected =
             connect_devices(&api, &gateways, &devices, &observations, action_tx, &format!("http://{webhook}/camera"), deadline).await?;
         let services = format!("http://{webhook}");
-        for text in [
-            include_str!("../../../config/connectors/scim.yaml"),
-            include_str!("other_systems.yaml"),
-            include_str!("../../../config/library/flows/booked-visit.yaml"),
-        ] {
+        for text in [include_str!("other_systems.yaml"), include_str!("../../../config/library/flows/booked-visit.yaml")] {
             api.apply(&text.replace("ADDRESS", &services), deadline).await?;
         }
         let gateways = Mutex::new(gateways);
@@ -261,7 +237,6 @@ type DeviceWithProfile = (resource::Device, Arc<Profile>);
 
 /// Separates the devices from the resources that must exist before them.
 fn split_resources() -> Result<(Vec<&'static str>, Vec<DeviceWithProfile>)> {
-    let mut profiles = BTreeMap::new();
     let mut devices = Vec::new();
     let mut others = Vec::new();
     for text in RESOURCES {
@@ -273,17 +248,15 @@ fn split_resources() -> Result<(Vec<&'static str>, Vec<DeviceWithProfile>)> {
                 .extend(read.into_iter().filter_map(|resource| if let Resource::Device(device) = resource { Some(device) } else { None }));
             continue;
         }
-        for resource in read {
-            if let Resource::Profile(profile) = resource {
-                profiles.insert(profile.name.clone(), Arc::new(profile));
-            }
-        }
         others.push(*text);
     }
     let devices = devices
         .into_iter()
         .map(|device| {
-            let profile = profiles.get(&device.profile).cloned().with_context(|| format!("profile {} of {}", device.profile, device.id))?;
+            let profile = spalla_library::profile(&device.profile)
+                .cloned()
+                .map(Arc::new)
+                .with_context(|| format!("profile {} of {}", device.profile, device.id))?;
             Ok((device, profile))
         })
         .collect::<Result<_>>()?;

@@ -11,6 +11,7 @@ use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use spalla_library::{self as library, Item, Kind};
 use spalla_shared::engine;
+use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::Resource;
 use utoipa::ToSchema;
 
@@ -86,6 +87,8 @@ pub struct ChangeResult {
     changed: Vec<String>,
     /// Not empty: nothing has changed yet, and the change waits for the votes on these work items.
     pending: Vec<String>,
+    /// What remains to be done.
+    findings: Vec<String>,
     index: u64,
 }
 
@@ -97,7 +100,7 @@ pub struct ChangeResponse {
 impl From<Deployed> for ChangeResponse {
     fn from(Deployed { index, changed, pending }: Deployed) -> Self {
         let (changed, pending) = (changed.iter().map(ToString::to_string).collect(), pending.iter().map(ToString::to_string).collect());
-        Self { data: ChangeResult { changed, pending, index } }
+        Self { data: ChangeResult { changed, pending, findings: Vec::new(), index } }
     }
 }
 
@@ -152,7 +155,22 @@ pub async fn deploy(
     }
     let reason = Reason { text: request.reason.into(), is_emergency: false };
     let deployed = change_control::declare::<ApiError>(&app.group, resources, &principal.actor, &reason, |_| Ok(())).await?;
-    Ok(Json(deployed.into()))
+    let mut response = ChangeResponse::from(deployed);
+    let state = app.group.state().read();
+    response.data.findings.extend(state.current_flow(&name).and_then(|flow| not_set_up(&state, flow)));
+    Ok(Json(response))
+}
+
+/// A finding for a flow that is meant to run, but starts nowhere because required settings have no values.
+pub(super) fn not_set_up(state: &engine::State, flow: &FlowKey) -> Option<String> {
+    let sites = state.site_names();
+    let mut enabled = sites.iter().map(Some).chain([None]).filter(|site| state.is_enabled_at(flow, *site));
+    if enabled.clone().any(|site| state.is_switched_on(flow, site)) {
+        return None;
+    }
+    let missing: Vec<&str> = state.missing_settings(flow, enabled.next()?).into_iter().map(|setting| &*setting.name).collect();
+    let (missing, name) = (missing.join("`, `"), flow.full_name());
+    Some(format!("flow {flow} does not start until `{missing}` is set: `spalla flow settings {name} --site SITE --set NAME=VALUE`"))
 }
 
 /// A flow is tested with the versions of its sub-flows that the library has, so they are updated together.

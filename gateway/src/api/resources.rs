@@ -2,6 +2,7 @@
 
 use super::declarations::{Precondition, differing};
 use super::devices::missing_egress;
+use super::library::not_set_up;
 use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
@@ -127,6 +128,7 @@ pub async fn apply(
         flows.iter().filter_map(|flow| local_time::describe_schedule(&state, state.plans.get(flow)?)).collect()
     };
     findings.extend(missing_egress(&app, &devices));
+    findings.extend(flows.iter().filter_map(|flow| not_set_up(&app.group.state().read(), flow)));
     Ok(Json(json!({ "data": {
         "declared": declared, "changed": deployed.changed, "schedules": schedules, "findings": findings, "secrets": secrets,
         "policies": policies, "pending": deployed.pending,

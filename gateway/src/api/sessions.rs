@@ -162,7 +162,7 @@ pub(super) fn lockdowns(app: &App) -> Vec<Value> {
             let input = instance.raw_input.as_ref().unwrap_or(&instance.input);
             found.push(json!({
                 "site": group.id().site(), "since": instance.started_at.to_rfc3339(), "by": instance.started_by, "reason": input.get("reason"),
-                "until": instance.context.get("until"),
+                "until": instance.context.get("until"), "not_locked": instance.context.get("notLocked"),
             }));
         }
     }

@@ -1,6 +1,7 @@
 //! `spalla library …`: the flows, profiles and connectors that are built into the gateway's program.
 
 use super::client::{Client, encoded};
+use super::device::print_findings;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -56,7 +57,7 @@ async fn item(client: &Client, name: &str) -> Result<Value> {
     Ok(client.get(&format!("/library/{}", encoded(name))).await?["data"].take())
 }
 
-/// `result`: `{changed, pending}`.
+/// `result`: `{changed, pending, findings}`.
 pub fn print_change(result: &Value) {
     let list = |key: &str| result[key].as_array().cloned().unwrap_or_default();
     if !list("pending").is_empty() {
@@ -66,6 +67,7 @@ pub fn print_change(result: &Value) {
         outln!("nothing has changed");
     }
     list("changed").iter().for_each(|name| outln!("changed: {}", cell(name)));
+    print_findings(result);
 }
 
 fn print_list(body: &Value, json: bool) {

@@ -30,8 +30,16 @@ async fn differences(client: Client, Path(name): Path<String>) -> Result<Respons
 
 async fn deploy(client: Client, Path(name): Path<String>) -> Result<Response, PageError> {
     let result = client.post(&format!("/library/{}/deploy", segment(&name)), &json!({})).await?;
-    let next = if is_pending(&result) { "/flows?done=settings-pending" } else { "/flows/library?done=library-updated" };
-    Ok(Redirect::to(next).into_response())
+    let next = match name.split_once('/') {
+        _ if is_pending(&result) => "/flows?done=settings-pending".to_owned(),
+        // The new version of a flow may have new settings.
+        Some((namespace, name)) => {
+            let site = segment(client.get("/whoami").await?["data"]["site"].as_str().unwrap_or_default());
+            format!("/flows/settings/{}/{}?site={site}&done=library-updated", segment(namespace), segment(name))
+        }
+        None => "/flows/library?done=library-updated".to_owned(),
+    };
+    Ok(Redirect::to(&next).into_response())
 }
 
 #[derive(Deserialize)]

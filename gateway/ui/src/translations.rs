@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 pub const LANGUAGES: [(&str, &str); 2] = [("en", "English"), ("de", "Deutsch")];
 
 /// How details of steps begin (see `diagram::describe`), and the name of their message. The first match counts.
-const LINES: [(&str, &str); 24] = [
+const LINES: [(&str, &str); 25] = [
     ("asks ", "asks"),
     ("task for ", "task-for"),
     ("waits for: ", "waits-for"),
@@ -31,6 +31,7 @@ const LINES: [(&str, &str); 24] = [
     ("releases: ", "releases"),
     ("notifies ", "notifies"),
     ("message: ", "message"),
+    ("finds devices", "finds-devices"),
     ("reads ", "reads"),
     ("searches ", "searches"),
     ("adds a row to ", "adds-row"),
@@ -280,6 +281,27 @@ mod tests {
         assert_eq!(words.step_line("de", "“Admit Vera?”"), "“Admit Vera?”");
         for (_, name) in LINES {
             assert!(keys("de").contains(&format!("line-{name}")), "{name}");
+        }
+    }
+
+    #[test]
+    fn every_text_of_a_ready_flow_is_translated() {
+        let mut texts = BTreeSet::new();
+        for item in spalla_library::Kind::Flow.items() {
+            let plan = spalla_shared::flow::check(&item.text()).unwrap().plan;
+            texts.extend([item.title(), item.summary()].map(str::to_owned));
+            for setting in &plan.settings.settings {
+                texts.extend(
+                    [&setting.title, &setting.description]
+                        .into_iter()
+                        .chain(setting.choices.iter().map(|(_, label)| label))
+                        .map(ToString::to_string),
+                );
+            }
+        }
+        for (code, _) in LANGUAGES.into_iter().skip(1) {
+            let missing: Vec<_> = texts.iter().filter(|text| !text.is_empty() && !LIBRARY_TEXTS[code].contains_key(*text)).collect();
+            assert!(missing.is_empty(), "words/library.{code}.json lacks {missing:#?}");
         }
     }
 

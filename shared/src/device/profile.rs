@@ -67,6 +67,23 @@ pub enum CapabilityKind {
 }
 
 impl CapabilityKind {
+    /// The value of `type` in a profile.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Lock => "lock",
+            Self::Switch => "switch",
+            Self::Sensor => "sensor",
+            Self::Counter => "counter",
+            Self::Reader => "reader",
+            Self::Camera => "camera",
+            Self::Barrier => "barrier",
+            Self::Charger => "charger",
+            Self::Tracker => "tracker",
+            Self::Alarm => "alarm",
+            Self::Display => "display",
+        }
+    }
+
     /// Whether a device with this capability can be admitted automatically. Devices that open something or identify people must be
     /// admitted by a person.
     pub fn allows_automatic_admission(self) -> bool {

@@ -17,9 +17,10 @@ use super::{effect_lifecycle, interlock, relay};
 use crate::device::CapabilityKind;
 use crate::event::Event;
 use crate::id::{Actor, DeviceId, EffectId, GroupId, NodeId, SiteId};
+use crate::semantics::DEVICE_SELECTION;
 use crate::time::Timestamp;
 use crate::value::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// A device has been disconnected for too long.
@@ -181,13 +182,18 @@ fn report_connection(context: &mut ApplyContext, device: &DeviceId, kind: &str, 
     ]);
     let profile = context.state.profiles.get(&known.device.profile);
     let is_alarm = profile.is_some_and(|profile| profile.capabilities.iter().any(|capability| capability.kind == CapabilityKind::Alarm));
+    let mut fields = data.as_object().cloned().unwrap_or_default();
+    if context.state.semantics >= DEVICE_SELECTION {
+        let kinds = profile.into_iter().flat_map(|profile| &profile.capabilities).map(|capability| capability.kind.as_str());
+        fields.insert("kinds".into(), Value::array(kinds.collect::<BTreeSet<_>>().into_iter().map(Value::from).collect()));
+    }
     let event = Event {
         id: context.new_id("event").into(),
         source: format!("/sites/{}/devices/{}", device.site(), device.name()).into(),
         kind: kind.into(),
         subject: Some(device.as_str().into()),
         time: context.now,
-        data: data.clone(),
+        data: Value::Object(Arc::new(fields)),
         extensions: BTreeMap::new(),
     };
     let action = if kind == LOST { "device.lost" } else { "device.restored" };

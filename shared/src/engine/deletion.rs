@@ -145,7 +145,10 @@ pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
         }
         ResourceKind::Organisation => state.organisation.take().is_some(),
         ResourceKind::Role => state.roles.remove(name).is_some(),
-        ResourceKind::Settings => state.settings.remove(name).is_some(),
+        ResourceKind::Settings => {
+            schedule::remove_cron_timers(state, context.now);
+            state.settings.remove(name).is_some()
+        }
         ResourceKind::Policy => state.policies.remove(name).is_some(),
         ResourceKind::Webhook => state.webhooks.remove(name).is_some(),
         ResourceKind::Connector => state.connectors.remove(name).is_some(),

@@ -135,7 +135,10 @@ fn declare(context: &mut ApplyContext, resource: &Resource, by: &Actor) -> bool 
             replace(&mut context.state.clients, client.name.clone(), client)
         }
         Resource::Role(role) => replace(&mut context.state.roles, role.name.clone(), role.clone()),
-        Resource::Settings(settings) => replace(&mut context.state.settings, settings.name().into(), settings.clone()),
+        Resource::Settings(settings) => {
+            schedule::remove_cron_timers(context.state, now);
+            replace(&mut context.state.settings, settings.name().into(), settings.clone())
+        }
         Resource::Policy(policy) => replace(&mut context.state.policies, policy.name.clone(), Arc::new(policy.clone())),
         Resource::Pool(pool) => declare_pool(context, pool),
         Resource::Site(site) => {

@@ -10,6 +10,7 @@ pub(super) mod access;
 mod arguments;
 mod connection;
 pub(super) mod device;
+mod device_list;
 mod external;
 mod human;
 mod resource;
@@ -36,13 +37,14 @@ pub enum CallOutcome {
 type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
 
 /// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
-const FUNCTIONS: [(&str, Function); 18] = [
+const FUNCTIONS: [(&str, Function); 19] = [
     ("access.grant", access::grant),
     ("access.revoke", access::revoke_grant),
     ("audit.note", external::note),
     ("credential.issue", access::issue),
     ("credential.revoke", access::revoke),
     ("device.command", device::command),
+    ("device.list", device_list::list),
     ("device.read", device::read),
     ("human.approval", human::approval),
     ("human.task", human::task),

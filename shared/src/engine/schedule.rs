@@ -11,6 +11,7 @@ use crate::flow::plan::{FlowKey, Plan, Schedule};
 use crate::id::Actor;
 use crate::time::Timestamp;
 use crate::time_zone::TimeZoneRules;
+use crate::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -56,6 +57,7 @@ pub(super) fn set_timer(context: &mut ApplyContext, flow: &FlowKey, schedule: Op
             due.map(|due| due.plus((*millis).max(1))).filter(|next| *next > now).or(Some(now.plus((*millis).max(1))))
         }
         Some(Schedule::Cron(text)) => next_of_cron(text, &time_zone_of(context.state, flow), now),
+        Some(Schedule::Daily(setting)) => next_daily(context.state, flow, setting, now),
         Some(Schedule::After { millis }) => Some(now.plus(*millis)),
         Some(Schedule::On(_)) | None => None,
     };
@@ -64,14 +66,24 @@ pub(super) fn set_timer(context: &mut ApplyContext, flow: &FlowKey, schedule: Op
     }
 }
 
+/// The earliest of the times of day in a setting.
+fn next_daily(state: &State, flow: &FlowKey, setting: &str, now: Timestamp) -> Option<Timestamp> {
+    let site = state.site_of_start(state.plans.get(flow)?, &Value::Null, None);
+    let (settings, rules) = (state.flow_settings(flow, site.as_ref()), time_zone_of(state, flow));
+    let times = settings.get(setting)?;
+    let times = times.as_array().unwrap_or(std::slice::from_ref(times)).iter().filter_map(|time| time.as_str()?.split_once(':'));
+    times.filter_map(|(hour, minute)| next_of_cron(&format!("{minute} {hour} * * *"), &rules, now)).min()
+}
+
 fn time_zone_of(state: &State, flow: &FlowKey) -> Arc<TimeZoneRules> {
     local_time::of_flow(state, state.plans.get(flow).map(AsRef::as_ref)).rules
 }
 
-/// Removes the timers of `cron` schedules, after a time zone changed. [`refresh`] sets them anew. Those that are due stay.
+/// Removes the timers of `cron` schedules, after a time zone or a setting changed. [`refresh`] sets them anew. Those that are due stay.
 pub(super) fn remove_cron_timers(state: &mut State, now: Timestamp) {
     let State { timers, plans, .. } = state;
-    let is_cron = |flow: &FlowKey| plans.get(flow).is_some_and(|plan| matches!(plan.schedule, Some(Schedule::Cron(_))));
+    let is_cron =
+        |flow: &FlowKey| plans.get(flow).is_some_and(|plan| matches!(plan.schedule, Some(Schedule::Cron(_) | Schedule::Daily(_))));
     timers.retain(|timer| timer.due <= now || !scheduled_flow(timer).is_some_and(|flow| is_cron(&flow)));
 }
 

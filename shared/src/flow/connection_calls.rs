@@ -17,6 +17,10 @@ pub fn check_connection_calls(document: &Value, plan: &Plan, connections: &BTree
     for task in &plan.tasks {
         let TaskKind::Call(Call::Function { function, .. }) = &task.kind else { continue };
         let Some((name, operation)) = connection_call(function) else { continue };
+        // The values of the setting are checked instead.
+        if plan.settings.chooses_connection(name) {
+            continue;
+        }
         let at = join(&task.reference, "call");
         let Some(connector) = connections.get(name) else {
             let hint = |near: &str| format!("did you mean `{near}.{operation}`?");

@@ -444,6 +444,8 @@ pub enum Schedule {
     On(EventSelection),
     /// Cron expression, UTC.
     Cron(Arc<str>),
+    /// Each day at the times in this setting: `cron: ${ $settings.NAME }`.
+    Daily(Arc<str>),
     Every {
         millis: u64,
     },

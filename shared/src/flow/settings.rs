@@ -126,6 +126,11 @@ impl SettingsSchema {
         self.settings.iter().find(|setting| *setting.name == *name)
     }
 
+    /// Whether `call: NAME.OPERATION` calls the connection that the setting `name` chooses.
+    pub fn chooses_connection(&self, name: &str) -> bool {
+        self.get(name).is_some_and(|setting| setting.kind == SettingKind::Reference(Reference::Connection) && !setting.is_list)
+    }
+
     /// The setting `name`. The error suggests another name.
     pub fn find(&self, name: &str) -> Result<&Setting, String> {
         self.get(name).ok_or_else(|| format!("the flow has no setting `{name}`; {}", self.hint(name)))

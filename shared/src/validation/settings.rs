@@ -2,7 +2,8 @@
 
 use crate::engine::State;
 use crate::engine::version_order;
-use crate::flow::plan::{FlowKey, Plan, Scope};
+use crate::flow::catalog::connection_call;
+use crate::flow::plan::{Call, FlowKey, Plan, Scope, TaskKind};
 use crate::flow::settings::{Reference, Setting, is_empty};
 use crate::id::{DeviceId, SiteId};
 use crate::permission;
@@ -228,9 +229,31 @@ impl SettingsCheck<'_> {
             let Some(choice) = choices.get(name) else {
                 return self.check_name(reference, name, site).map_err(|problem| (ErrorKind::Unknown, problem));
             };
+            if plan.settings.chooses_connection(&setting.name) {
+                self.check_operations(plan, &setting.name, name).map_err(|problem| (ErrorKind::Invalid, problem))?;
+            }
             if let Some((other, own)) = sites.iter().find(|site| !choice.fits(site)).zip(choice.sites.first()) {
                 let fix = if site.is_some() { format!("choose one of `{other}`") } else { format!("set it for `{own}` only") };
                 return Err((ErrorKind::OtherBuilding, format!("`{name}` belongs to `{own}`, not to `{other}`; {fix}")));
+            }
+        }
+        Ok(())
+    }
+
+    /// The connection must have the operations that the flow calls as `SETTING.OPERATION`.
+    fn check_operations(&self, plan: &Plan, setting: &str, connection: &str) -> Result<(), String> {
+        let declared =
+            new!(self, Connection).find(|new| *new.name == *connection).or_else(|| Some(self.state.connections.get(connection)?));
+        let Some(name) = declared.map(|declared| &declared.connector) else { return Ok(()) };
+        let Some(connector) = new!(self, Connector).find(|new| new.name == *name).or_else(|| Some(self.state.connector(name)?)) else {
+            return Ok(());
+        };
+        for task in &plan.tasks {
+            if let TaskKind::Call(Call::Function { function, .. }) = &task.kind
+                && let Some((_, operation)) = connection_call(function).filter(|(called, _)| *called == setting)
+                && !connector.operations.contains_key(operation)
+            {
+                return Err(format!("`{connection}` has no operation `{operation}`, which the flow calls; choose another kind of system"));
             }
         }
         Ok(())

@@ -7,6 +7,8 @@ mod fault_injection;
 mod files;
 mod functions;
 mod live_run;
+#[cfg(test)]
+mod ready_flows_tests;
 mod run;
 mod settings;
 mod terminal;

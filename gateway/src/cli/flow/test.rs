@@ -142,13 +142,13 @@ fn exit_code(failed: usize) -> ExitCode {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use std::collections::BTreeMap;
     use std::path::Path;
 
     /// Describes the scenarios that fail. Panics if fewer than `count` scenarios are found.
-    fn failures(paths: Vec<PathBuf>, count: usize) -> String {
+    pub(in crate::cli::flow) fn failures(paths: Vec<PathBuf>, count: usize) -> String {
         let failures = on_deep_stack(move || {
             let outcomes = match play(&paths)? {
                 Ok(outcomes) => outcomes,

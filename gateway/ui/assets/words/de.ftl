@@ -28,6 +28,7 @@ since = seit { $time }
 live-lost = Keine Verbindung. Stand %
 live-changes = Änderungen anzeigen
 lockdown-since = { $site } ist seit { $time } abgeriegelt
+lockdown-not-locked = Nicht verriegelt: { $doors }
 lockdown-until = bis { $time }
 
 # Fehler
@@ -902,6 +903,7 @@ line-releases-all = gibt alle Reservierungen frei
 line-releases = gibt frei: { $value }
 line-notifies = benachrichtigt { $value }
 line-message = Nachricht: { $value }
+line-finds-devices = sucht Geräte
 line-reads = liest { $value }
 line-searches = durchsucht { $value }
 line-adds-row = schreibt eine Zeile in { $value }

@@ -28,6 +28,7 @@ since = since { $time }
 live-lost = No connection. As of %
 live-changes = Show changes
 lockdown-since = Lockdown at { $site } since { $time }
+lockdown-not-locked = Not locked: { $doors }
 lockdown-until = until { $time }
 
 # Errors
@@ -902,6 +903,7 @@ line-releases-all = releases all reservations
 line-releases = releases: { $value }
 line-notifies = notifies { $value }
 line-message = message: { $value }
+line-finds-devices = finds devices
 line-reads = reads { $value }
 line-searches = searches { $value }
 line-adds-row = adds a row to { $value }

@@ -25,6 +25,7 @@ fn start(plan: &Plan) -> String {
         None => "Starts on request".into(),
         Some(Schedule::On(consume)) => format!("Starts when: {}", events(consume)),
         Some(Schedule::Cron(cron)) => format!("Starts on schedule: {cron} (local time)"),
+        Some(Schedule::Daily(setting)) => format!("Starts each day at ‹{}› (local time)", wording::lower_words(setting)),
         Some(Schedule::Every { millis }) => format!("Starts every {}", wording::millis_in_words(*millis)),
         Some(Schedule::After { millis }) => format!("Starts {} after the previous run ended", wording::millis_in_words(*millis)),
     }

@@ -86,13 +86,14 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
             (Kind::Person, lines)
         }
         "device.command" => {
-            let target = text("target").unwrap_or_else(|| "a device".into());
+            let target = text("target").or_else(|| text("targets")).unwrap_or_else(|| "a device".into());
             let target = target.strip_prefix("group:").map_or(target.clone(), |group| format!("all of {group}"));
             (
                 Kind::Device,
                 vec![format!("{target}: {}", text("command").map_or_else(|| "command".into(), |word| wording::lower_words(&word)))],
             )
         }
+        "device.list" => (Kind::Device, vec!["finds devices".into()]),
         "device.read" => (Kind::Device, with_prefix("reads ", "property").into_iter().chain(with_prefix("of ", "target")).collect()),
         "credential.issue" => {
             let kind = text("kind").unwrap_or_default();

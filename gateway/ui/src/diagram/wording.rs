@@ -117,7 +117,8 @@ pub fn phrase(value: &Value) -> Option<String> {
 pub fn recipient(value: &Value) -> String {
     let text = phrase(value).unwrap_or_default();
     match text.split_once(':') {
-        Some(("role", role)) => lower_words(role),
+        // The name of a setting says who is meant.
+        Some(("role", role)) => lower_words(role.trim_matches(['‹', '›'])),
         Some(("user", person)) => person_name(person),
         _ if text.is_empty() => "a person".into(),
         _ => person_name(&text),

@@ -23,6 +23,7 @@ const SINGLE_DEADLINE_MS: u64 = 60_000;
 
 /// `name`: `CONNECTION.OPERATION`.
 pub fn call(context: &mut ApplyContext, owner: Owner, caller: &Caller, name: &str, with: &Value) -> Result<CallOutcome, Problem> {
+    let name = &*with_chosen_connection(context.state, caller, name)?;
     let (connector, operation) = find(context.state, name)?;
     if with.size() > DATA_SIZE_MAX {
         return Err(Problem::standard("validation", 400, format!("the arguments of `{name}` are larger than {DATA_SIZE_MAX} bytes")));
@@ -54,6 +55,18 @@ pub fn call(context: &mut ApplyContext, owner: Owner, caller: &Caller, name: &st
     let deadline = caller.deadline.unwrap_or_else(|| now.plus(limit)).min(latest);
     context.open_effect(owner, class, deadline, Request::Connection(request));
     Ok(CallOutcome::Waiting("effect"))
+}
+
+/// If the flow has a setting with the name of the connection, its value takes the place of that name.
+fn with_chosen_connection(state: &State, caller: &Caller, name: &str) -> Result<String, Problem> {
+    let is_setting =
+        |(setting, _): &(&str, &str)| state.plans.get(&caller.flow).is_some_and(|plan| plan.settings.chooses_connection(setting));
+    let Some((setting, operation)) = connection_call(name).filter(is_setting) else { return Ok(name.to_owned()) };
+    let settings = state.flow_settings(&caller.flow, state.site_of_instance(&caller.instance).as_ref());
+    match settings.get(setting).and_then(Value::as_str) {
+        Some(connection) => Ok(format!("{connection}.{operation}")),
+        None => Err(Problem::standard("configuration", 404, format!("no connection is chosen in the setting `{setting}`"))),
+    }
 }
 
 fn find(state: &State, name: &str) -> Result<(Arc<Connector>, Operation), Problem> {

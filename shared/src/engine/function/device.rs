@@ -19,17 +19,18 @@ use crate::engine::state::precedence::{self, CommandRequest, Hold, Holds, Mode, 
 use crate::engine::{effect_lifecycle, interlock};
 use crate::id::{Actor, DeviceId, EffectId};
 use crate::resource::policy::PolicyAction;
-use crate::semantics::EMERGENCIES;
+use crate::semantics::{DEVICE_SELECTION, EMERGENCIES};
 use crate::time::Timestamp;
 use crate::value::Value;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Longest deadline of a command that is not an opening. A lockdown waits this long for a door to reconnect.
 pub const DEADLINE_MAX_MS: u64 = 24 * 60 * 60 * 1000;
 /// Size limit of the arguments in bytes. Many devices can buffer only one packet.
 const ARGS_SIZE_MAX: usize = 16 * 1024;
-/// Devices of a `group:` target.
+/// Devices of a `group:` target, or in `targets`.
 pub const GROUP_LEN_MAX: usize = 1_000;
 /// Recent commands kept per device, and owners that wait for the same command.
 pub const RECENT_LEN_MAX: usize = 256;
@@ -70,7 +71,8 @@ impl DeviceCommand {
 }
 
 pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let target = with.text("target")?;
+    let is_list = context.state.semantics >= DEVICE_SELECTION && with.get("target").is_none() && with.get("targets").is_some();
+    let target = if is_list { None } else { Some(with.text("target")?) };
     let command = with.text("command")?;
     let ack = with.inside("ack");
     let mode = match ack.text_or_none("mode")?.as_deref() {
@@ -93,6 +95,15 @@ pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
         request_id: request_id(context.state, &owner),
         within_ms: ack.duration_ms("within")?,
         expires_at: earliest(expiry(context, with)?, caller.deadline),
+    };
+    let Some(target) = target else {
+        let members: BTreeSet<DeviceId> = with.texts("targets")?.iter().map(DeviceId::new).collect();
+        if !(1..=GROUP_LEN_MAX).contains(&members.len()) {
+            return Err(invalid_argument("targets", &format!("must have 1 to {GROUP_LEN_MAX} devices, has {}", members.len())));
+        }
+        let members: Vec<DeviceId> = members.into_iter().collect();
+        check_policies(context, caller, &members, &command, with.0)?;
+        return issue_to_group(context, owner, members, mode, &command);
     };
     let Some(name) = target.strip_prefix("group:") else {
         check_policies(context, caller, &[DeviceId::new(&target)], &command, with.0)?;

@@ -78,7 +78,12 @@ impl Priority {
             (Some(plan), _) if plan.life_safety => Self::Fire,
             (_, "lockdown" | "endLockdown") => Self::Lockdown,
             (_, "interlock" | "endInterlock") => Self::Interlock,
-            (Some(Plan { schedule: Some(Schedule::Cron(_) | Schedule::Every { .. } | Schedule::After { .. }), .. }), _) => Self::Schedule,
+            (
+                Some(Plan {
+                    schedule: Some(Schedule::Cron(_) | Schedule::Daily(_) | Schedule::Every { .. } | Schedule::After { .. }), ..
+                }),
+                _,
+            ) => Self::Schedule,
             (_, EVACUATION_COMMAND) if has_emergencies => Self::Emergency,
             _ => Self::Grant,
         }

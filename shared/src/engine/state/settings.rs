@@ -76,8 +76,17 @@ impl State {
     /// The building of a new instance. `origin`: that of the event or flow that starts it.
     pub(in crate::engine) fn site_of_start(&self, plan: &Plan, input: &Value, origin: Option<SiteId>) -> Option<SiteId> {
         let named = || input.get("site")?.as_str().map(SiteId::new);
+        // An operator starts a flow by hand with the events that its schedule would give it.
+        let of_events = || self.site_of_event(input.as_array()?.first()?);
         let of_time_zone = || plan.time_zone.as_ref().map(SiteId::new);
-        self.group.site().or_else(named).or(origin).or_else(of_time_zone).or_else(|| self.group.default_site()).or_else(|| self.only_site())
+        self.group
+            .site()
+            .or_else(named)
+            .or(origin)
+            .or_else(of_events)
+            .or_else(of_time_zone)
+            .or_else(|| self.group.default_site())
+            .or_else(|| self.only_site())
     }
 
     /// The building of a mesh that has no other.

@@ -240,7 +240,7 @@ impl Run {
             id: format!("e{}", self.harness.state.applied).into(),
             source: source.into(),
             kind: kind.into(),
-            subject: None,
+            subject: source.strip_prefix("/sites/").map(|device| device.replace("/devices/", "/").into()),
             time: self.harness.at,
             data: json(&data.replace("CREDENTIAL", &credential)),
             extensions: Default::default(),

@@ -166,6 +166,65 @@ fn a_flow_starts_only_where_it_is_switched_on_and_has_its_required_values() {
 }
 
 #[test]
+fn a_schedule_follows_the_times_in_a_setting() {
+    let starts = "starts: { type: array, items: { format: time }, default: [ '22:00' ] }";
+    let daily = |name: &str| {
+        flow_with(
+            "1.0.0",
+            "spalla/scope: site,",
+            starts,
+            &format!("schedule: {{ cron: '${{ {name} }}' }}\ndo: [ {{ a: {{ wait: PT1S }} }} ]"),
+        )
+    };
+    assert!(flow::check(&daily("$settings.starts[0]")).unwrap_err()[0].message.contains("cannot be a schedule"));
+    let mut group = Harness::of(State::new(GroupId::of_site(&"pune".into())), &[&daily("$settings.starts")]);
+    group.declare("{ kind: site, name: pune, time_zone: Asia/Kolkata }").unwrap();
+    let next = |group: &Harness| group.state.next_due().map(|due| due.to_rfc3339());
+    assert_eq!(next(&group).unwrap(), "2026-11-23T16:30:00.000Z");
+    group.set("site: pune, values: { starts: [ '05:45', '15:05' ] }").unwrap();
+    assert_eq!(next(&group).unwrap(), "2026-11-23T09:35:00.000Z");
+    group.advance(35 * 60_000);
+    group.advance(1_000);
+    assert_eq!((group.ends().len(), next(&group).unwrap()), (1, "2026-11-24T00:15:00.000Z".into()));
+    group.set("site: pune, values: { starts: [] }").unwrap();
+    assert_eq!(next(&group), None);
+}
+
+#[test]
+fn a_flow_calls_the_connection_that_a_setting_chooses() {
+    let mut group = mesh(&flow_with("1.0.0", "", "tickets: { format: connection }", "do: [ { a: { call: tickets.create } } ]"));
+    let system = |name: &str, operation: &str| {
+        let operations = format!("{{ {operation}: {{ request: {{ method: POST }} }} }}");
+        format!(
+            "{{ kind: connector, name: {name}, version: 1, base: 'https://t', operations: {operations} }}\n---\n{{ kind: connection, name: {name}, connector: {name} }}"
+        )
+    };
+    group.declare(&format!("{}\n---\n{}", system("jira", "create"), system("chat", "post"))).unwrap();
+    assert!(group.set("values: { tickets: chat }").unwrap_err().contains("`chat` has no operation `create`"));
+    group.set("site: pune, values: { tickets: jira }").unwrap();
+    let without = group.start(r#"{"site":"leeds"}"#);
+    assert!(format!("{:?}", group.instance(&without).incident).contains("no connection is chosen in the setting `tickets`"));
+    group.start(r#"{"site":"pune"}"#);
+    assert!(format!("{:?}", group.state.effects[&group.effect()].request).contains("jira.create"));
+}
+
+#[test]
+fn the_event_of_a_lost_connection_has_the_kinds_of_the_device_from_semantics_3_on() {
+    let listen = "schedule: { on: { one: { with: { type: spalla.connection.lost } } } }\ndo: [ { a: { set: '${ .[0].data.kinds }' } } ]";
+    for (semantics, kinds) in [(2, "null"), (3, r#"["barrier"]"#)] {
+        let mut group = mesh(&super::harness::named("flow", listen));
+        group.state.semantics = semantics;
+        let (device, node) = (crate::id::DeviceId::new("pune/gate"), crate::id::NodeId(1));
+        group.apply(Command::NodeUp { node, site: "pune".into(), boot: 1, version: "1".into(), api: None });
+        for online in [true, false] {
+            group.apply(Command::DeviceConnection { device: device.clone(), node, session: 1, online });
+        }
+        group.apply(Command::ReportOutages { lost: vec![device], restored: Vec::new() });
+        assert_eq!(group.outputs(), [kinds]);
+    }
+}
+
+#[test]
 fn values_are_checked_against_the_schema_and_against_what_exists() {
     let mut group = mesh(&flow_with("1.0.0", "spalla/scope: site,", SETTINGS, REPORT));
     let long = format!("site: leeds, values: {{ rules: {} }}", "x".repeat(20_001));

@@ -2,7 +2,9 @@
 
 use super::super::diagnostic::Diagnostic;
 use super::super::plan::{FlowKey, Plan, Schedule, Scope};
+use super::super::settings::SettingKind;
 use super::events::Consumer;
+use super::template::has_expression;
 use super::{Compiler, hash};
 use crate::json_pointer::join;
 use crate::semantics::{BASELINE, SETTINGS, newest_feature};
@@ -219,6 +221,7 @@ impl Compiler {
         let pointer = join("/schedule", kind);
         match &**kind {
             "on" => self.consume(value, &pointer, Consumer::Schedule).map(Schedule::On),
+            "cron" if has_expression(value) => self.daily(value, &pointer).map(Schedule::Daily),
             "cron" => self.cron(value, &pointer).map(Schedule::Cron),
             "every" => {
                 let millis = self.duration_ms(value, &pointer)?;
@@ -230,6 +233,18 @@ impl Compiler {
             "after" => self.duration_ms(value, &pointer).map(|millis| Schedule::After { millis }),
             _ => None,
         }
+    }
+
+    /// The name of the setting with the times. Any other expression could give a schedule that never starts, with no one to tell.
+    fn daily(&mut self, value: &Value, pointer: &str) -> Option<Arc<str>> {
+        let expression = self.expression(value, pointer)?;
+        let setting = expression.source().strip_prefix("$settings.").and_then(|name| self.settings.get(name));
+        let name = setting.filter(|setting| setting.kind == SettingKind::Time).map(|setting| setting.name.clone());
+        if name.is_none() {
+            let hint = "write `${ $settings.NAME }`, where the setting is a time or a list of times (`format: time`)";
+            self.error("bad-expression", pointer, "this expression cannot be a schedule", hint);
+        }
+        name
     }
 
     fn cron(&mut self, value: &Value, pointer: &str) -> Option<Arc<str>> {
