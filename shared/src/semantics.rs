@@ -9,8 +9,8 @@
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //!
-//! The baseline is the last build without policies: `tests/baseline/1/COMMIT`. A version can change until a release contains it; the first
-//! change after a release begins the next one.
+//! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
+//! `tests/baseline/2/COMMIT`. Neither ever changes again: the next change begins version 3, which can change until a release contains it.
 //!
 //! The same number guards features. A catalog function, an expression builtin, or a key of a resource or one of its values that is newer than
 //! the baseline is listed in [`INTRODUCED`] with its version. The gateway that proposes a deploy puts the highest one into the command, and `apply`
@@ -22,6 +22,8 @@ use crate::value::Value;
 pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
 pub const VERSION: u32 = 2;
+/// The newest version that a release contains. `shared/tests/golden` has frozen logs of each version up to this one.
+pub const RELEASED: u32 = 2;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
 pub const EMERGENCIES: u32 = 2;
 /// The command `RevokeSigningKeys`.

@@ -2,10 +2,11 @@
 //! flow or device that it does not understand.
 //!
 //! `features/N.txt` lists what version N introduced, and never changes after a release. A new feature belongs into `INTRODUCED` in
-//! `shared/src/semantics.rs`. `FEATURES=write cargo test -p spalla-shared --test features` writes the list of the newest version.
+//! `shared/src/semantics.rs`. `FEATURES=write cargo test -p spalla-shared --test features` writes the list of the newest version,
+//! unless that is released.
 
 use serde_json::Value;
-use spalla_shared::semantics::{VERSION, since};
+use spalla_shared::semantics::{RELEASED, VERSION, since};
 use spalla_shared::{expression, flow, resource};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,7 +103,8 @@ fn listed() -> BTreeMap<Feature, u32> {
 #[test]
 fn features_state_the_semantics_version_that_introduced_them() {
     let all = features();
-    if std::env::var("FEATURES").as_deref() == Ok("write") {
+    let is_released = |version: u32| version <= RELEASED;
+    if std::env::var("FEATURES").as_deref() == Ok("write") && !is_released(VERSION) {
         let earlier = listed();
         let new = all.iter().filter(|feature| earlier.get(feature).is_none_or(|version| *version == VERSION));
         std::fs::write(path(VERSION), new.map(|(place, name)| format!("{place} {name}\n")).collect::<String>()).unwrap();
@@ -116,8 +118,9 @@ fn features_state_the_semantics_version_that_introduced_them() {
         match listed.get(feature) {
             Some(version) => assert_eq!(since(place, name), *version, "`{place} {name}` in INTRODUCED in shared/src/semantics.rs"),
             None => panic!(
-                "`{place} {name}` is new: add it to INTRODUCED in shared/src/semantics.rs with version {VERSION}, or the next one if a release \
-                 contains {VERSION}; then run this test with FEATURES=write"
+                "`{place} {name}` is new: add it to INTRODUCED in shared/src/semantics.rs with version {}, raise VERSION to it, and run \
+                 this test with FEATURES=write",
+                RELEASED + 1
             ),
         }
     }

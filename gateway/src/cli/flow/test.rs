@@ -125,7 +125,7 @@ fn print_json(outcomes: &[Outcome]) -> ExitCode {
                 .map(|mismatch| json!({ "line": mismatch.line, "expectation": mismatch.expectation, "expected": mismatch.expected, "actual": mismatch.actual }))
                 .collect();
             json!({ "file": file.display().to_string(), "line": scenario.line, "scenario": &*scenario.title, "ok": mismatches.is_empty(),
-                "failures": mismatches, "entries": result.entries, "trace": result.trace })
+                "failures": mismatches, "entries": result.log.len(), "trace": result.trace })
         })
         .collect();
     let failed = count_failed(outcomes);

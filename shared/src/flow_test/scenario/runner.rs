@@ -3,7 +3,7 @@
 use super::expectations::{self, Mismatch};
 use super::parser::{Action, Given, PersonAction, Scenario, Step};
 use super::view;
-use crate::engine::command::{Accepted, Command, FlowSelector, Reply};
+use crate::engine::command::{Accepted, Command, Entry, FlowSelector, Reply};
 use crate::engine::local_time;
 use crate::engine::record::RecordBody;
 use crate::engine::state::work_item::WorkItem;
@@ -23,8 +23,8 @@ pub struct ScenarioResult {
     /// All failed expectations of the first step that failed; later steps are not executed. Empty if the scenario passed.
     pub mismatches: Vec<Mismatch>,
     pub trace: Vec<String>,
-    /// Number of log entries.
-    pub entries: usize,
+    /// All log entries, including those that created the world.
+    pub log: Vec<Entry>,
 }
 
 /// Runs `scenario` in a world that was created from its resources and its clock.
@@ -53,7 +53,7 @@ pub fn run(scenario: &Scenario, world: World) -> ScenarioResult {
         let state = &run.world.state;
         trace.extend(state.current_flows.iter().filter_map(|flow| local_time::describe_schedule(state, state.plans.get(flow)?)));
     }
-    ScenarioResult { mismatches, trace, entries: run.world.log.len() }
+    ScenarioResult { mismatches, trace, log: run.world.log }
 }
 
 struct ScenarioRun {
