@@ -4,6 +4,8 @@ use crate::api::Api;
 use crate::mesh::json_output;
 use crate::node::resident_kib;
 use crate::wait::until;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use serde_json::json;
 use spalla_demo::ports::free_block;
 use std::net::SocketAddr;
@@ -28,11 +30,20 @@ impl ControlPlane {
 
     /// `store`: the option that names the folder or the database.
     pub async fn start_with(program: &str, store: [&str; 2]) -> Self {
+        let password = Self::reset_operator(Command::new(program), store);
+        Self::run(Command::new(program), store, &password).await
+    }
+
+    /// Creates the operator of the tests, or replaces her password. Returns the password.
+    pub fn reset_operator(mut program: Command, store: [&str; 2]) -> String {
+        let created = program.args(["--json", "cloud", "operator", "olga"]).args(store).output().expect("runs");
+        json_output(&created)["password"].as_str().expect("a password").to_owned()
+    }
+
+    /// Starts the program of `command` on a store whose operator has this password.
+    pub async fn run(mut command: Command, store: [&str; 2], password: &str) -> Self {
         let port = free_block(2).expect("free ports");
         let [page, mqtt] = [port, port + 1].map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
-        let created = Command::new(program).args(["--json", "cloud", "operator", "olga"]).args(store).output().expect("runs");
-        let password = json_output(&created)["password"].clone();
-        let mut command = Command::new(program);
         command.args(["cloud", "run", "--listen", &page.to_string(), "--mqtt", &mqtt.to_string()]).args(store);
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let process = command.spawn().expect("starts");
@@ -44,6 +55,12 @@ impl ControlPlane {
         })
         .await;
         Self { api: Api::new(base, token), mqtt, process, command }
+    }
+
+    /// Sends SIGTERM and waits for the process to end.
+    pub fn stop(mut self) {
+        kill(Pid::from_raw(i32::try_from(self.process.id()).expect("a process id")), Signal::SIGTERM).expect("the signal is sent");
+        assert!(self.process.wait().expect("it was running").success());
     }
 
     /// Kills the process and starts it again.

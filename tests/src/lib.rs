@@ -4,6 +4,7 @@
 
 pub mod api;
 pub mod balancer;
+pub mod baseline;
 pub mod chaos;
 pub mod control_plane;
 pub mod device;

@@ -31,6 +31,7 @@ pub struct Node {
     pub devices_port: u16,
     pub api: Api,
     program: PathBuf,
+    env: Vec<(String, PathBuf)>,
     log: PathBuf,
     child: Option<Child>,
 }
@@ -47,6 +48,7 @@ impl Node {
             devices_port,
             api,
             program: program.into(),
+            env: Vec::new(),
             child: None,
         }
     }
@@ -54,6 +56,11 @@ impl Node {
     /// Uses another gateway binary from the next start on.
     pub fn set_program(&mut self, program: &Path) {
         self.program = program.into();
+    }
+
+    /// Sets environment variables for the gateway and its command line, from the next start on.
+    pub fn set_env(&mut self, variables: &[(&str, &Path)]) {
+        self.env = variables.iter().map(|(name, value)| ((*name).to_owned(), value.to_path_buf())).collect();
     }
 
     /// Call this from the thread of the test: the kernel kills the gateway when the thread that started it ends.
@@ -92,7 +99,7 @@ impl Node {
         // The services that the tested flows call run on this machine.
         command.env("SPALLA_HTTP_CALLS__ALLOW_LOCAL", "true");
         // A new site gets the time zone of its machine. Tests must not depend on it.
-        command.env("TZ", "UTC");
+        command.env("TZ", "UTC").envs(self.env.clone());
         command.stdin(Stdio::null()).stdout(log.try_clone().expect("a handle on the log")).stderr(log);
         self.child = Some(command.spawn().expect("the gateway starts"));
     }
@@ -206,6 +213,7 @@ impl Node {
             .args(arguments)
             .arg("--config")
             .arg(&self.config)
+            .envs(self.env.clone())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

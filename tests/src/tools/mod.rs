@@ -6,6 +6,7 @@ mod chaos;
 mod decade;
 mod failover;
 mod fleet;
+mod freeze;
 mod idle;
 mod large;
 mod latency;
@@ -23,6 +24,7 @@ enum Tool {
     Decade(decade::Args),
     Failover(failover::Args),
     Fleet(fleet::Args),
+    Freeze(freeze::Args),
     Idle(idle::Args),
     Large(large::Args),
     Latency(latency::Args),
@@ -42,6 +44,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Decade(args) => decade::run(args),
         Tool::Failover(args) => failover::run(args),
         Tool::Fleet(args) => fleet::run(args),
+        Tool::Freeze(args) => freeze::run(args),
         Tool::Idle(args) => idle::run(args),
         Tool::Large(args) => large::run(args),
         Tool::Latency(args) => latency::run(args),

@@ -1,7 +1,7 @@
 //! `cargo run -p spalla-tests -- upgrade`: runs an older build and this one in one mesh, deploys flows at both, lets instances run
-//! across the upgrade, and compares the states of all gateways. The older build is the baseline, or any commit with `--revision`.
+//! across the upgrade, and compares the states of all gateways. It does so for each baseline, or for one commit or program.
 
-use crate::{Mesh, until};
+use crate::{Mesh, baseline, until};
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -9,24 +9,22 @@ use std::process::{Command, ExitCode};
 
 const SITES: [&str; 3] = ["hq", "plant", "depot"];
 
-/// Settings that the baseline does not know.
+/// Settings that `init` of this build writes, and that a baseline does not know.
 const NEW_SETTINGS: [&str; 1] = ["setup_code"];
 
-/// Tests a rolling upgrade from an older build to this one.
+/// Tests a rolling upgrade from older builds to this one.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Commit of the older build. Default: the baseline, `tests/baseline/1/COMMIT`.
+    /// Commit of the older build. Default: each baseline, `tests/baseline/*/COMMIT`.
     #[arg(long)]
     revision: Option<String>,
+    /// An older program that is built already.
+    #[arg(long, value_name = "FILE", conflicts_with = "revision")]
+    program: Option<PathBuf>,
 }
 
 pub fn run(args: Args) -> ExitCode {
-    let result = older_build(args.revision).and_then(|older| {
-        let newer = std::env::current_exe().context("this program has no path")?;
-        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-        runtime.block_on(upgrade(&older, &newer))
-    });
-    match result {
+    match upgrade_from_all(args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("error: {error:#}");
@@ -35,10 +33,27 @@ pub fn run(args: Args) -> ExitCode {
     }
 }
 
+fn upgrade_from_all(args: Args) -> Result<()> {
+    let newer = std::env::current_exe().context("this program has no path")?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+    if let Some(older) = args.program {
+        let older = older.canonicalize().with_context(|| format!("--program {}", older.display()))?;
+        return runtime.block_on(upgrade(&older, &newer));
+    }
+    let revisions = match args.revision {
+        Some(revision) => vec![revision],
+        None => baseline::folders().iter().map(|folder| std::fs::read_to_string(folder.join("COMMIT"))).collect::<Result<_, _>>()?,
+    };
+    for revision in revisions.iter().map(|revision| revision.trim()) {
+        let older = older_build(revision)?;
+        runtime.block_on(upgrade(&older, &newer)).with_context(|| format!("upgrade from {revision}"))?;
+    }
+    Ok(())
+}
+
 /// Builds the older commit in a work tree of its own below `target`, which later runs use again.
-fn older_build(revision: Option<String>) -> Result<PathBuf> {
+fn older_build(revision: &str) -> Result<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?;
-    let revision = revision.as_deref().unwrap_or(include_str!("../../baseline/1/COMMIT").trim());
     let revision = git(&root, &["rev-parse", "--verify", &format!("{revision}^{{commit}}")])
         .with_context(|| format!("this clone does not have the commit {revision}; if it is shallow, run `git fetch --unshallow`"))?;
     let folder = root.join("target/upgrade").join(&revision);
@@ -57,7 +72,7 @@ fn older_build(revision: Option<String>) -> Result<PathBuf> {
     Ok(target.join("debug/spalla"))
 }
 
-fn git(folder: &Path, arguments: &[&str]) -> Result<String> {
+pub(super) fn git(folder: &Path, arguments: &[&str]) -> Result<String> {
     let output = Command::new("git").current_dir(folder).args(arguments).output().context("cannot run git")?;
     ensure!(output.status.success(), "git {}: {}", arguments.join(" "), String::from_utf8_lossy(&output.stderr).trim());
     Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
@@ -87,6 +102,11 @@ async fn upgrade(older: &Path, newer: &Path) -> Result<()> {
         wait_same_trail(&mesh).await;
         eprintln!("{site} is upgraded; the audit trails are equal, {} instances are running", instances.len());
     }
+    until("the newest semantics are in force", async || {
+        let status = mesh.nodes[0].api.try_get("/mesh/status").await?;
+        (status.data()["semantics"] == spalla_shared::semantics::VERSION).then_some(())
+    })
+    .await;
     let leave = json!({ "flow": "upgrade/leave-older", "input": {}, "key": "leave" });
     let started = mesh.nodes[0].api.post_with_retry("/instances", &leave).await;
     ensure!(started.status == 200, "cannot end the instances: {}", started.text);

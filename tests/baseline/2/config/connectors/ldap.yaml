@@ -1,0 +1,72 @@
+# Directory: people over LDAP, as OpenLDAP, 389 Directory Server and FreeIPA offer it. Active Directory has a connector of its own.
+# Ran against: OpenLDAP 2.5.13.
+# The address starts with ldaps://, or with ldap:// for StartTLS. Without TLS, no password is sent.
+# Secret: `username` is the DN of an account that can read the people, e.g. uid=spalla,ou=services,dc=example,dc=com.
+# OpenLDAP sends groups only with its overlay `memberof`. Departments are groups, too.
+kind: connector
+name: ldap
+version: 1
+title: LDAP directory
+parameters:
+  url: { title: 'Address, e.g. ldaps://ldap.example.com' }
+  base: { title: 'Where the people are, e.g. ou=people,dc=example,dc=com' }
+  filter: { title: Filter for the people, default: (objectClass=inetOrgPerson) }
+  id: { title: 'Attribute by which people log in to Spalla', default: mail }
+authentication: { basic: { use: login } }
+base: '{url}'
+check: { query: '{ base: $parameters.base, scope: "base", attributes: "objectClass" }' }
+operations:
+  findPerson:
+    title: Finds out whether a person still works here
+    with: { type: object, required: [ id ], additionalProperties: false, properties: { id: { type: string, minLength: 1, pattern: '^[^*()\\]+$' } } }
+    request:
+      query: |
+        { base: $parameters.base, size: 1, filter: ("(&" + $parameters.filter + "(" + $parameters.id + "=" + .id + "))"),
+          attributes: [ "cn", "displayName", "nsAccountLock", "pwdAccountLockedTime" ] }
+    # A person whom the directory does not know is not active.
+    response: |
+      .entries[0] | { id: $with.id, name: ((.displayName // .cn // [ null ])[0]),
+        active: (. != null and (.pwdAccountLockedTime // [])[0] != "000001010000Z" and ((.nsAccountLock // [ "" ])[0] | ascii_downcase) != "true") }
+    examples:
+      - with: { id: vera@example.com }
+        request: { query: { attributes: pwdAccountLockedTime, base: https://system.example.com, filter: '(&(objectClass=inetOrgPerson)(mail=vera@example.com))', size: '1' } }
+        response: { entries: [ { dn: 'uid=vera,ou=people,dc=example,dc=com', cn: [ Vera Vogel ] } ], next: null }
+        output: { id: vera@example.com, name: Vera Vogel, active: true }
+      - { with: { id: nn@example.com }, response: { entries: [], next: null }, output: { id: nn@example.com, name: null, active: false } }
+feeds:
+  people:
+    title: People, with their groups and departments
+    every: PT5M
+    request:
+      query: |
+        { base: $parameters.base, page: $page, size: 500,
+          filter: ("(&" + $parameters.filter + "(" + $parameters.id + "=*)" + (if $cursor then "(modifyTimestamp>=" + $cursor + ")" else "" end) + ")"),
+          attributes: ([ $parameters.id, "cn", "displayName", "mail", "telephoneNumber", "memberOf", "departmentNumber", "modifyTimestamp", "nsAccountLock", "pwdAccountLockedTime" ] | unique) }
+    records: .entries[]
+    next_page: .next
+    cursor: .modifyTimestamp[0]
+    map: |
+      { id: .[$parameters.id][0], name: ((.displayName // .cn)[0]), contact: { email: ((.mail // [ null ])[0]), phone: ((.telephoneNumber // [ null ])[0]) },
+        groups: ([ (.memberOf // [])[] | capture("^[cC][nN]=(?<name>[^,]+)").name ] + (.departmentNumber // [])) }
+    # Locked by an administrator: in OpenLDAP with `ppolicy`, in 389 Directory Server and FreeIPA.
+    deleted: '(.pwdAccountLockedTime // [])[0] == "000001010000Z" or ((.nsAccountLock // [ "" ])[0] | ascii_downcase) == "true"'
+    # Finds whoever was removed. Many directories do not report a new group as a change of the person either.
+    full_sync_every: PT1H
+    max_deletions_percent: 20
+    into: person
+    examples:
+      - response:
+          entries:
+            - dn: uid=vera,ou=people,dc=example,dc=com
+              cn: [ Vera Vogel ]
+              mail: [ vera@example.com, vv@example.com ]
+              memberOf: [ 'cn=guards,ou=groups,dc=example,dc=com' ]
+              departmentNumber: [ Facility ]
+              modifyTimestamp: [ 20261217090000Z ]
+            - { dn: 'uid=tom,ou=people,dc=example,dc=com', cn: [ Tom Gone ], mail: [ tom@example.com ], modifyTimestamp: [ 20261217080000Z ], pwdAccountLockedTime: [ 000001010000Z ] }
+          next: 6f1c2a
+        records:
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: null }, groups: [ guards, Facility ] }
+          - null
+        cursor: 20261217090000Z
+        next_page: 6f1c2a

@@ -1,0 +1,30 @@
+# Reports a change of an employee to the flow `employee`: a lost badge, a new department, or the last day. For a person who must leave at once,
+# omit `lastDay`.
+document:
+  dsl: '1.0.3'
+  namespace: spalla
+  name: employee-change
+  version: '1.0.0'
+  title: An employee moves, leaves or has lost the badge
+  metadata:
+    spalla/business-key: ${ .person }
+input:
+  schema:
+    document:
+      type: object
+      required: [ person, change ]
+      properties:
+        person: { type: string, minLength: 1, examples: [ anna@example.com ] }
+        change: { type: string, enum: [ badge-lost, leaves, moves ] }
+        department: { type: string }
+        lastDay: { type: string, pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}$' }
+do:
+  - announce:
+      emit:
+        event:
+          with:
+            type: employee.changed
+            subject: ${ .person }
+            data: ${ . }
+output:
+  as: $workflow.input

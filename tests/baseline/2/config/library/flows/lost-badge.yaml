@@ -1,0 +1,144 @@
+# A badge is lost. It is blocked first, before any question. Then reception checks who asks for a replacement, the person gets a badge for the
+# day, and guards are called if someone uses the lost one. For badges of the flow `employee`, start `employee-change` with `badge-lost`: it
+# knows the id of the badge (`credential`).
+document:
+  dsl: '1.0.3'
+  namespace: spalla
+  name: lost-badge
+  version: '1.0.0'
+  title: Lost badge
+  metadata:
+    spalla/business-key: ${ .person }
+    spalla/singleton: ${ .credential }
+input:
+  schema:
+    document:
+      type: object
+      required: [ person, credential ]
+      properties:
+        person: { type: string, minLength: 1, examples: [ anna@example.com ] }
+        credential: { type: string, minLength: 1 }
+do:
+  - remember:
+      set: ${ . }
+      export: { as: . }
+  - block:
+      try:
+        - revoke:
+            call: credential.revoke
+            with: { credential: '${ $context.credential }' }
+      catch:
+        do:
+          - notValid:
+              call: audit.note
+              with: { subject: '${ $context.person }', text: the lost badge was not valid any more }
+  # Whoever asks for the replacement may be the wrong person.
+  - identify:
+      try:
+        - askReception:
+            call: human.approval
+            timeout: { after: { hours: 1 } }
+            with:
+              to: 'role:reception'
+              question: ${ "The badge of " + $context.person + " is blocked. Is this person in front of you, and does the photo match?" }
+              choices: [ badge for today, wrong person, not here ]
+      catch:
+        errors:
+          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
+        do:
+          - noAnswer:
+              set: { choice: not here }
+  - decide:
+      switch:
+        - rightPerson: { when: .choice == "badge for today", then: requestNewBadge }
+        - wrongPerson: { when: .choice == "wrong person", then: callGuard }
+        - notHere: { then: onlyBlocked }
+  - onlyBlocked:
+      set: { outcome: blocked }
+      then: end
+  - callGuard:
+      call: human.task
+      with:
+        to: 'role:guard'
+        title: ${ "Somebody asks for a badge of " + $context.person + ". Go to the reception." }
+        checklist: [ identity checked, the owner of the badge called ]
+      output: { as: '{ outcome: "wrong person" }' }
+      then: end
+
+  # The flow `employee` makes the new badge.
+  - requestNewBadge:
+      emit:
+        event:
+          with:
+            type: employee.changed
+            subject: ${ $context.person }
+            data: '${ { person: $context.person, change: "badge-needed" } }'
+  - dayBadge:
+      try:
+        - issue:
+            call: credential.issue
+            with:
+              holder: ${ $context.person }
+              validUntil: ${ ($task.startedAt.epoch.seconds + 43200) | todate }
+              claims: { dayBadge: true }
+      catch:
+        retry: { delay: { seconds: 2 }, limit: { attempt: { count: 3 } } }
+      export: { as: '$context + { dayBadge: . }' }
+  - dayAccess:
+      call: access.grant
+      with: { credential: '${ $context.dayBadge.credentialId }', area: main-entrance }
+  - handOver:
+      try:
+        - send:
+            call: notify.send
+            with:
+              to: ${ "user:" + $context.person }
+              template: day-badge
+              data: '${ { qr: $context.dayBadge.token, link: $context.dayBadge.link, text: "Your lost badge is blocked. This QR code opens the entrance today:" } }'
+      catch:
+        do:
+          - print:
+              try:
+                - askReceptionToPrint:
+                    call: human.task
+                    timeout: { after: { hours: 1 } }
+                    with:
+                      to: 'role:reception'
+                      title: ${ "The day badge could not be sent to " + $context.person + ". Print the QR code of " + $context.dayBadge.credentialId }
+              catch:
+                do:
+                  - notPrinted:
+                      call: audit.note
+                      with: { subject: '${ $context.person }', text: reception has not printed the day badge }
+  - today:
+      fork:
+        compete: true
+        branches:
+          - endOfDay:
+              wait: { hours: 12 }
+          - misuse:
+              do:
+                - lostBadgeUsed:
+                    listen:
+                      to:
+                        one:
+                          with: { type: spalla.device.presented, source: '${ startswith("/sites/") }' }
+                          correlate:
+                            badge: { from: .data.credentialId, expect: $context.credential }
+                    output: { as: '.[0]' }
+                - lookWhoItIs:
+                    try:
+                      - look:
+                          call: human.task
+                          timeout: { after: { minutes: 15 } }
+                          with:
+                            to: 'role:guard'
+                            title: ${ "Somebody uses the lost badge of " + $context.person + ". See who it is, and take the badge." }
+                    catch:
+                      do:
+                        - noGuardWent:
+                            call: audit.note
+                            with: { subject: '${ $context.person }', text: the lost badge was used and no guard could go there }
+                    then: lostBadgeUsed
+output:
+  as: '{ person: $context.person, outcome: (.outcome // "replaced") }'

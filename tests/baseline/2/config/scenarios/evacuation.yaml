@@ -1,0 +1,135 @@
+# Tests of the flow `evacuation`.
+scenario: 'A fire releases all doors and lifts until two fire chiefs give the all-clear; a second alarm has no effect'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - expect: { instance: evacuation, at: [ allClear ], deviceCommands: { release: 9, recallToGround: 3, resume: 0 }, emitted: [ { type: spalla.site.evacuating } ] }
+  - person: { who: max@example.com, choose: all-clear }
+  - expect: { instance: evacuation, at: [ allClear ] }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  output: { expected: 0, missing: [] }
+  deviceCommands: { release: 9, resume: 9 }
+  running: 0
+  released: true
+---
+scenario: 'A door does not respond: a fire warden opens it by hand, and the evacuation continues'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  silent: [ hq/turnstile-1 ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - wait: PT5M
+  - expect: { instance: evacuation, at: [ allClear ], running: 2 }
+  - person: { who: gus@example.com, complete: {}, task: openByHand }
+  - expect: { running: 1 }
+  - person: { who: max@example.com, choose: all-clear }
+  - person: { who: cleo@example.com, choose: all-clear }
+  - wait: PT1M
+  - expect: { workItems: [ { to: 'role:guard', kind: task } ] }
+  - person: { who: gus@example.com, complete: {} }
+expect:
+  instance: evacuation
+  status: completed
+  running: 0
+  released: true
+---
+scenario: 'A lift is offline: a fire warden checks that it is empty'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  offline: [ depot/lift-1 ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - wait: PT15M
+  - expect: { workItems: [ { to: 'role:fire-warden-depot', kind: task }, { to: 'role:fire-chief' } ] }
+  - person: { who: cleo@example.com, complete: {}, task: checkLifts }
+  - person: { who: max@example.com, choose: all-clear }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  released: true
+---
+scenario: 'The broadcast fails: the doors are released anyway'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  responses: [ { function: notify.broadcast, error: communication } ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - person: { who: max@example.com, choose: all-clear }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  deviceCommands: { release: 9 }
+  released: true
+---
+scenario: 'Everyone checks in at the muster points: no search is started'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
+  - event: { type: spalla.device.passed, source: /sites/plant/devices/turnstile-1, data: { personId: paul, direction: in } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - expect: { instance: evacuation, at: [ collect, tenMinutes ] }
+  - event: { type: spalla.device.checkin, source: /sites/plant/devices/muster-1, data: { personId: paul } }
+  - expect: { instance: evacuation, at: [ collect, tenMinutes ] }
+  - event: { type: spalla.device.checkin, source: /sites/hq/devices/muster-1, data: { personId: vera } }
+  - expect: { instance: evacuation, at: [ allClear ] }
+  - person: { who: max@example.com, choose: all-clear }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  output: { expected: 2, missing: [] }
+  notCalled: [ { function: human.task } ]
+  released: true
+---
+scenario: 'A person is missing: after ten minutes, the fire chiefs get a work item for the search'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - wait: PT9M
+  - expect: { instance: evacuation, workItems: [] }
+  - wait: PT2M
+  - expect: { instance: evacuation, workItems: [ { to: 'role:fire-chief', text: People are still missing, data: [ vera ] } ] }
+  - person: { who: max@example.com, complete: {} }
+  - expect: { instance: evacuation, at: [ allClear ] }
+  - person: { who: max@example.com, choose: all-clear }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: evacuation
+  status: completed
+  output: { expected: 1, missing: [ vera ] }
+  released: true
+---
+scenario: 'The missing person checks in during the search: the roll call ends and the work item is withdrawn'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - wait: PT11M
+  - event: { type: spalla.device.checkin, source: /sites/hq/devices/muster-1, data: { personId: vera } }
+expect:
+  instance: evacuation
+  at: [ allClear ]
+  workItems: [ { to: 'role:fire-chief', kind: approval } ]
+---
+scenario: 'The all-clear of the second fire chief is missing: the doors are still released after a week'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - person: { who: max@example.com, choose: all-clear }
+  - wait: P7D
+expect:
+  instance: evacuation
+  at: [ allClear ]
+  deviceCommands: { release: 9, resume: 0 }

@@ -1,0 +1,50 @@
+# Tests of the flow `fire-release`, which also runs at a site that is disconnected from the mesh.
+scenario: A fire releases all doors until two fire chiefs give the all-clear at the site
+given:
+  resources: [ ../site-flows/fire-release.yaml, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - expect: { instance: fire-release, at: [ clearedByMesh, clearedAtSite ], deviceCommands: { release: 9, recallToGround: 3, resume: 0 } }
+  - person: { who: max@example.com, choose: all-clear }
+  - wait: P1D
+  - expect: { instance: fire-release, at: [ clearedByMesh, clearedAtSite ], deviceCommands: { resume: 0 } }
+  - person: { who: cleo@example.com, choose: all-clear }
+expect:
+  instance: fire-release
+  status: completed
+  output: { clear: true }
+  deviceCommands: { release: 9, resume: 9 }
+  running: 0
+---
+scenario: The all-clear of the evacuation ends the release
+given:
+  resources: [ ../site-flows/fire-release.yaml, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - event: { type: spalla.site.all-clear, source: /flows, data: {} }
+expect:
+  instance: fire-release
+  status: completed
+  deviceCommands: { release: 9, resume: 9 }
+  running: 0
+---
+scenario: An all-clear before the fire does not end the release
+given:
+  resources: [ ../site-flows/fire-release.yaml, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.site.all-clear, source: /flows, data: {} }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: roof } }
+expect:
+  running: 1
+  deviceCommands: { release: 9, resume: 0 }
+---
+scenario: An all-clear that was delayed by a broken link does not end the release
+given:
+  resources: [ ../site-flows/fire-release.yaml, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: roof } }
+  - event: { type: spalla.site.all-clear, source: /flows, extensions: { historical: true }, data: {} }
+expect:
+  running: 1
+  deviceCommands: { release: 9, resume: 0 }

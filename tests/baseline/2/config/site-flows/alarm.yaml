@@ -1,0 +1,55 @@
+# An alarm of a device waits until a guard acknowledges it, with a note. The page “Doors” lists the alarms of flows with the tag `form: alarm`.
+# The flow runs in the site group, so it also works while the site is disconnected. While an alarm is open, the same alarm of the same device
+# starts no second one.
+document:
+  dsl: '1.0.3'
+  namespace: spalla
+  name: alarm
+  version: '1.0.0'
+  title: Alarm of a device
+  tags: { form: alarm }
+  metadata:
+    spalla/scope: site
+    spalla/business-key: '${ .[0].source | split("/") | .[2] + "/" + .[4] }'
+    spalla/singleton: '${ .[0].source + " " + .[0].type }'
+schedule:
+  on:
+    any:
+      - with: { type: spalla.device.forced }
+      - with: { type: spalla.device.held }
+      - with: { type: spalla.device.tampered }
+      - with: { type: spalla.device.jammed }
+      - with: { type: spalla.device.fire-suspected }
+      - with: { type: spalla.device.fire-confirmed }
+      # Adapt this to the names of the devices that must never be without a connection.
+      - with: { type: spalla.connection.lost, source: '${ test("/devices/(fire-panel|lock|turnstile)(-[^/]+)?$") }' }
+do:
+  - remember:
+      set: >-
+        ${ $workflow.input[0]
+           | { device: (.source | split("/") | .[2] + "/" + .[4]), alarm: (.type | split(".") | .[2]), at: .time } }
+      export: { as: . }
+  - acknowledge:
+      call: human.approval:1.0.0@default
+      with:
+        to: 'role:guard'
+        question: '${ "Alarm “" + $context.alarm + "” at " + $context.device }'
+        choices: [ acknowledge ]
+        data: ${ $context }
+      output:
+        as: '$context + { by: .by, note: (.comment // "") }'
+  - record:
+      call: audit.note:1.0.0@default
+      with:
+        subject: ${ .device }
+        text: '${ "alarm “" + .alarm + "” acknowledged" + (if .note == "" then "" else ": " + .note end) }'
+        data: ${ . }
+      output:
+        as: $input
+  # Ends the alarm on the page of the control plane, too.
+  - report:
+      emit:
+        event:
+          with: { type: spalla.alarm.acknowledged, source: /flows/alarm, subject: '${ .device }', data: '${ { alarm, by } }' }
+      output:
+        as: $input

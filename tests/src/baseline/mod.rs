@@ -1,0 +1,36 @@
+//! Baselines: what a release wrote and offered, frozen in `tests/baseline/N`. `tests/baseline/README.md` describes the files.
+//!
+//! ```text
+//! tool `freeze` -> populate (released program) -> tests/baseline/N -> tests/it/baseline (current build)
+//! ```
+
+pub mod building;
+pub mod installation;
+pub mod interfaces;
+pub mod populate;
+pub mod recording;
+
+use std::path::{Path, PathBuf};
+
+/// The folders of all baselines, the oldest first.
+pub fn folders() -> Vec<PathBuf> {
+    (1..).map(folder).take_while(|folder| folder.exists()).collect()
+}
+
+pub fn folder(number: u32) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("baseline").join(number.to_string())
+}
+
+/// Copies a folder with everything in it.
+pub fn copy(from: &Path, to: &Path) {
+    std::fs::create_dir_all(to).expect("a folder");
+    for entry in std::fs::read_dir(from).unwrap_or_else(|error| panic!("{}: {error}", from.display())) {
+        let entry = entry.expect("an entry");
+        let target = to.join(entry.file_name());
+        if entry.file_type().expect("a type").is_dir() {
+            copy(&entry.path(), &target);
+        } else {
+            std::fs::copy(entry.path(), target).expect("copied");
+        }
+    }
+}
