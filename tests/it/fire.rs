@@ -17,6 +17,8 @@ roles: [ fire-chief ]
 kind: person
 id: cleo@example.com
 roles: [ fire-chief ]
+---
+{ kind: settings, flow: spalla/fire-release, values: { fire_chiefs: fire-chief } }
 ";
 
 #[tokio::test]
@@ -91,6 +93,7 @@ async fn site_flow_and_mesh_flow_release_the_same_doors_and_end_the_release() {
         apply(hq, &std::fs::read_to_string(config_folder().join(file)).expect("a file")).await;
     }
     apply(hq, CHIEFS).await;
+    apply(hq, "{ kind: settings, flow: spalla/evacuation, values: { fire_chiefs: fire-chief } }").await;
     let (_, gate) = add_entrance(hq).await;
     let (panel, lift) = add_fire_devices(hq, &gate).await;
     wait_mirrored(&mesh, "hq", &[0]).await;
@@ -107,7 +110,6 @@ async fn site_flow_and_mesh_flow_release_the_same_doors_and_end_the_release() {
     // Each device receives the command of the site group and that of the mesh group. Both devices are served concurrently, because a
     // release must be acknowledged within three seconds.
     tokio::join!(expect_commands(&mut gate_device, "release", 2), expect_commands(&mut lift_device, "recallToGround", 2));
-    // The other sites have no doors, so people are asked to check them by hand; that must not happen for hq.
     let item = until("the chiefs have a work item in the mesh group", async || {
         let items = hq.api.get("/work-items?group=mesh").await;
         let items = items.data().as_array()?.clone();

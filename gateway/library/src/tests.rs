@@ -65,7 +65,7 @@ fn a_deploy_brings_what_it_refers_to_unless_the_mesh_has_its_own() {
     assert_eq!(added(&world.state, doors), ["shelly-strike"]);
     assert_eq!(added(&world.state, "{ kind: connection, name: hrms, connector: scim }"), ["scim"]);
     assert_eq!(added(&world.state, "{ kind: settings, flow: spalla/evacuation }"), ["spalla/evacuation", "spalla/evacuate-building"]);
-    let own = "{ kind: profile, name: shelly-strike, version: 1 }";
+    let own = "{ kind: profile, name: shelly-strike, version: 1, capabilities: [ { id: own, type: sensor } ] }";
     assert_eq!(added(&world.state, &format!("{doors}\n---\n{own}")), [""; 0]);
     apply(&mut world, own);
     assert_eq!(added(&world.state, doors), [""; 0]);

@@ -52,7 +52,7 @@ use std::path::{Path, PathBuf};
 /// 2026-11-23T09:00:00Z.
 const START: i64 = 1_795_424_400_000;
 /// The semantics version that the flows in `config/` need.
-const CONFIG_SEMANTICS: u32 = 2;
+const CONFIG_SEMANTICS: u32 = 3;
 /// The semantics version that `building` enables.
 const BUILDING_SEMANTICS: u32 = 2;
 const SITE_GROUP: &str = "site:hq";
@@ -177,7 +177,7 @@ impl Trace {
             "set-context" => self.operate(OperatorAction::SetContext { context: json(rest) }),
             "delete" => {
                 let resource = ResourceKey::new(ResourceKind::parse(first).unwrap(), second);
-                let checked = Checked { semantics: CONFIG_SEMANTICS, declared_index: self.state.declared_index };
+                let checked = Checked { semantics: spalla_shared::semantics::DELETIONS, declared_index: self.state.declared_index };
                 self.apply(Command::Delete { resource, checked, by });
             }
             "erase" => {
@@ -226,7 +226,11 @@ impl Trace {
             id: format!("e{at_site}{}", self.state.applied).into(),
             source: source.into(),
             kind: kind.into(),
-            subject: None,
+            // Gateways set it, and flows with settings select devices by it. The traces of earlier semantics were recorded without it.
+            subject: source
+                .strip_prefix("/sites/")
+                .filter(|_| self.state.semantics >= 3)
+                .map(|device| device.replace("/devices/", "/").into()),
             time: self.at,
             data: Value::from_json(&data.replace("CREDENTIAL", &credential)).unwrap_or_else(|error| panic!("{data}: {error}")),
             extensions: Default::default(),
@@ -348,6 +352,8 @@ impl Trace {
         for folder in ["flows", "profiles"] {
             files.extend(std::fs::read_dir(config.join(folder)).unwrap().map(|entry| entry.unwrap().path()));
         }
+        // The first baseline has no settings.
+        files.extend(Some(config.join("three-buildings/flow-settings.yaml")).filter(|file| file.exists()));
         files.sort();
         let mut resources: Vec<Resource> = files.iter().flat_map(|file| read(&std::fs::read_to_string(file).unwrap()).unwrap()).collect();
         resources.sort_by_key(|resource| matches!(resource, Resource::Flow(_) | Resource::Area(_)));

@@ -194,7 +194,7 @@ fn a_schedule_follows_the_times_in_a_setting() {
 fn a_flow_calls_the_connection_that_a_setting_chooses() {
     let mut group = mesh(&flow_with("1.0.0", "", "tickets: { format: connection }", "do: [ { a: { call: tickets.create } } ]"));
     let system = |name: &str, operation: &str| {
-        let operations = format!("{{ {operation}: {{ request: {{ method: POST }} }} }}");
+        let operations = format!("{{ {operation}: {{ request: {{ method: POST }}, idempotency: none }} }}");
         format!(
             "{{ kind: connector, name: {name}, version: 1, base: 'https://t', operations: {operations} }}\n---\n{{ kind: connection, name: {name}, connector: {name} }}"
         )
@@ -212,7 +212,9 @@ fn a_flow_calls_the_connection_that_a_setting_chooses() {
 fn the_event_of_a_lost_connection_has_the_kinds_of_the_device_from_semantics_3_on() {
     let listen = "schedule: { on: { one: { with: { type: spalla.connection.lost } } } }\ndo: [ { a: { set: '${ .[0].data.kinds }' } } ]";
     for (semantics, kinds) in [(2, "null"), (3, r#"["barrier"]"#)] {
-        let mut group = mesh(&super::harness::named("flow", listen));
+        let mut group = mesh(&super::harness::named("flow", listen).replace("'1.0.0'", "'1.0.0', metadata: { spalla/scope: site }"));
+        group.state.group = GroupId::of_site(&"pune".into());
+        group.state.rebuild_plans(3).unwrap();
         group.state.semantics = semantics;
         let (device, node) = (crate::id::DeviceId::new("pune/gate"), crate::id::NodeId(1));
         group.apply(Command::NodeUp { node, site: "pune".into(), boot: 1, version: "1".into(), api: None });
