@@ -71,7 +71,13 @@ async fn s07_s10_s23_fire_releases_the_doors_of_an_isolated_site_and_overrides_a
     // Two people confirm the all-clear; afterwards the lockdown is active again.
     let item = until("the chiefs have a work item", async || {
         let items = hq.api.get("/work-items?site=hq").await;
-        items.data().as_array()?.iter().find_map(|item| Some(item["id"].as_str()?.to_owned()))
+        // The fire is also an alarm, with a work item for the guards.
+        items
+            .data()
+            .as_array()?
+            .iter()
+            .filter(|item| item["to"] == "role:fire-chief")
+            .find_map(|item| Some(item["id"].as_str()?.to_owned()))
     })
     .await;
     for chief in &chiefs {
