@@ -125,7 +125,7 @@ fn print_json(outcomes: &[Outcome]) -> ExitCode {
                 .map(|mismatch| json!({ "line": mismatch.line, "expectation": mismatch.expectation, "expected": mismatch.expected, "actual": mismatch.actual }))
                 .collect();
             json!({ "file": file.display().to_string(), "line": scenario.line, "scenario": &*scenario.title, "ok": mismatches.is_empty(),
-                "failures": mismatches, "entries": result.entries, "trace": result.trace })
+                "failures": mismatches, "entries": result.log.len(), "trace": result.trace })
         })
         .collect();
     let failed = count_failed(outcomes);
@@ -142,13 +142,13 @@ fn exit_code(failed: usize) -> ExitCode {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use std::collections::BTreeMap;
     use std::path::Path;
 
     /// Describes the scenarios that fail. Panics if fewer than `count` scenarios are found.
-    fn failures(paths: Vec<PathBuf>, count: usize) -> String {
+    pub(in crate::cli::flow) fn failures(paths: Vec<PathBuf>, count: usize) -> String {
         let failures = on_deep_stack(move || {
             let outcomes = match play(&paths)? {
                 Ok(outcomes) => outcomes,
