@@ -156,6 +156,9 @@ async fn openapi_documents_every_route(node: &Node) {
                         415
                     }
                 }
+                // The login page shows them; this mesh has no logo.
+                "/api/v1/organisation/brand" => 200,
+                "/api/v1/organisation/logo" if method == "get" => 404,
                 "/api/v1/passes/{token}" => 400,
                 // Authenticated by the rules of each webhook; this one does not exist.
                 "/hooks/{name}" => 404,

@@ -111,7 +111,7 @@ pub fn answers(form: &Value, typed: &Typed, zone: &str) -> Value {
             _ => return (!text.trim().is_empty()).then(|| (key, value(&schema, text, zone))),
         };
         // Without the empty list, the default would apply although it was unticked.
-        (is_required || !list.is_empty() || schema.get("default").is_some()).then(|| (key, Value::Array(list)))
+        (is_required || !list.is_empty() || schema.get("default").is_some()).then_some((key, Value::Array(list)))
     };
     Value::Object(properties(form).into_iter().filter_map(answer).collect::<Map<_, _>>())
 }
