@@ -69,7 +69,10 @@ async fn secrets_of_a_gateway_are_replaced_while_it_runs() {
     assert_eq!(present(hq, &reader, &token, 2).await, "granted", "QR codes from before remain valid");
 
     // After a theft, they end.
-    until("the mesh supports revocations", async || (hq.api.get("/mesh/status").await.data()["semantics"] == 2).then_some(())).await;
+    until("the mesh supports revocations", async || {
+        (hq.api.get("/mesh/status").await.data()["semantics"].as_u64() >= Some(2)).then_some(())
+    })
+    .await;
     json_output(&hq.cli_async(&["credentials", "rotate", "--revoke", "--json"]).await);
     let new_token = std::fs::read_to_string(folder(hq).join("api.token")).expect("a token");
     mesh.nodes[0].api = Api::new(hq.api.base.clone(), new_token.trim());

@@ -29,12 +29,12 @@ fn has_text_field(form: &str) -> bool {
     form.split("<input").skip(1).any(is_typed) || ["field(", "fields(", "minutes()"].iter().any(|call| form.contains(call))
 }
 
-/// Several buttons, a dangerous one, or a deciding address.
+/// Several buttons, buttons that a macro makes, a dangerous one, or a deciding address.
 fn decides(form: &str) -> bool {
     let buttons: Vec<&str> = form.split("<button").skip(1).filter_map(|rest| rest.split('>').next()).collect();
     let submits: Vec<&&str> = buttons.iter().filter(|button| !button.contains("type=\"button\"")).collect();
     let start_tag = form.split('>').next().unwrap();
-    submits.len() > 1
+    submits.len() != 1
         || submits.iter().any(|button| button.contains("danger") || button.contains("name="))
         || form.contains("<hold-button")
         || DECIDING.iter().any(|address| start_tag.contains(address))

@@ -130,7 +130,10 @@ async fn every_form_of_every_ready_flow_can_be_filled_in() {
     assert!(forms.len() > 25, "{} forms", forms.len());
     for (page, form) in forms {
         let schema = spalla_shared::value::Value::from(&form);
-        let example = spalla_shared::flow_test::example_input(Some(&schema), spalla_shared::time::Timestamp(0));
+        // With alternatives, the example would have only the fields of the first one.
+        let fields =
+            spalla_shared::value::Value::from(&json!({ "type": "object", "required": form["required"], "properties": form["properties"] }));
+        let example = spalla_shared::flow_test::example_input(Some(&fields), spalla_shared::time::Timestamp(0));
         let example: Value = serde_json::from_str(&example.to_json()).unwrap();
         let fill = |name: &str, control: ElementRef| {
             let text = match name.strip_prefix("field.").map(|key| &example[key]) {
