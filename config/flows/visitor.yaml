@@ -1,444 +1,379 @@
-# The journey of a visitor from the reception desk to the exit. Involves the ID scanner, the host, the doors, the car park, the meeting room
-# and the visitor register. Input:
-#   {visit: {id, visitor: {id, name, phone, document}, host: {email}, room, from, until, vehicle}}
-# `from` and `until` are RFC 3339 times. `vehicle` is {plate, ev}, or null for visitors without a vehicle. Without a `room`, the host meets the
-# visitor at the entrance.
+# A building receives a visitor: watch list, parking space, agreement, ID, approval, pass. It runs in the building, also while that is cut off.
+# The register of visits starts it for each invitation and each walk-in, follows the visitor in and out, and ends the visit. It can also be
+# started by hand, with the visit as its input.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: visitor
-  version: '1.0.0'
-  title: Visitor journey, from arrival to exit
-  # The web interface starts it for a new visit.
+  version: '2.0.0'
+  title: Visitor
+  summary: Receives a visitor, from the invitation or the front door to the exit.
   tags: { form: visit }
   metadata:
-    spalla/scope: mesh
+    spalla/scope: site
     spalla/business-key: ${ .visit.id }
     spalla/singleton: ${ .visit.id }
+    spalla/settings:
+      properties:
+        entrances:
+          order: 1
+          type: array
+          items: { format: place }
+          default: [ main-entrance ]
+          title: Entrances
+          description: Every pass opens these doors. Whoever goes out through them is no longer in the building.
+        rooms:
+          order: 2
+          type: array
+          items: { format: place }
+          title: Rooms
+          description: A host can choose one of them for the pass. Without any, the areas whose names begin with “room/” are offered.
+        approval:
+          order: 3
+          enum: [ always, walk-ins, never ]
+          labels: { always: For every visitor, walk-ins: Not for invited visitors on their day, never: Never }
+          default: always
+          title: The host must admit the visitor
+        reception:
+          order: 4
+          format: role
+          default: reception
+          title: Reception
+          description: People with this role check documents, and can admit a visitor in place of the host.
+        host_minutes:
+          order: 5
+          type: integer
+          minimum: 1
+          maximum: 240
+          default: 10
+          title: Minutes for the host to answer
+          description: After that, reception gets a message too.
+        id_check:
+          order: 6
+          enum: [ none, reception, scanner ]
+          labels: { none: No check, reception: Reception checks the document, scanner: 'A scanner checks the document, else reception' }
+          default: none
+          title: Identity document
+        agreement_title: { order: 7, type: string, maxLength: 200, default: House rules, title: Title of the agreement }
+        agreement_text:
+          order: 8
+          format: text
+          title: Text of the agreement
+          description: Visitors sign it before the visit or at the tablet. Leave it empty if there is nothing to sign.
+        agreement_version: { order: 9, type: string, maxLength: 50, default: '1', title: Version of the agreement }
+        security:
+          order: 10
+          format: role
+          default: guard
+          title: Security
+          description: People with this role decide about a visitor who may be on the watch list.
+        car_park:
+          order: 11
+          type: array
+          items: { format: place }
+          default: [ car-park ]
+          title: Barriers of the car park
+          description: The pass of a visitor who comes by car opens them.
+        parking_spaces:
+          order: 12
+          type: array
+          items: { type: string, maxLength: 50 }
+          title: Parking spaces for visitors
+          description: Each car gets one, and none gets in when all are taken. Without any, spaces are not counted.
+        charging_spaces: { order: 13, type: array, items: { type: string, maxLength: 50 }, title: Further spaces with a charging point }
+        barrier_before_check_in:
+          order: 14
+          type: boolean
+          default: false
+          title: Invited visitors can drive in before the check-in
+        early_minutes: { order: 15, type: integer, minimum: 0, maximum: 240, default: 15, title: Minutes for which a pass opens before the visit }
+        closing_time:
+          order: 16
+          format: time
+          default: '00:00'
+          title: End of the day
+          description: Visitors who have not checked out by then count as gone.
+        language: { order: 17, enum: [ en, de ], labels: { en: English, de: Deutsch }, default: en, title: Language of the messages }
+        workbook:
+          order: 18
+          type: string
+          title: Workbook for the visitor register
+          description: If it is set, each visit adds a row to this file in the folder of workbooks.
 input:
   schema:
     document:
       type: object
-      required: [visit]
+      required: [ visit ]
       properties:
         visit:
           type: object
-          required: [id, visitor, host, from, until]
+          required: [ id, visitor, host, from, until ]
           properties:
-            id: { type: string, minLength: 1, examples: [ visit-1 ] }
+            id: { type: string, minLength: 1, maxLength: 200, examples: [ visit-1 ] }
             visitor:
               type: object
-              required: [id, name, phone]
+              required: [ name ]
               properties:
-                id: { type: string, minLength: 1, examples: [ vera ] }
-                name: { type: string, minLength: 1, examples: [ Vera Vogel ] }
-                phone: { type: string, minLength: 1, examples: [ '+49 30 1234567' ] }
-                company: { type: string }
-                email: { type: string }
+                id: { type: string, minLength: 1, maxLength: 200 }
+                name: { type: string, minLength: 1, maxLength: 200, examples: [ Vera Vogel ] }
+                company: { type: [ string, 'null' ], maxLength: 200 }
+                email: { type: [ string, 'null' ], maxLength: 200, examples: [ vera@example.org ] }
+                phone: { type: [ string, 'null' ], maxLength: 200 }
             host:
               type: object
-              required: [email]
+              required: [ email ]
               properties:
-                email: { type: string, format: email, examples: [ anna@example.com ] }
-            room: { type: [string, 'null'], minLength: 1, examples: [ orion ] }
+                email: { type: string, minLength: 1, maxLength: 200, examples: [ host@example.com ] }
+            room: { type: [ string, 'null' ], minLength: 1, maxLength: 200 }
             from: { type: string, format: date-time }
             until: { type: string, format: date-time }
-            vehicle: { type: [object, 'null'], examples: [ { plate: B-AB 123, ev: true } ] }
+            daily: { type: boolean }
+            vehicle: { type: [ object, 'null' ], examples: [ { plate: B-AB 123, ev: true } ] }
 use:
-  timeouts:
-    # Half an hour after the booked start; visits can be entered days before.
-    arrival: { after: '${ "PT" + ([1800, (try (($context.visit.from | fromdate) - $workflow.startedAt.epoch.seconds + 1800) catch 1800)] | max | floor | tostring) + "S" }' }
-    answer: { after: { minutes: 10 } }
-    spot: { after: { minutes: 2 } }
-  retries:
-    few:
-      delay: { seconds: 2 }
-      backoff: { exponential: {} }
-      limit: { attempt: { count: 3 } }
-  errors:
-    visitorRefused:
-      type: https://spalla.dev/errors/visitor-refused
-      status: 403
-      title: Visitor refused
-do:
-  - remember:
-      set: ${ . }
-      export:
-        as: '{ visit: .visit }'
-
-  - expect:
-      call: visit.update:1.0.0@default
-      with:
-        site: hq
-        state: expected
-        visitor: '${ { name: $context.visit.visitor.name, company: $context.visit.visitor.company, email: $context.visit.visitor.email, phone: $context.visit.visitor.phone, plate: $context.visit.vehicle.plate } }'
-        host: ${ $context.visit.host.email }
-        room: ${ $context.visit.room }
-        from: ${ $context.visit.from }
-        until: ${ $context.visit.until }
-
-  - admit:
-      try:
-        - identify:
+  # Those without arguments return the visit. A message that cannot be sent stops nothing; the visit shows it.
+  functions:
+    checkWatchList:
+      do:
+        - compare:
             try:
-              - documentScanned:
-                  listen:
-                    to:
-                      one:
-                        with:
-                          type: spalla.device.document-read
-                          source: /sites/hq/devices/id-scanner
-                        correlate:
-                          visit: { from: .data.visitId, expect: $context.visit.id }
-                  timeout: arrival
-                  output:
-                    as: '{ verified: (.[0].valid != false), by: "scanner" }'
+              - screen: { call: visit.screen }
             catch:
-              errors:
-                with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
+              retry: { delay: { seconds: 2 }, limit: { attempt: { count: 3 } } }
               do:
-                - guardChecks:
-                    call: human.task:1.0.0@default
-                    timeout: answer
-                    with:
-                      to: 'role:guard'
-                      title: ${ "No document was scanned for " + $context.visit.visitor.name + ". Check it by hand." }
-                      checklist: [ photo matches, document not expired, number written in the register ]
-                      form:
-                        type: object
-                        required: [verified]
-                        properties:
-                          verified: { type: boolean }
-                          idLast4: { type: string, maxLength: 4 }
-                      data: '${ { visit: $context.visit.id } }'
-                    output:
-                      as: '{ verified: (.answers.verified == true), by: "guard" }'
-            export:
-              as: '$context + { identity: . }'
-        - refuseUnverified:
-            if: $context.identity.verified | not
-            raise: { error: visitorRefused }
-
-        - arrived:
-            call: visit.update:1.0.0@default
-            with: { state: waiting }
-        - announceArrival:
-            emit:
-              event:
-                with:
-                  type: spalla.visit.arrived
-                  subject: ${ $context.visit.id }
-                  data: '${ { visit: $context.visit.id, site: "hq" } }'
-        - hostApproval:
-            try:
-              - hostAnswers:
+                # Nobody gets a pass unchecked.
+                - notCompared: { set: { entries: null } }
+        - askSecurity:
+            if: .entries != []
+            do:
+              - decide:
                   fork:
                     branches:
-                      - askHost:
-                          call: human.approval:1.0.0@default
-                          timeout: answer
+                      - ask:
+                          call: human.approval
                           with:
-                            to: ${ "user:" + $context.visit.host.email }
-                            question: ${ "Admit " + $context.visit.visitor.name + "?" }
+                            to: ${ "role:" + $settings.security }
+                            question: '${ "Security check: can " + $context.name + " visit?" }'
                             choices: [ approve, reject ]
-                            data: '${ { visit: $context.visit.id } }'
-                      # The link opens the question without a login. If the message cannot be sent, reception is asked later.
-                      - sendLink:
+                            data: '${ { watchList: .entries } }'
+                          output: { as: '. + { entries: $input.entries }' }
+                      - tellSecurity:
                           try:
-                            - send:
-                                call: notify.send:1.0.0@default
-                                with:
-                                  to: ${ "user:" + $context.visit.host.email }
-                                  template: visitor-waiting
-                                  data: '${ { visit: $context.visit.id, visitor: $context.visit.visitor.name, link: ("spalla-link[" + $context.visit.host.email + "]"), subject: ($context.visit.visitor.name + " is here"), text: ($context.visit.visitor.name + " is at the reception. Answer on this page:") } }'
-                          catch:
-                            do:
-                              - notSent:
-                                  set: { sent: false }
-                  output:
-                    as: .[0]
-            catch:
-              errors:
-                with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-              do:
-                - askReception:
-                    call: human.approval:1.0.0@default
-                    timeout: answer
-                    with:
-                      to: 'role:reception'
-                      question: ${ "The host did not respond. Admit " + $context.visit.visitor.name + "?" }
-                      choices: [ approve, reject ]
-                      data: '${ { visit: $context.visit.id } }'
-        - refuseRejected:
-            if: .choice != "approve"
-            raise: { error: visitorRefused }
-
-        - issueQr:
-            try:
-              - issue:
-                  call: credential.issue:1.0.0@default
+                            - send: { call: visit.notify, with: { about: question, to: '${ "role:" + $settings.security }' } }
+                          catch: { do: [ notSent: { set: { delivered: false } } ] }
+              - recordDecision:
+                  call: visit.record
                   with:
-                    holder: ${ $context.visit.visitor.id }
-                    kind: qr
-                    validFrom: ${ $context.visit.from }
-                    validUntil: ${ $context.visit.until }
-                    claims: '${ { visit: $context.visit.id } }'
-            catch:
-              as: problem
-              retry: few
-              do:
-                - noQr:
-                    raise:
-                      error: { type: https://spalla.dev/errors/visitor-refused, status: 500, title: '${ $problem.title }' }
-            export:
-              as: '$context + { credential: . }'
-
-        - recordCredential:
-            call: visit.update:1.0.0@default
-            with: { credential: '${ $context.credential.credentialId }' }
-        - prepareAccess:
-            fork:
-              branches:
-                - mainEntrance:
-                    call: access.grant:1.0.0@default
-                    with:
-                      credential: ${ $context.credential.credentialId }
-                      area: main-entrance
-                      from: ${ $context.visit.from }
-                      until: ${ $context.visit.until }
-                - parking:
-                    do:
-                      - byCar:
-                          switch:
-                            - car: { when: $context.visit.vehicle != null, then: takeSpot }
-                            - onFoot: { then: noSpot }
-                      - noSpot:
-                          set: { unit: null }
-                          then: exit
-                      - takeSpot:
-                          try:
-                            - allocate:
-                                call: resource.allocate:1.0.0@default
-                                timeout: spot
-                                with:
-                                  pool: visitor-parking
-                                  holder: ${ $context.visit.id }
-                                  prefer: '${ { ev: ($context.visit.vehicle.ev == true) } }'
-                                  queue: fifo
-                          catch:
-                            errors:
-                              with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-                            do:
-                              - carParkFull:
-                                  set: { unit: null }
-                      - stopIfFull:
-                          switch:
-                            - full: { when: .unit == null, then: exit }
-                            - free: { then: raiseBarrier }
-                      - raiseBarrier:
-                          try:
-                            - open:
-                                call: device.command:1.0.0@default
-                                with: { target: hq/parking-barrier, command: open, ack: { within: PT5S } }
-                          catch:
-                            do:
-                              - askGuardToRaise:
-                                  call: notify.send:1.0.0@default
-                                  with:
-                                    to: 'role:guard'
-                                    template: barrier-by-hand
-                                    data: '${ { visit: $context.visit.id, device: "hq/parking-barrier" } }'
-                          output:
-                            as: '{ unit: $input.unit }'
-                - room:
-                    do:
-                      - isBooked:
-                          switch:
-                            - booked: { when: $context.visit.room != null, then: grantRoom }
-                            - noRoom: { then: exit }
-                      - grantRoom:
-                          call: access.grant:1.0.0@default
-                          with:
-                            credential: ${ $context.credential.credentialId }
-                            area: ${ "room/" + $context.visit.room }
-                            from: ${ $context.visit.from }
-                            until: ${ $context.visit.until }
-                      - unlockRoom:
-                          try:
-                            - unlock:
-                                call: device.command:1.0.0@default
-                                with:
-                                  target: ${ "hq/lock-" + $context.visit.room }
-                                  command: unlock
-                                  ack: { within: PT5S }
-                          catch:
-                            do:
-                              - askGuardToUnlock:
-                                  call: notify.send:1.0.0@default
-                                  with:
-                                    to: 'role:guard'
-                                    template: room-by-hand
-                                    data: '${ { visit: $context.visit.id, room: $context.visit.room } }'
+                    step: ${ if .[0].choice == "approve" then "cleared" else "stopped" end }
+                    by: ${ .[0].by }
+                    comment: ${ .[0].comment }
+                    entries: ${ .[0].entries }
+        - read: { call: visit.wait }
+    # Before the visitor is admitted, only for the car park.
+    givePass:
+      do:
+        - reserveSpace:
+            call: visit.park
+            with: { spaces: '${ $settings.parking_spaces }', chargingSpaces: '${ $settings.charging_spaces }' }
             output:
-              as: '{ spot: .[1].unit }'
-            export:
-              as: '$context + { access: . }'
-
-        - notifyVisitor:
-            try:
-              - send:
-                  call: notify.send:1.0.0@default
-                  with:
-                    to: ${ $context.visit.visitor.phone }
-                    template: visit-ready
-                    data: '${ { visit: $context.visit.id, credentialId: $context.credential.credentialId, qr: $context.credential.token, link: $context.credential.link, spot: $context.access.spot, room: $context.visit.room, subject: "Your pass", text: ("Welcome. The QR code on this page opens " + (if $context.visit.room == null then "the main entrance" else "the doors to the room " + $context.visit.room end) + ":") } }'
-            catch:
-              as: problem
-              retry: few
-              do:
-                - noteFailedNotification:
-                    call: audit.note:1.0.0@default
-                    with:
-                      subject: ${ $context.visit.id }
-                      text: '${ "the visitor could not be notified: " + $problem.title }'
-      catch:
-        as: problem
-        do:
-          - undoEverything:
-              call: resource.releaseAll:1.0.0@default
-              with:
-                holder: ${ $context.visit.id }
-                alsoRevokeCredentials: true
-          - recordRefusal:
-              call: visit.update:1.0.0@default
-              with: { state: refused, reason: '${ $problem.title }' }
-          - notifyReception:
-              try:
-                - send:
-                    call: notify.send:1.0.0@default
-                    with:
-                      to: 'role:reception'
-                      template: visit-refused
-                      data: '${ { visit: $context.visit.id, reason: $problem.title } }'
-              catch:
-                do:
-                  - noteFailedNotification:
-                      call: audit.note:1.0.0@default
-                      with: { subject: '${ $context.visit.id }', text: reception could not be notified of the refusal }
-          - refused:
-              emit:
-                event:
-                  with:
-                    type: spalla.visit.refused
-                    subject: ${ $context.visit.id }
-                    data: '${ { visit: $context.visit.id, reason: $problem.title } }'
-          - stop:
-              raise:
-                error:
-                  type: https://spalla.dev/errors/visitor-refused
-                  status: 403
-                  title: ${ $problem.title }
-
-  - stay:
+              as: '. + { parks: (.vehicle != null and (.space != null or ([ $settings.parking_spaces[]?, $settings.charging_spaces[]? ] == []))) }'
+        - issue:
+            if: .admitted or .credentialId != null or (.parks and $settings.barrier_before_check_in)
+            call: visit.pass
+            with:
+              entrance: ${ if .admitted then $settings.entrances else [] end }
+              room: ${ if .admitted and .room != null then [ if .room | IN($settings.rooms[]?) then .room else "room/" + .room end ] else [] end }
+              carPark: ${ if .parks and (.admitted or $settings.barrier_before_check_in) then $settings.car_park else [] end }
+              earlyMinutes: ${ $settings.early_minutes // 0 }
+            export: { as: '$context + { credentialId }' }
+    # Host and reception can both answer at once; reception gets a message only if the host is not reached or takes too long.
+    askHost:
       fork:
         compete: true
         branches:
-          - presence:
+          - host:
+              call: human.approval
+              with: { to: '${ "user:" + $context.host }', question: '${ .question }', choices: '${ .choices }' }
+          - reception:
+              call: human.approval
+              with: { to: '${ "role:" + $settings.reception }', question: '${ .question }', choices: '${ .choices }' }
+          - messages:
               do:
-                # The first passage outwards ends the visit.
-                - leaves:
-                    listen:
-                      to:
-                        one:
-                          with:
-                            type: spalla.device.passed
-                            source: '${ test("^/sites/hq/devices/turnstile-[0-9]+$") }'
-                          correlate:
-                            credential: { from: .data.credentialId, expect: $context.credential.credentialId }
-                - direction:
-                    switch:
-                      - out: { when: '.[0].direction == "out"', then: left }
-                      - in: { then: enters }
-                - enters:
-                    call: visit.update:1.0.0@default
-                    with: { state: inside }
-                    then: leaves
-                - left:
-                    set: { how: left }
-          # Reception or a guard saw the visitor leave.
-          - recorded:
-              do:
-                - exitRecorded:
-                    listen:
-                      to:
-                        one:
-                          with: { type: spalla.visit.left }
-                          correlate:
-                            visit: { from: .data.visit, expect: $workflow.id }
-                    output:
-                      as: '{ how: "recorded", by: .[0].data.by }'
-          - overstays:
-              do:
-                # Half an hour after the booked end; eight hours if it cannot be parsed.
-                - untilBookedEnd:
-                    wait: ${ "PT" + ([60, (try (($context.visit.until | fromdate) - $task.startedAt.epoch.seconds + 1800) catch 28800)] | max | floor | tostring) + "S" }
-                - chase:
+                - tellHost:
                     try:
-                      - find:
-                          call: human.task:1.0.0@default
-                          timeout: { after: { hours: 4 } }
-                          with:
-                            to: 'role:guard'
-                            title: ${ "Find the visitor " + $context.visit.visitor.name + ", who has overstayed" }
-                            checklist: [ located, escorted out ]
-                    catch:
-                      do:
-                        - noteNotFound:
-                            call: audit.note:1.0.0@default
-                            with: { subject: '${ $context.visit.id }', text: the overstaying visitor was not reported as found }
-                    output:
-                      as: '{ how: "overstayed", found: (.done == true) }'
-      export:
-        as: '$context + { exit: . }'
+                      - send: { call: visit.notify, with: { about: question, to: '${ "user:" + $context.host }' } }
+                    catch: { do: [ notSent: { set: { delivered: false } } ] }
+                - giveTime:
+                    if: .delivered == true
+                    wait: ${ "PT\($settings.host_minutes // 10)M" }
+                - tellReception:
+                    try:
+                      - send: { call: visit.notify, with: { about: question, to: '${ "role:" + $settings.reception }' } }
+                    catch: { do: [ notSent: { set: { delivered: false } } ] }
+                - leaveItToThem: { call: visit.wait, with: { for: [ end ] } }
+do:
+  - open:
+      call: visit.open
+      with: { visit: '${ .visit }', site: '${ $site }', closingTime: '${ $settings.closing_time }' }
+      export: { as: '{ name: .visitor.name, host, reference }' }
 
-  - closeVisit:
-      do:
-        - release:
-            call: resource.releaseAll:1.0.0@default
-            with:
-              holder: ${ $context.visit.id }
-              alsoRevokeCredentials: true
-        # A visitor who was not found may still be in the building.
-        - recordExit:
-            if: $context.exit.found != false
-            call: visit.update:1.0.0@default
-            with: { state: gone }
-        - visitorRow:
-            try:
-              - append:
-                  call: sheet.appendRow:1.0.0@default
-                  with:
-                    workbook: visitor-register
-                    sheet: visits
-                    values: '${ { visit: $context.visit.id, visitor: $context.visit.visitor.name, host: $context.visit.host.email, from: $context.visit.from, until: $context.visit.until, exit: $context.exit.how } }'
-            catch:
-              retry: few
+  - journey:
+      fork:
+        compete: true
+        branches:
+          # Cancelled, refused, checked out, or the day is over. All open questions end with it.
+          - untilOver: { call: visit.wait, with: { for: [ end ] } }
+          - receive:
               do:
-                - noteMissingRow:
-                    call: audit.note:1.0.0@default
-                    with: { subject: '${ $context.visit.id }', text: the row in the visitor register is missing }
-        - finalAudit:
-            call: audit.note:1.0.0@default
+                - isCourier:
+                    switch:
+                      - courier: { when: .kind == "delivery", then: handOver }
+                      - visitor: { then: watchList }
+                - handOver:
+                    try:
+                      - askRecipient:
+                          call: askHost
+                          timeout: { after: '${ "PT\(2 * ($settings.host_minutes // 10))M" }' }
+                          with: { question: '${ $context.name + " has a delivery." }', choices: [ coming, leave-it ] }
+                    catch:
+                      errors: { with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout } }
+                      do:
+                        - noAnswer: { set: { choice: null } }
+                - recordAnswer:
+                    call: visit.record
+                    with: { step: '${ if .choice == null then "unanswered" else "answered" end }', by: '${ .by }', choice: '${ .choice }', comment: '${ .comment }' }
+                    then: exit
+
+                # Again after each change and at the arrival: the list may have changed since the invitation.
+                - watchList: { call: checkWatchList }
+                - hasArrived:
+                    switch:
+                      - over: { when: .ended, then: exit }
+                      - here: { when: .arrivedAt != null, then: announceArrival }
+                      - expected: { then: prepareParking }
+                - prepareParking: { call: givePass }
+                - sendParkingPass:
+                    if: .credentialId != null and .vehicle != null and $context.sent != [ .space ]
+                    try:
+                      - send: { call: visit.notify, with: { about: pass } }
+                    catch: { do: [ notSent: { set: { delivered: false } } ] }
+                    output: { as: $input }
+                    export: { as: '$context + { sent: [ .space ] }' }
+                - awaitArrival:
+                    call: visit.wait
+                    with: { for: [ arrival, change ], revision: '${ .revision }' }
+                    then: watchList
+
+                - announceArrival:
+                    emit:
+                      event:
+                        with: { type: spalla.visit.arrived, subject: '${ .reference }', data: '${ { visit: .reference, site } }' }
+                    output: { as: $input }
+                - agreement:
+                    if: ($settings.agreement_text // "") | test("\\S")
+                    call: visit.wait
+                    with: { for: [ agreement ], text: '${ $settings.agreement_text }' }
+                - identify:
+                    if: >-
+                      (.ended | not) and (.idCheck.valid == false or ($settings.id_check != "none" and .idCheck == null)
+                        or ($settings.id_check == "reception" and (.idCheck.by | startswith("device:"))))
+                    fork:
+                      compete: true
+                      branches:
+                        - checked:
+                            call: visit.wait
+                            with: { for: [ '${ if $settings.id_check == "reception" then "id-check-by-person" else "id-check" end }' ] }
+                        - byHand:
+                            do:
+                              - askReception:
+                                  call: human.approval
+                                  with:
+                                    to: ${ "role:" + $settings.reception }
+                                    question: ${ "Is the identity document of " + $context.name + " valid?" }
+                                    choices: [ valid, not-valid ]
+                              - recordCheck:
+                                  call: visit.record
+                                  with: { step: '${ if .choice == "valid" then "id-checked" else "id-rejected" end }', by: '${ .by }', comment: '${ .comment }' }
+                        - reminder:
+                            do:
+                              - giveTime: { wait: '${ "PT\($settings.host_minutes // 10)M" }' }
+                              - tellReception:
+                                  try:
+                                    - send: { call: visit.notify, with: { about: question, to: '${ "role:" + $settings.reception }' } }
+                                  catch: { do: [ notSent: { set: { delivered: false } } ] }
+                              - leaveItToThem: { call: visit.wait, with: { for: [ end ] } }
+                # A typed name proves nothing, and neither does an invitation for another day.
+                - needsApproval:
+                    switch:
+                      - over: { when: .ended, then: exit }
+                      - never: { when: $settings.approval == "never", then: admitAtOnce }
+                      - invited: { when: '$settings.approval == "walk-ins" and .kind == "invited" and .proof != "name" and .onTime', then: admitAtOnce }
+                      - ask: { then: approval }
+                - admitAtOnce:
+                    call: visit.record
+                    with: { step: admitted }
+                    export: { as: '$context + { unasked: true }' }
+                    then: pass
+                - approval:
+                    call: askHost
+                    with: { question: '${ "Admit " + $context.name + "?" }', choices: [ approve, reject ] }
+                - recordApproval:
+                    call: visit.record
+                    with: { step: '${ if .choice == "approve" then "admitted" else "refused" end }', by: '${ .by }', comment: '${ .comment }' }
+                - isAdmitted:
+                    switch:
+                      - over: { when: .ended, then: exit }
+                      - admitted: { then: pass }
+
+                - pass: { call: givePass }
+                - stay:
+                    fork:
+                      branches:
+                        - sendPass:
+                            if: .credentialId != null
+                            try:
+                              - send: { call: visit.notify, with: { about: pass } }
+                            catch:
+                              retry: { delay: { seconds: 30 }, backoff: { exponential: {} }, limit: { attempt: { count: 3 } } }
+                              do:
+                                # The visit shows it, and reception can print the pass.
+                                - notSent: { set: { delivered: false } }
+                        - announceToHost:
+                            if: $context.unasked == true
+                            try:
+                              - send: { call: visit.notify, with: { about: arrival, to: '${ "user:" + $context.host }' } }
+                            catch: { do: [ notSent: { set: { delivered: false } } ] }
+                        - followChanges:
+                            do:
+                              - awaitChange: { call: visit.wait, with: { for: [ change ], revision: '${ .revision }' } }
+                              - isOver:
+                                  switch:
+                                    - over: { when: .ended, then: exit }
+                                    - changed: { then: changePass }
+                              - changePass: { call: givePass, then: awaitChange }
+
+  - close: { call: visit.wait, with: { for: [ end ] }, export: { as: '$context + { outcome: .state }' } }
+  - addRow:
+      if: ($settings.workbook // "") != "" and .arrivedAt != null
+      try:
+        - append:
+            call: sheet.appendRow
             with:
-              subject: ${ $context.visit.id }
-              text: visit closed
-              data: '${ $context.exit }'
-        - announce:
-            emit:
-              event:
-                with:
-                  type: spalla.visit.closed
-                  subject: ${ $context.visit.id }
-                  data: '${ { visit: $context.visit.id, exit: $context.exit.how } }'
+              workbook: ${ $settings.workbook }
+              sheet: visits
+              values: '${ { visit: .reference, visitor: .visitor.name, host, from, until, exit: .state } }'
+      catch:
+        retry: { delay: { seconds: 2 }, backoff: { exponential: {} }, limit: { attempt: { count: 3 } } }
+        do:
+          - noteMissingRow:
+              call: audit.note
+              with: { subject: '${ $context.reference }', text: the row in the visitor register is missing }
+      output: { as: $input }
+  - announce:
+      emit:
+        event:
+          with:
+            type: ${ if .state == "refused" then "spalla.visit.refused" else "spalla.visit.closed" end }
+            subject: ${ .reference }
+            data: '${ { visit: .reference, site, exit: .state, reason } }'
 output:
-  as: '{ visit: $context.visit.id, outcome: "closed" }'
+  as: '{ visit: $context.reference, outcome: $context.outcome }'

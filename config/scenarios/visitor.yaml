@@ -1,436 +1,418 @@
-# Tests of the flow `visitor`: successful visits, every rejection and every missing response.
-scenario: A visitor arrives by car, is approved by the host and leaves
+# Tests of the flow `visitor`, with the register of visits and the doors.
+scenario: An invited visitor comes by car, is admitted, uses the pass, goes out for lunch, returns and leaves
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], rooms: [ room/orion, room/vega ], car_park: [ car-park ], parking_spaces: [ P1 ], charging_spaces: [ E1 ], workbook: register } }
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: other, valid: true } }
-  - expect: { at: [ documentScanned ], workItems: [] }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - expect: { at: [ askHost ], workItems: [ { to: 'user:anna@example.com', kind: approval, text: 'Admit Vera?' } ] }
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, room: room/orion, car: electric }
+  - expect: { visit: { state: expected, space: E1, opens: [] }, called: [ { function: visit.notify, with: { about: invitation } } ] }
+  - visit: { action: check-in, who: rita@example.com }
+  - expect: { visit: { state: waiting }, workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ], called: [ { function: visit.notify, with: { about: question, to: 'user:anna@example.com' } } ] }
   - person: { who: anna@example.com, choose: approve }
-  - expect:
-      at: [ exitRecorded, leaves, untilBookedEnd ]
-      deviceCommands: [ hq/parking-barrier open, hq/lock-orion unlock ]
-      leases: { visitor-parking: [ V1 ] }
-      grants: 2
-      called: [ { function: notify.send, task: send, with: { to: '+49 30 1', template: visit-ready, data: { spot: V1, room: orion } } } ]
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, credentialId: '${ .credentials.p1 }' } }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: other-credential } }
-  - expect: { status: running }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
-  status: completed
-  output: { visit: v1, outcome: closed }
-  emitted: [ { type: spalla.visit.arrived }, { type: spalla.visit.closed, subject: v1, data: { visit: v1, exit: left } } ]
-  called: [ { function: sheet.appendRow, with: { workbook: visitor-register, values: { visitor: Vera, exit: left } } } ]
-  released: true
----
-scenario: 'A visitor leaves through an open gate, and reception records it'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      as: vera
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, credentialId: '${ .credentials.p1 }' } }
-  - event: { type: spalla.visit.left, source: /visits, data: { visit: another-visit, by: 'user:rita@example.com' } }
-  - expect: { status: running, leases: { visitor-parking: [ V1 ] } }
-  - event: { type: spalla.visit.left, source: /visits, data: { visit: '${ .instances.vera }', by: 'user:rita@example.com' } }
-expect:
-  status: completed
-  emitted: [ { type: spalla.visit.arrived }, { type: spalla.visit.closed, subject: v1, data: { visit: v1, exit: recorded } } ]
-  released: true
----
-scenario: 'A visitor without a vehicle: no parking spot is allocated and the barrier stays closed'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: null } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - expect: { deviceCommands: [ hq/lock-orion unlock ], leases: {}, grants: 2 }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
-  status: completed
-  released: true
----
-scenario: 'A visit without a room: the pass opens the main entrance only'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: null } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - expect: { deviceCommands: [], grants: 1, called: [ { function: notify.send, with: { to: '+49 30 1', data: { text: 'Welcome. The QR code on this page opens the main entrance:' } } } ] }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
-  status: completed
-  released: true
----
-scenario: The host rejects the visitor
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: reject }
-expect:
-  status: faulted
-  error: { type: https://spalla.dev/errors/visitor-refused, status: 403 }
-  deviceCommands: []
-  emitted: [ { type: spalla.visit.arrived }, { type: spalla.visit.refused, subject: v1 } ]
-  called: [ { function: notify.send, with: { to: 'role:reception', template: visit-refused } } ]
-  released: true
----
-scenario: 'No document is scanned, and the guard cannot verify it'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
+  - expect: { deviceCommands: [], workItems: [], visit: { state: inside, opens: [ hq/parking-barrier, hq/turnstile-1, hq/turnstile-2, hq/lock-orion ] }, called: [ { function: visit.notify, with: { about: pass } } ] }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-parking, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: in, credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-orion, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-vega, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-2, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-2, data: { direction: out, credentialId: '${ .visit.credentialId }' } }
+  - expect: { visit: { state: away } }
   - wait: PT30M
-  - expect: { at: [ guardChecks ], workItems: [ { to: 'role:guard', kind: task } ] }
-  - person: { who: gus@example.com, complete: { wrong: form }, rejected: invalid }
-  - person: { who: rita@example.com, complete: { verified: true }, rejected: forbidden }
-  - person: { who: gus@example.com, complete: { verified: false } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { visit: { state: inside } }
+  - visit: { action: check-out }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-orion, data: { credentialId: '${ .visit.credentialId }' } }
 expect:
-  status: faulted
-  error: visitor-refused
-  deviceCommands: []
-  released: true
----
-scenario: 'No document is scanned, and the guard verifies it by hand'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - wait: PT30M
-  - person: { who: gus@example.com, complete: { verified: true, idLast4: '1234' } }
-  - expect: { at: [ askHost ] }
-  - person: { who: anna@example.com, choose: approve }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
+  instance: visitor
   status: completed
+  output: { outcome: gone }
   released: true
+  deviceCommands: [ hq/parking-barrier open, hq/turnstile-1 open, hq/lock-orion unlock, hq/turnstile-2 open, hq/turnstile-1 open ]
+  called: [ { function: sheet.appendRow, with: { workbook: register, values: { visitor: Vera, exit: gone } } } ]
 ---
-scenario: 'No document is scanned and the guard does not respond: the visit is rejected'
+scenario: 'The host says no: a normal end, with the comment for reception'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - wait: PT40M
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - person: { who: anna@example.com, choose: reject, comment: Tomorrow at ten }
 expect:
-  status: faulted
-  error: visitor-refused
+  instance: visitor
+  status: completed
+  output: { outcome: refused }
   released: true
+  visit: { state: refused, reason: Tomorrow at ten, credentialId: null }
 ---
-scenario: 'The host does not respond: reception approves the visit'
+scenario: 'The host does not answer: reception gets a message, and admits the visitor'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - wait: PT10M
-  - expect: { at: [ askReception ], workItems: [ { to: 'role:reception', kind: approval } ] }
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - wait: PT9M
+  - expect: { notCalled: [ { function: visit.notify, with: { about: question, to: 'role:reception' } } ] }
+  - wait: PT1M
+  - expect: { called: [ { function: visit.notify, with: { about: question, to: 'role:reception' } } ] }
   - person: { who: rita@example.com, choose: approve }
-  - expect: { grants: 2 }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
 expect:
-  status: completed
-  released: true
----
-scenario: 'The host does not respond: reception rejects the visit'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - wait: PT10M
-  - person: { who: rita@example.com, choose: reject }
-expect:
-  status: faulted
-  error: visitor-refused
-  released: true
----
-scenario: 'Neither the host nor reception responds: the visit is rejected'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - wait: PT20M
-expect:
-  status: faulted
-  error: visitor-refused
-  deviceCommands: []
-  released: true
----
-scenario: The guard finds a visitor who has overstayed
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT2H29M
-  - expect: { at: [ exitRecorded, leaves, untilBookedEnd ] }
-  - wait: PT2M
-  - expect: { at: [ exitRecorded, find, leaves ], workItems: [ { to: 'role:guard', kind: task } ] }
-  - person: { who: gus@example.com, complete: {} }
-expect:
-  status: completed
-  called: [ { function: sheet.appendRow, with: { values: { exit: overstayed } } } ]
-  emitted: [ { type: spalla.visit.arrived }, { type: spalla.visit.closed, data: { exit: overstayed } } ]
-  released: true
----
-scenario: A visitor who has overstayed leaves during the search
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT3H
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
-  status: completed
+  visit: { state: inside }
   workItems: []
-  emitted: [ { type: spalla.visit.arrived }, { data: { exit: left } } ]
-  released: true
 ---
-scenario: A visitor who has overstayed is never found
+scenario: 'No message can be sent: reception is asked at once, and the pass exists all the same'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ] } }
+  responses: [ { function: visit.notify, error: communication } ]
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - expect: { called: [ { function: visit.notify, with: { about: question, to: 'role:reception' } } ] }
   - person: { who: anna@example.com, choose: approve }
-  - wait: P1D
-expect:
-  status: completed
-  emitted: [ { type: spalla.visit.arrived }, { data: { exit: overstayed } } ]
-  released: true
----
-scenario: 'Two visitors need the last free parking spot: the second one gets it after the first one has left'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  taken: { visitor-parking: [ V1, V2, V3, V4, V5, V6, V7 ] }
-when:
-  - start:
-      flow: visitor
-      as: first
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - start:
-      flow: visitor
-      as: second
-      input: { visit: { id: v2, visitor: { id: p2, name: Max, phone: '+49 30 2' }, host: { email: ravi@example.com }, room: vega, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 2, ev: false } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v2, valid: true } }
-  - person: { who: ravi@example.com, choose: approve }
-  - expect: { instance: second, at: [ allocate ], leases: { visitor-parking: [ V8 ] }, deviceCommands: { open: 1 } }
-  # A repeated opening within a short time is suppressed, so let some time pass.
-  - wait: PT1M
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-  - expect: { instance: first, status: completed }
-  - expect: { instance: second, at: [ exitRecorded, leaves, untilBookedEnd ], leases: { visitor-parking: [ V8 ] }, deviceCommands: { open: 2 } }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p2 }' } }
-expect:
-  instance: second
-  status: completed
-  released: true
----
-scenario: 'Two visitors need the last free parking spot: the second one is notified that the car park is full'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  taken: { visitor-parking: [ V1, V2, V3, V4, V5, V6, V7 ] }
-when:
-  - start:
-      flow: visitor
-      as: first
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - start:
-      flow: visitor
-      as: second
-      input: { visit: { id: v2, visitor: { id: p2, name: Max, phone: '+49 30 2' }, host: { email: ravi@example.com }, room: vega, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 2, ev: false } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v2, valid: true } }
-  - person: { who: ravi@example.com, choose: approve }
-  - wait: PT2M
-  - expect: { instance: second, at: [ exitRecorded, leaves, untilBookedEnd ], leases: { visitor-parking: [ V8 ] }, deviceCommands: { open: 1 } }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p2 }' } }
-expect:
-  instance: second
-  status: completed
-  called: [ { function: notify.send, with: { to: '+49 30 2', data: { spot: null } } } ]
-  released: true
----
-scenario: 'The barrier and the lock do not respond: the guard is notified, and the visit continues'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  silent: [ hq/parking-barrier, hq/lock-orion ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT1M
-  - expect: { at: [ exitRecorded, leaves, untilBookedEnd ], grants: 2, deviceCommands: [ hq/parking-barrier open, hq/lock-orion unlock ] }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-expect:
-  status: completed
-  called:
-    - { function: notify.send, with: { template: barrier-by-hand } }
-    - { function: notify.send, with: { template: room-by-hand } }
-  released: true
----
-scenario: 'The lock is offline: no command is sent, and the guard is notified'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  offline: [ hq/lock-orion ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT1M
-expect:
-  at: [ exitRecorded, leaves, untilBookedEnd ]
-  deviceCommands: [ hq/parking-barrier open ]
-  called: [ { function: notify.send, with: { template: room-by-hand } } ]
----
-scenario: 'Signing the credential always fails: the visit is rejected and all resources are released'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  responses: [ { function: credential.issue, error: { type: communication, status: 503 } } ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT1M
-expect:
-  status: faulted
-  error: { type: https://spalla.dev/errors/visitor-refused }
-  deviceCommands: []
-  released: true
----
-scenario: Signing the credential fails twice and then succeeds
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  responses: [ { function: credential.issue, error: communication, times: 2 } ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT1M
-expect:
-  at: [ exitRecorded, leaves, untilBookedEnd ]
-  grants: 2
----
-scenario: 'The visitor cannot be notified and the register cannot be written: both errors are recorded, and the visit completes'
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-  responses:
-    - { function: notify.send, with: { template: visit-ready }, error: communication }
-    - { function: sheet.appendRow, error: communication }
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - person: { who: anna@example.com, choose: approve }
-  - wait: PT1M
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials.p1 }' } }
-  - wait: PT1M
-expect:
-  status: completed
-  released: true
----
-scenario: A second start of the same visit and a start without a host are rejected
-given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
-when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - start:
-      flow: visitor
-      as: again
-      rejected: conflict
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - start: { flow: visitor, as: empty, input: { visit: { id: v9 } }, rejected: invalid }
+  - wait: PT10M
 expect:
   instance: visitor
   status: running
+  visit: { state: inside, opens: [ hq/turnstile-1, hq/turnstile-2 ] }
+---
+scenario: Invited visitors need no approval on their day; the host is informed
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { approval: walk-ins } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - visit: { action: check-in, proof: code }
+expect:
+  visit: { state: inside }
+  workItems: []
+  called: [ { function: visit.notify, with: { about: arrival, to: 'user:anna@example.com' } } ]
+---
+scenario: Who only types the name of an invited visitor needs the approval, and gets no second visit
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { approval: walk-ins } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, id: first }
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com, proof: name }
+expect:
+  visit: { reference: first, state: waiting, steps: [ invited, message-sent, arrived, message-sent ] }
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
   running: 1
 ---
-scenario: 'An operator cancels the visit: all resources are released'
+scenario: 'A visitor comes a day early: the host is asked, and the pass opens nothing before its hours'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: walk-ins } }
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z', vehicle: { plate: B-X 1, ev: true } } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, from: '2026-11-24T09:00:00Z', until: '2026-11-24T11:00:00Z' }
+  - visit: { action: check-in, who: rita@example.com }
+  - expect: { workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ] }
   - person: { who: anna@example.com, choose: approve }
-  - operator: { action: cancel }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [] }
+  - visit: { action: change, from: '${ .now }', until: '2026-11-23T11:00:00Z' }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
 expect:
-  status: cancelled
+  deviceCommands: [ hq/turnstile-1 open ]
+---
+scenario: 'A visitor comes after the booked end: no timer has refused them'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ] } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - wait: PT3H
+  - expect: { visit: { state: expected }, workItems: [] }
+  - visit: { action: check-in, who: rita@example.com }
+  - person: { who: anna@example.com, choose: approve }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  visit: { state: inside, until: '2026-11-23T14:00:00.000Z' }
+  deviceCommands: [ hq/turnstile-1 open ]
+---
+scenario: 'A visitor never comes: the visit ends with its day, and the space is free again'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { car_park: [ car-park ], parking_spaces: [ P1 ] } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, car: plain }
+  - wait: PT15H
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: missed }
   released: true
 ---
-scenario: A booked end with fractional seconds is supported
+scenario: 'A visitor does not check out: the pass only lets them out, and they are gone at the end of the day'
 given:
-  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], rooms: [ room/orion, room/vega ], approval: never, closing_time: '20:00' } }
 when:
-  - start:
-      flow: visitor
-      input: { visit: { id: v1, visitor: { id: p1, name: Vera, phone: '+49 30 1' }, host: { email: anna@example.com }, room: orion, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00.123456789Z', vehicle: { plate: B-X 1, ev: true } } }
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com, room: room/orion }
+  - wait: PT3H
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-orion, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [], visit: { state: inside } }
+  - wait: PT8H
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: gone }
+  released: true
+---
+scenario: 'A visit of three days: the pass opens on each day, and not at night'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: never } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, until: '2026-11-25T17:00:00Z', daily: true }
+  - visit: { action: check-in, who: rita@example.com }
+  - visit: { action: check-out }
+  - expect: { visit: { state: away } }
+  - wait: PT12H
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [], visit: { state: away } }
+  - wait: PT12H
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [ hq/turnstile-1 open ], visit: { state: inside } }
+  - wait: P2D
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: gone }
+  released: true
+---
+scenario: 'An invitation is moved and then cancelled: the visitor is informed each time'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - visit: { action: change, until: '2026-11-23T15:00:00Z' }
+  - visit: { action: cancel }
+  - visit: { action: check-in, rejected: conflict }
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: cancelled }
+  released: true
+  called: [ { function: visit.notify, with: { about: invitation } }, { function: visit.notify, with: { about: change } }, { function: visit.notify, with: { about: cancellation } } ]
+---
+scenario: 'The host chooses another room during the visit: the same pass opens the new one only'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { rooms: [ room/orion, room/vega ], approval: never } }
+when:
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com, room: room/orion }
+  - visit: { action: change, room: room/vega }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-orion, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-vega, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: [ hq/lock-vega unlock ]
+---
+scenario: 'The building lets invited visitors drive in before the check-in: the pass opens only the barrier'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], car_park: [ car-park ], barrier_before_check_in: true } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, car: plain }
+  - expect: { called: [ { function: visit.notify, with: { about: pass } } ] }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-parking, data: { credentialId: '${ .visit.credentialId }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: [ hq/parking-barrier open ]
+  visit: { state: expected, opens: [ hq/parking-barrier ] }
+---
+scenario: 'All spaces are taken: the next pass opens no barrier'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], car_park: [ car-park ], approval: never, parking_spaces: [ P1 ] } }
+when:
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com, car: plain }
+  - visit: { action: walk-in, name: Ben, host: anna@example.com, car: plain }
+expect:
+  visit: { state: inside, space: null, opens: [ hq/turnstile-1, hq/turnstile-2 ] }
+---
+scenario: Nobody is asked until the visitor has signed the text of the building
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { agreement_text: No photos. } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - visit: { action: sign, text: An older text }
+  - visit: { action: check-in, who: rita@example.com }
+  - expect: { workItems: [] }
+  - wait: PT1M
+  - visit: { action: sign, text: No photos. }
+expect:
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
+---
+scenario: A visitor who has signed before the visit does not sign again
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { agreement_text: No photos. } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - visit: { action: sign, text: No photos. }
+  - visit: { action: check-in, who: rita@example.com }
+expect:
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
+---
+scenario: Reception checks the document at the check-in
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { id_check: reception } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - visit: { action: check-in, who: rita@example.com, idChecked: true }
+expect:
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
+  visit: { idCheck: { valid: true, by: 'user:rita@example.com' } }
+---
+scenario: Where reception checks documents, a scanner is not enough
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { id_check: reception } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com }
+  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { name: VERA, valid: true } }
+  - wait: PT10M
+  - expect: { workItems: [ { to: 'role:reception' } ], called: [ { function: visit.notify, with: { about: question, to: 'role:reception' } } ] }
+  - person: { who: rita@example.com, choose: valid }
+expect:
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
+---
+scenario: A scanner checks the visitor in
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { id_check: scanner } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, id: v1 }
+  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: other, valid: true } }
+  - expect: { visit: { state: expected } }
+  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+expect:
+  workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
+  visit: { idCheck: { valid: true, by: 'device:hq/id-scanner' } }
+---
+scenario: A scan without a result is not valid, and reception refuses the document
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { id_check: scanner } }
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, id: v1 }
+  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1 } }
+  - expect: { workItems: [ { to: 'role:reception' } ] }
+  - person: { who: rita@example.com, choose: not-valid }
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: refused }
+  released: true
+---
+scenario: 'A hit on the watch list: no pass and no question to the host until security has cleared it'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { approval: never } }
+  responses: [ { function: visit.screen, response: { entries: [ entry-1 ] }, times: 1 } ]
+when:
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - expect: { workItems: [ { to: 'role:guard' } ], grants: 0, visit: { state: waiting } }
+  - person: { who: gus@example.com, choose: approve }
+expect:
+  visit: { state: inside }
+---
+scenario: Security stops an invited visitor, who gets a plain cancellation
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { car_park: [ car-park ], barrier_before_check_in: true } }
+  responses: [ { function: visit.screen, response: { entries: [ entry-1 ] } } ]
+when:
+  - visit: { action: invite, name: Vera, email: vera@example.org, host: anna@example.com, car: plain }
+  - expect: { grants: 0 }
+  - person: { who: gus@example.com, choose: reject, comment: Barred }
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: refused }
+  released: true
+  visit: { reason: null, credentialId: null }
+  called: [ { function: visit.notify, with: { about: cancellation } } ]
+---
+scenario: 'The watch list cannot be read: security decides'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { approval: never } }
+  responses: [ { function: visit.screen, error: communication } ]
+when:
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - wait: PT10S
+expect:
+  workItems: [ { to: 'role:guard' } ]
+  grants: 0
+---
+scenario: A courier gets an answer and no pass
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+when:
+  - visit: { action: delivery, name: Parcel service, host: anna@example.com }
+  - person: { who: anna@example.com, choose: leave-it }
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: gone }
+  released: true
+  visit: { credentialId: null, steps: [ registered, arrived, message-sent, answered ] }
+---
+scenario: Nobody answers a courier
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+when:
+  - visit: { action: delivery, name: Parcel service, host: anna@example.com }
+  - wait: PT20M
+expect:
+  instance: visitor
+  status: completed
+  output: { outcome: gone }
+  released: true
+---
+scenario: The flow is started by hand, and the workbook cannot be written
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { workbook: register } }
+  responses: [ { function: sheet.appendRow, error: communication } ]
+when:
+  - start: { flow: visitor, input: { visit: { id: v1, visitor: { name: Vera }, host: { email: anna@example.com }, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } } }
   - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
   - person: { who: anna@example.com, choose: approve }
-  - wait: PT2H29M
-  - expect: { at: [ exitRecorded, leaves, untilBookedEnd ] }
-  - wait: PT2M
-  - expect: { at: [ exitRecorded, find, leaves ], workItems: [ { to: 'role:guard', kind: task } ] }
-  - person: { who: gus@example.com, complete: {} }
+  - visit: { action: check-out }
+  - wait: PT1M
 expect:
   status: completed
-  called: [ { function: sheet.appendRow, with: { values: { exit: overstayed } } } ]
-  emitted: [ { type: spalla.visit.arrived }, { type: spalla.visit.closed, data: { exit: overstayed } } ]
+  output: { visit: v1, outcome: gone }
+  emitted: [ { type: spalla.visit.arrived, subject: v1 }, { type: spalla.visit.closed, subject: v1 } ]
   released: true

@@ -47,6 +47,7 @@ pub mod members;
 mod person_erasure;
 pub mod site_sync;
 pub mod uplink;
+mod visits;
 
 pub mod api;
 pub mod cli;

@@ -2,10 +2,12 @@
 
 use spalla_shared::engine::State;
 use spalla_shared::engine::state::presence::LastSeen;
-use spalla_shared::engine::state::visit::{Visit, VisitState};
+use spalla_shared::engine::state::visit::Visit;
 use spalla_shared::id::{CredentialId, SiteId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+const RECENT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 
 /// What one group knows about the people at a site.
 pub struct Known {
@@ -19,12 +21,15 @@ impl Known {
     pub fn of(state: &State, site: &SiteId) -> Self {
         let person = |id: &str, visit: &Visit| {
             let credential = visit.credential.as_ref().and_then(|id| state.credentials.get(&CredentialId::new(id)));
-            credential.map_or_else(|| Arc::from(format!("visit:{id}")), |credential| credential.holder.clone())
+            let holder = visit.journey.as_ref().map(|journey| &journey.visitor_id).or(credential.map(|credential| &credential.holder));
+            holder.cloned().unwrap_or_else(|| Arc::from(format!("visit:{id}")))
         };
-        let of_site = state.visits.iter().filter(|(_, visit)| visit.site.as_ref() == Some(site));
+        // Older visits neither put anybody on the list nor give a name to a mark.
+        let is_recent = |visit: &Visit| !visit.state.has_ended() || state.clock.since(visit.changed_at) < RECENT_MS;
+        let of_site = state.visits.iter().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
         let mut visits: Vec<_> = of_site.map(|(id, visit)| (person(id.as_str(), visit), visit.clone())).collect();
-        // The last one counts if somebody visits again.
-        visits.sort_by_key(|(_, visit)| visit.changed_at);
+        // If somebody visits again, the visit counts for which they are here, else the last one.
+        visits.sort_by_key(|(_, visit)| (visit.state.is_present(), visit.changed_at));
         Self { seen: state.presence.clone(), visits: visits.into_iter().collect() }
     }
 
@@ -40,14 +45,16 @@ impl Known {
 
     /// Where the person was seen last, if that was on the way in at `site`.
     pub fn inside(&self, person: &str, site: &SiteId) -> Option<&LastSeen> {
-        self.seen.get(person).filter(|seen| seen.inside && seen.site == *site)
+        // A visitor who has passed only the barrier is not in the building.
+        let is_absent = self.visits.get(person).is_some_and(|visit| visit.journey.is_some() && !visit.state.is_present());
+        self.seen.get(person).filter(|seen| seen.inside && seen.site == *site && !is_absent)
     }
 
     /// Whether a visitor has arrived and was not seen anywhere else since.
     fn is_visitor_here(&self, person: &str, visit: &Visit, site: &SiteId) -> bool {
         let has_moved = |seen: &LastSeen| seen.site != *site || !seen.inside;
         let moved_at = self.seen.get(person).filter(|seen| has_moved(seen)).map(|seen| seen.at);
-        matches!(visit.state, VisitState::Waiting | VisitState::Inside) && moved_at.is_none_or(|at| Some(at) < visit.arrived_at)
+        visit.state.is_present() && (visit.journey.is_some() || moved_at.is_none_or(|at| Some(at) < visit.arrived_at))
     }
 
     /// People whose last passage was inwards, and visitors who have arrived. Each person once.

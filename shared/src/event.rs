@@ -11,6 +11,9 @@ pub const DATA_SIZE_MAX: usize = 64 * 1024;
 
 /// Beginning of the type of an event of a device, followed by its name in the profile.
 pub const DEVICE_EVENTS: &str = "spalla.device.";
+/// Decisions of access control.
+pub const GRANTED_EVENT: &str = "spalla.access.granted";
+pub const DENIED_EVENT: &str = "spalla.access.denied";
 /// Beginning of the type of a reading, followed by the property.
 pub const TELEMETRY: &str = "spalla.telemetry.";
 /// Beginning of the type of a change of a reading, followed by the property.

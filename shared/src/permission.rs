@@ -10,11 +10,12 @@ use std::fmt;
 use std::sync::Arc;
 
 /// The roles that every mesh has. Declaring a role with the same name replaces it.
-const DEFAULT_ROLES: [(&str, &str, &[Verb]); 8] = [
+const DEFAULT_ROLES: [(&str, &str, &[Verb]); 9] = [
     ("operator", "Operator", &Verb::ALL),
-    ("guard", "Guard", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes, Verb::Open, Verb::Lockdown]),
+    ("guard", "Guard", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes, Verb::Open, Verb::Lockdown, Verb::Watchlist]),
     ("reception", "Reception", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes]),
-    ("host", "Host", &[Verb::Approve]),
+    ("host", "Host", &[Verb::Approve, Verb::Invite]),
+    ("kiosk", "Tablet at the entrance", &[Verb::Kiosk]),
     ("engineer", "Site engineer", &[Verb::View, Verb::Approve, Verb::Devices]),
     ("author", "Flow author", &[Verb::View, Verb::Start, Verb::Approve, Verb::Flows]),
     ("auditor", "Auditor", &[Verb::View, Verb::Audit, Verb::Export]),
@@ -35,6 +36,12 @@ pub fn role(state: &State, name: &str) -> Role {
 pub fn roles(state: &State) -> Vec<Role> {
     let names: BTreeSet<&str> = DEFAULT_ROLES.iter().map(|(name, ..)| *name).chain(state.roles.keys().map(AsRef::as_ref)).collect();
     names.into_iter().map(|name| role(state, name)).collect()
+}
+
+/// Whether the person is the login of a tablet: it has roles, and they allow nothing but [`Verb::Kiosk`].
+pub fn is_only_kiosk(state: &State, person: &str) -> bool {
+    let roles = state.people.get(person).map_or(&[][..], |person| &person.roles);
+    !roles.is_empty() && roles.iter().all(|name| role(state, name).allows == [Verb::Kiosk])
 }
 
 /// The object of a request.

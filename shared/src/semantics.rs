@@ -8,10 +8,10 @@
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
-//! | 3 | settings of flows, `$settings` and `$site`; removed flows of the library are remembered longest; `device.list`, commands to a list of devices, and `kinds` in the events of lost connections; the organisation, addresses of sites, and encrypted secrets |
+//! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`] |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
-//! `tests/baseline/2/COMMIT`. Neither ever changes again: the next change begins version 3, which can change until a release contains it.
+//! `tests/baseline/2/COMMIT`. Neither ever changes again. Version 3 can change until a release contains it.
 //!
 //! The same number guards features. A catalog function, an expression builtin, or a key of a resource or one of its values that is newer than
 //! the baseline is listed in [`INTRODUCED`] with its version. The gateway that proposes a deploy puts the highest one into the command, and `apply`
@@ -49,6 +49,8 @@ pub const SEPARATE_KEY_LIMITS: u32 = 2;
 pub const LARGE_MESHES: u32 = 2;
 /// The command `SkipEntry`.
 pub const SKIPPED_ENTRIES: u32 = 2;
+/// The register manages visits; the watch list; a site group decides about its own credentials.
+pub const JOURNEYS: u32 = 3;
 /// Settings of flows, and the building of an instance.
 pub const SETTINGS: u32 = 3;
 /// Flows select devices by what they can do: `targets` of `device.command`, and `kinds` in the events of lost connections.
@@ -73,11 +75,15 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "device.command.targets", 3),
     ("function", "device.list*", 3),
     ("function", "visit.update*", 2),
+    ("function", "visit.*", 3),
     ("organisation", "*", 3),
     ("person", "active", 2),
     ("person", "certificates", 2),
     ("policy", "*", 2),
+    ("role", "allows=invite", 3),
+    ("role", "allows=kiosk", 3),
     ("role", "allows=passes", 2),
+    ("role", "allows=watchlist", 3),
     ("settings", "*", 3),
     ("site", "address", 3),
     ("site", "floors", 2),

@@ -33,10 +33,16 @@ pub enum Verb {
     Connections,
     /// Export data in bulk.
     Export,
+    /// Invite one's own guests, and see and change these visits.
+    Invite,
+    /// Check visitors in and out as the tablet at an entrance does, without seeing any.
+    Kiosk,
+    /// Read and change the watch list.
+    Watchlist,
 }
 
 impl Verb {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 16] = [
         Self::View,
         Self::Start,
         Self::Approve,
@@ -50,6 +56,9 @@ impl Verb {
         Self::Mesh,
         Self::Connections,
         Self::Export,
+        Self::Invite,
+        Self::Kiosk,
+        Self::Watchlist,
     ];
 
     pub fn as_str(self) -> &'static str {
@@ -67,6 +76,9 @@ impl Verb {
             Self::Mesh => "mesh",
             Self::Connections => "connections",
             Self::Export => "export",
+            Self::Invite => "invite",
+            Self::Kiosk => "kiosk",
+            Self::Watchlist => "watchlist",
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Each line of `expressions/golden.txt` has the steps, bytes, source, input and outputs of one expression. If a line changes, replicas
 //! with different builds would diverge: the change needs a new semantics version. To regenerate the file, run
-//! `SPALLA_GOLDEN=write cargo test -p spalla-shared --test expression_golden` and review the diff. Run the test with `--release` to compare
+//! `GOLDEN=write cargo test -p spalla-shared --test expression_golden` and review the diff. Run the test with `--release` to compare
 //! an optimised build.
 
 mod expressions;
@@ -89,7 +89,7 @@ fn results_and_charged_budget_match_the_golden_file() {
             let _ = writeln!(text, "{steps}\t{bytes}\t{}\t{}\t{shown}", row.source.replace('\n', "⏎"), row.label);
         }
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/expressions/golden.txt");
-        if std::env::var("SPALLA_GOLDEN").is_ok_and(|word| word == "write") {
+        if std::env::var("GOLDEN").is_ok_and(|word| word == "write") {
             std::fs::write(&path, &text).expect("writable");
         }
         let written = std::fs::read_to_string(&path).unwrap_or_default();

@@ -22,6 +22,7 @@ fn behaviour_that_apply_relies_on_is_unchanged() {
     characters(&mut text);
     uri_templates(&mut text);
     pattern_sizes(&mut text);
+    names(&mut text);
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pinned_dependencies.txt");
     if std::env::var("GOLDEN").as_deref() == Ok("write") {
         std::fs::write(path, &text).unwrap();
@@ -42,6 +43,12 @@ fn cron(out: &mut String) {
             writeln!(out, "cron `{cron}` after {start}: {}", next.unwrap_or_else(|| "never".into())).unwrap();
         }
     }
+}
+
+fn names(out: &mut String) {
+    let all: String = ('\u{80}'..='\u{ffff}').flat_map(|letter| [letter, ' ']).collect();
+    let key = spalla_shared::engine::visit::recognition::name_key(&all);
+    writeln!(out, "letters of names: {}", hex::encode(Sha256::digest(key))).unwrap();
 }
 
 fn times(out: &mut String) {

@@ -3,6 +3,7 @@ Only the calendar is a stand-in: it answers like Microsoft Graph.
 """
 import datetime
 import email
+import email.policy
 import json
 import re
 import threading
@@ -60,7 +61,7 @@ class MailServer:
         self.controller.start()
 
     async def handle_DATA(self, _server, _session, envelope):
-        text = email.message_from_bytes(envelope.content).get_payload(decode=True).decode()
+        text = email.message_from_bytes(envelope.content, policy=email.policy.default).get_body(('plain',)).get_content()
         self.messages.extend((recipient, text) for recipient in envelope.rcpt_tos)
         return '250 OK'
 
@@ -81,27 +82,25 @@ def device_event(mesh, device, event, data):
 def check_booked_visit(mesh, calendar, mail, run, tickets_of):
     """`tickets_of` returns the status of each ticket with a title."""
     visitor, address = f'Vera {run}', f'vera.{run}@vogel.example'
-    for device in ('hq/id-scanner', 'hq/turnstile-1'):
-        mesh.ask('/devices', {'id': device, 'password': DEVICE_PASSWORD})
+    mesh.ask('/devices', {'id': 'hq/id-scanner', 'password': DEVICE_PASSWORD})
     calendar.invite('Maintenance of the lift', visitor, address)
     mesh.sync('calendar', 'visits')
-    mail.find('the invitation', address, 'anna@example.com expects you')
+    mail.find('the invitation', address, 'invites you')
     visit = wait_until('the visit is expected', lambda: next((one for one in mesh.ask('/visits') if one['visitor']['name'] == visitor), None))
-    booking = mesh.run('instance', 'show', visit['id'], '--full')['business_key']
-    device_event(mesh, 'hq/id-scanner', 'document-read', {'visitId': booking, 'valid': True})
+    booking = calendar.events[-1]['id']
+    wait_until('the building has the visit', lambda: not mesh.ask(f'/visits/{visit["id"]}')['journey']['unconfirmed'])
+    device_event(mesh, 'hq/id-scanner', 'document-read', {'name': visitor, 'valid': True})
     link = mail.find('the question', 'anna@example.com', r'https?://[^/]+(/a/\S+)')
     page = f'http://127.0.0.1:{mesh.api}'
     answer = urllib.request.Request(page + link[1], urllib.parse.urlencode({'choice': 'approve'}).encode(), {'origin': page})
     urllib.request.urlopen(answer, timeout=10).close()
-    code = mail.find('the pass', address, r'https?://[^/]+(/pass/\S+)')
+    code = mail.find('the pass', address, r'Show the pass:\s+https?://[^/]+(/guest/\S+)')
     with urllib.request.urlopen(page + code[1], timeout=10) as shown:
         assert b'<svg' in shown.read(), 'the phone shows the QR code'
-    credential = mesh.ask(f'/visits/{visit["id"]}')['credential']
-    for direction in ('in', 'out'):
-        device_event(mesh, 'hq/turnstile-1', 'passed', {'direction': direction, 'credentialId': credential})
+    mesh.ask(f'/visits/{visit["id"]}/check-out', {})
 
     def outcome():
         done = mesh.run('instance', 'list', '--status', 'completed', '--flow', 'spalla/booked-visit:')
-        return next((one['output'] for one in done if one['output']['visit'] == booking), None)
+        return next((one['output'] for one in done if one['output']['visit'].startswith(booking)), None)
     assert wait_until('the visit has ended', outcome)['outcome'] == 'completed'
     assert list(tickets_of(visitor)) == ['resolved'], 'the room is prepared once'

@@ -54,3 +54,7 @@ document: { dsl: '1.0.3', namespace: counterparts, name: expected, version: '1.0
 schedule: { on: { one: { with: { type: visit.changed, source: 'connection:reception' } } } }
 do:
   - note: { set: '${ .[0].data }' }
+---
+kind: settings
+flow: spalla/booked-visit
+values: { building: hq, rooms: [ orion ] }

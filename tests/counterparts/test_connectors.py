@@ -188,8 +188,8 @@ def main():
         declared = FOLDER / 'connections.yaml'
         declared.write_text('\n---\n'.join(json.dumps(connection) for connection in connections(proxies, chat)))
         files = [CONFIG / 'connectors' / f'{name}.yaml' for name in ('roundup', 'scim', 'odata', 'tryton', 'matrix', 'microsoft-calendar', 'ldap', 'active-directory', 'caldav')]
-        files += [CONFIG / name for name in ('profiles', 'three-buildings/devices.yaml', 'pools.yaml', 'people.yaml', 'areas.yaml', 'flows/visitor.yaml')]
-        files += [declared, HERE / 'flows.yaml', CONFIG / 'library/flows/booked-visit.yaml']
+        files += [CONFIG / name for name in ('profiles', 'three-buildings/devices.yaml', 'pools.yaml', 'people.yaml', 'areas.yaml')]
+        files += [declared, CONFIG / 'library/flows/booked-visit.yaml', HERE / 'flows.yaml']
         mesh.run('apply', *(argument for file in files for argument in ('--file', str(file))))
         # The host of the booked visit. The HRMS keeps its people between runs.
         host = urllib.parse.quote('userName eq "anna@example.com"')

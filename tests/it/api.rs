@@ -24,8 +24,7 @@ async fn invalid_requests_are_explained_and_change_nothing() {
         let has = |action: &str, subject: &str| {
             trail.data().as_array().into_iter().flatten().any(|record| record["action"] == action && record["subject"] == subject)
         };
-        let has_default_flows = trail.text.contains("flow spalla/");
-        (has("semantics.enabled", &(VERSION + 1).to_string()) && has("signing-key.added", "node:1") && has_default_flows).then_some(())
+        (has("semantics.enabled", &(VERSION + 1).to_string()) && has("signing-key.added", "node:1")).then_some(())
     })
     .await;
     let before = node.api.get("/state/digest").await.data()["audit_seq"].clone();
@@ -160,6 +159,8 @@ async fn openapi_documents_every_route(node: &Node) {
                 // The login page shows them; this mesh has no logo.
                 "/api/v1/organisation/brand" => 200,
                 "/api/v1/organisation/logo" if method == "get" => 404,
+                "/api/v1/guests/{token}" => 404,
+                "/api/v1/guests/{token}/signature" => 415,
                 "/api/v1/passes/{token}" => 400,
                 // Authenticated by the rules of each webhook; this one does not exist.
                 "/hooks/{name}" => 404,

@@ -171,7 +171,8 @@ async fn one_password_neither_starts_an_evacuation_nor_deletes_the_alarm_of_anot
     })
     .await;
     let started = hq.api.get("/instances?status=all&site=hq").await;
-    assert_eq!(started.data(), &json!([]), "the thermometer started a flow");
+    let is_of_panel = |instance: &serde_json::Value| instance["business_key"] == "hq/panel";
+    assert!(started.data().as_array().expect("a list").iter().all(is_of_panel), "the thermometer started a flow: {}", started.text);
 
     let (receiver, mut events) =
         Client::connect(ClientConfig::new("127.0.0.1", cloud.address.port(), "test")).expect("a valid configuration");

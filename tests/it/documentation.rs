@@ -93,8 +93,8 @@ async fn the_first_flow_works_as_described() {
 }
 
 #[tokio::test]
-async fn the_first_visit_works_as_described() {
-    Reader::new(on_free_ports(3)).follow("gateway/docs/getting-started.md", is_mention).await;
+async fn the_first_mesh_works_as_described() {
+    Reader::new(on_free_ports(3)).follow("gateway/docs/first-mesh.md", is_mention).await;
 }
 
 #[tokio::test]
@@ -124,7 +124,7 @@ async fn the_commands_of_the_manuals_work() {
     let mut reader = Reader::new(replaced);
     // The mesh of the first guide, without its visit.
     let first = ["alias ", "spalla init ", "spalla run ", "export ", "spalla mesh ", "spalla apply "];
-    reader.follow("gateway/docs/getting-started.md", |command| !first.iter().any(|start| command.text.starts_with(start))).await;
+    reader.follow("gateway/docs/first-mesh.md", |command| !first.iter().any(|start| command.text.starts_with(start))).await;
     std::fs::copy(document::repository().join("config/people.yaml"), reader.folder.path().join("people.yaml")).expect("a copy");
     let mut seen = BTreeSet::new();
     let mut not_run = BTreeSet::new();

@@ -123,8 +123,9 @@ async fn an_isolated_site_keeps_operating() {
     })
     .await;
     let access = plant.api.get("/audit?limit=1000&action=access").await;
-    let only_grants = access.data().as_array().expect("records").iter().all(|record| record["action"] == "access.grant");
-    assert!(only_grants, "the mesh decided again: {}", access.text);
+    let decisions = access.data().as_array().expect("records").iter().filter(|record| record["action"] != "access.grant");
+    let deciders: Vec<&Value> = decisions.map(|record| &record["data"]["decidedBy"]).collect();
+    assert_eq!(deciders, ["site:hq", "site:hq"], "the mesh repeats what the site has decided, and decides nothing again: {}", access.text);
     // Nothing opens late: the lockdown of the gate still applies, also to decisions of the mesh.
     let mut attempts = 0;
     until("the gate refuses an opening by the mesh", async || {

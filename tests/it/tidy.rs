@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 const LINES_MAX: usize = 900;
 
 /// Words of an early private vocabulary, with the term to use instead. They must not return to code, texts or documents.
-const EARLY_WORDS: [(&str, &str); 13] = [
+const EARLY_WORDS: [(&str, &str); 12] = [
     ("abroad", "remote"),
     ("bouncer", "login throttle"),
-    ("courier", "send window"),
     ("heed", "apply, handle"),
     ("heir", "successor"),
     ("lay down", "drain, release"),

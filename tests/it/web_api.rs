@@ -105,7 +105,7 @@ async fn a_visit_is_followed_live_and_its_host_answers_by_a_link() {
     assert_eq!(visits("?site=plant").await.body["total"], 0);
     assert_eq!(visits("?state=lost").await.status, 400);
     assert_eq!((board.get("/visits").await.body["total"].clone(), board.get(&format!("/visits/{instance}")).await.status), (json!(0), 404));
-    assert_eq!(anna.get("/visits").await.status, 403);
+    assert_eq!(anna.get("/visits").await.body["total"], 1, "a host sees their own visitors");
 
     // The link: no session, GET changes nothing, one answer.
     let items = anna.get("/work-items?mine=true").await;

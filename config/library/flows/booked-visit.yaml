@@ -1,27 +1,37 @@
-# A visit that somebody has booked in the calendar. The HRMS says whether the host still works here, the service desk prepares the room, the
-# visitor is invited by e-mail, and the flow `visitor` takes over until the exit. If the booking is moved, everything starts again with the new
-# time; if it is deleted, the visitor is informed. Once the visitor is here, changes in the calendar no longer count.
+# A visit that somebody has booked in the calendar. The HRMS says whether the host still works here, the service desk prepares the room, and the
+# visit is entered as if the host had invited the visitor. If the booking is moved or deleted, so is the visit. Once the visitor is here, changes
+# in the calendar no longer count.
 # The connections are named `calendar`, `hrms` and `tickets`. Without one of the last two, remove the tasks that call it.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: booked-visit
-  version: '1.0.0'
+  version: '2.0.0'
   title: Booked visit, from the calendar to the exit
+  summary: Turns a booking in the calendar into an invitation, and orders the room.
   metadata:
     spalla/scope: mesh
     spalla/business-key: ${ .[0].data.id }
     spalla/singleton: ${ .[0].data.id }
     spalla/event-ttl: PT1H
+    spalla/settings:
+      properties:
+        building: { order: 1, format: site, title: Building, description: Where the visits take place. Not needed if there is only one. }
+        rooms:
+          order: 2
+          type: array
+          items: { type: string, maxLength: 200 }
+          title: Rooms
+          description: Names of areas after “room/”. A booking gets the room whose name is in its place. Without any, visits have no room.
+        reception: { order: 3, format: role, default: reception, title: Who completes a booking without a known host or room }
 schedule:
   on:
     one:
       with: { type: visit.changed, source: 'connection:calendar', data: '${ .change == "created" }' }
 do:
-  # Enter your rooms: the place of a booking is a free text.
   - remember:
       set: ${ $workflow.input[0].data }
-      export: { as: '{ booking: ., rooms: [ "orion", "vega", "lyra" ], host: null, ticket: null }' }
+      export: { as: '{ booking: ., host: null, ticket: null, visit: null }' }
   # The first run of the feed also finds old bookings.
   - isOver:
       switch:
@@ -46,22 +56,23 @@ do:
                         # Without the HRMS, the visit does not stop: the host is asked on arrival anyway.
                         - noAnswer:
                             set: { active: true }
-                    export: { as: '($context.booking.place // "" | ascii_downcase) as $place | $context + { host: (if .active then $context.booking.host else null end), room: ([ $context.rooms[] | select(. as $room | $place | contains($room)) ][0]) }' }
+                    export:
+                      as: >-
+                        ($context.booking.place // "" | ascii_downcase) as $place | $context + { host: (if .active then $context.booking.host else null end),
+                          room: ([ $settings.rooms[]? | select(. as $room | $place | contains($room | ascii_downcase)) ] | max_by(length)) }
                 - completeBooking:
-                    if: $context.host == null or $context.room == null
+                    if: $context.host == null or ($context.room == null and ($settings.rooms // []) != [])
                     call: human.task
                     with:
-                      to: 'role:reception'
+                      to: ${ "role:" + $settings.reception }
                       title: '${ "The booking of " + $context.booking.name + " is not complete. Who receives the visitor, and in which room?" }'
-                      form:
-                        type: object
-                        required: [ host, room ]
-                        properties:
-                          host: { type: string, format: email }
-                          room: { type: string, enum: [ orion, vega, lyra ] }
+                      form: >-
+                        ${ { type: "object", required: [ "host" ], properties: ({ host: { type: "string", format: "email" } }
+                          + if ($settings.rooms // []) == [] then {} else { room: { type: "string", enum: $settings.rooms } } end) } }
                       data: '${ { title: $context.booking.title, from: $context.booking.from, place: $context.booking.place, host: $context.booking.host } }'
                     export: { as: '$context + { host: .answers.host, room: .answers.room }' }
                 - prepareRoom:
+                    if: $context.room != null
                     try:
                       - orderRoom:
                           call: tickets.create
@@ -72,44 +83,31 @@ do:
                         - noTicket:
                             set: { id: null }
                     export: { as: '$context + { ticket: .id }' }
-                - invite:
+                - enter:
                     try:
-                      - send:
-                          call: notify.send
+                      - moveVisit:
+                          if: $context.visit != null
+                          call: visit.change
+                          with: { visit: '${ $context.visit }', from: '${ $context.booking.from }', until: '${ $context.booking.until }', room: '${ $context.room }' }
+                      - invite:
+                          if: $context.visit == null
+                          call: visit.invite
                           with:
-                            to: ${ $context.booking.email }
-                            template: visit-invitation
-                            data: '${ { visit: $context.booking.id, subject: ("Your visit: " + ($context.booking.title // "welcome")), text: ($context.host + " expects you from " + $context.booking.from + ". Please bring your identity card and show it to the scanner at the reception.") } }'
+                            site: ${ $settings.building }
+                            visit: '${ $context.booking | { id, visitor: { name, email }, host: { email: $context.host }, room: $context.room, from, until } }'
+                          export: { as: '$context + { visit }' }
+                      - untilOver:
+                          listen:
+                            to:
+                              one:
+                                with: { type: spalla.visit.changed, source: /visits, data: '${ .ended }' }
+                                correlate: { visit: { from: .data.visit, expect: $context.visit } }
+                          output: { as: '.[0].state | { outcome: (if . == "gone" then "completed" else . end) }' }
                     catch:
+                      # The host has invited the visitor by hand, or the visit has ended meanwhile.
+                      errors: { with: { type: https://spalla.dev/errors/conflict } }
                       do:
-                        - noteNotInvited:
-                            call: audit.note
-                            with: { subject: '${ $context.booking.id }', text: the invitation could not be sent }
-                - receive:
-                    try:
-                      - runVisit:
-                          run:
-                            workflow:
-                              namespace: spalla
-                              name: visitor
-                              version: latest
-                              input:
-                                visit:
-                                  id: ${ $context.booking.id }
-                                  # The QR code is sent by e-mail.
-                                  visitor: '${ { id: $context.booking.email, name: $context.booking.name, phone: $context.booking.email, email: $context.booking.email } }'
-                                  host: { email: '${ $context.host }' }
-                                  room: ${ $context.room }
-                                  from: ${ $context.booking.from }
-                                  until: ${ $context.booking.until }
-                                  vehicle: null
-                          output: { as: '{ outcome: "completed" }' }
-                    catch:
-                      errors:
-                        with: { type: https://spalla.dev/errors/visitor-refused }
-                      do:
-                        - refused:
-                            set: { outcome: refused }
+                        - nothingToDo: { set: { outcome: over } }
           - calendar:
               do:
                 - change:
@@ -118,8 +116,8 @@ do:
                         any:
                           - with: { type: visit.changed, source: 'connection:calendar', data: '${ .change != "created" }' }
                             correlate: { booking: { from: .data.id, expect: $context.booking.id } }
-                          - with: { type: spalla.visit.arrived }
-                            correlate: { booking: { from: .data.visit, expect: $context.booking.id } }
+                          - with: { type: spalla.visit.changed, source: /visits, data: '${ .step == "arrived" }' }
+                            correlate: { booking: { from: .data.reference, expect: $context.booking.id } }
                     output: { as: '.[0]' }
                 - which:
                     switch:
@@ -127,7 +125,7 @@ do:
                       - moved: { when: .change == "updated", then: moved }
                       - arrived: { then: isHere }
                 - cancelled:
-                    set: { outcome: cancelled }
+                    set: { outcome: deleted }
                     then: exit
                 - moved:
                     set: ${ . }
@@ -150,28 +148,23 @@ do:
           - closeByHand:
               call: notify.send
               with:
-                to: 'role:reception'
+                to: ${ "role:" + $settings.reception }
                 template: close-ticket
                 data: '${ { ticket: $context.ticket, text: ("Please close the ticket " + $context.ticket + " by hand: the visit is over.") } }'
       output: { as: '{ outcome: $input.outcome }' }
+      export: { as: '$context + { ticket: null }' }
   - next:
       switch:
         - moved: { when: .outcome == "moved", then: visit }
-        - cancelled: { when: .outcome == "cancelled", then: cancelInvitation }
+        - cancelled: { when: .outcome == "deleted", then: cancelInvitation }
         - over: { then: end }
   - cancelInvitation:
       try:
-        - send:
-            call: notify.send
-            with:
-              to: ${ $context.booking.email }
-              template: visit-cancelled
-              data: '${ { visit: $context.booking.id, subject: "Your visit is cancelled", text: ("Your visit on " + $context.booking.from + " is cancelled.") } }'
+        - cancel: { if: $context.visit != null, call: visit.change, with: { visit: '${ $context.visit }', cancel: true } }
       catch:
+        errors: { with: { type: https://spalla.dev/errors/conflict } }
         do:
-          - noteNotSent:
-              call: audit.note
-              with: { subject: '${ $context.booking.id }', text: the visitor could not be notified of the cancellation }
+          - tooLate: { call: audit.note, with: { subject: '${ $context.booking.id }', text: the booking was deleted after the visit had begun } }
       output: { as: '{ outcome: "cancelled" }' }
 output:
   as: '{ visit: $context.booking.id, outcome: (.outcome // "over") }'

@@ -1,14 +1,18 @@
-# A group of visitors. The host confirms the list once, and then each visitor has a flow of their own (`group-visitor`), so that somebody who is
-# late, refused or lost delays no one else. `from` and `until` are RFC 3339 times.
+# A group of visitors. The host confirms the list once, and then each visitor has an invitation of their own, so that somebody who is late or
+# refused delays no one else. `from` and `until` are RFC 3339 times.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: group-visit
-  version: '1.0.0'
+  version: '2.0.0'
   title: Visit of a group
+  summary: The host confirms a list of visitors once, and each of them gets an invitation.
   metadata:
     spalla/business-key: ${ .group }
     spalla/singleton: ${ .group }
+    spalla/settings:
+      properties:
+        reception: { format: role, default: reception, title: Who decides if the host does not answer }
 input:
   schema:
     document:
@@ -16,7 +20,8 @@ input:
       required: [ group, host, from, until, visitors ]
       properties:
         group: { type: string, minLength: 1 }
-        host: { type: string, minLength: 1, examples: [ anna@example.com ] }
+        host: { type: string, minLength: 1, examples: [ host@example.com ] }
+        site: { type: string, description: The building. Not needed if there is only one. }
         from: { type: string, format: date-time }
         until: { type: string, format: date-time }
         visitors:
@@ -25,12 +30,13 @@ input:
           maxItems: 100
           items:
             type: object
-            required: [ id, name, phone ]
+            required: [ name ]
             properties:
-              # The ID scanner reports this id as `visitId`.
-              id: { type: string, minLength: 1 }
-              name: { type: string, minLength: 1 }
-              phone: { type: string, minLength: 1 }
+              # An ID scanner can report this id as `visitId`.
+              id: { type: string, minLength: 1, maxLength: 200 }
+              name: { type: string, minLength: 1, maxLength: 200 }
+              email: { type: string, maxLength: 200 }
+              phone: { type: string, maxLength: 200 }
 do:
   - remember:
       set: ${ . }
@@ -55,7 +61,7 @@ do:
                     call: human.approval
                     timeout: { after: { hours: 4 } }
                     with:
-                      to: 'role:reception'
+                      to: ${ "role:" + $settings.reception }
                       question: ${ "The host does not answer. Expect the group " + $context.group + "?" }
                       choices: [ approve, reject ]
               catch:
@@ -73,7 +79,7 @@ do:
         - send:
             call: notify.send
             with:
-              to: 'role:reception'
+              to: ${ "role:" + $settings.reception }
               template: group-refused
               data: '${ { group: $context.group, text: ("Do not admit the group " + $context.group + ": the visit was not confirmed.") } }'
       catch:
@@ -88,17 +94,15 @@ do:
       for: { each: visitor, in: $context.visitors }
       do:
         - expectOne:
-            run:
-              await: false
-              workflow:
-                namespace: spalla
-                name: group-visitor
-                version: latest
-                input:
-                  visitor: ${ $visitor }
-                  group: ${ $context.group }
-                  host: ${ $context.host }
-                  from: ${ $context.from }
-                  until: ${ $context.until }
+            try:
+              - invite:
+                  call: visit.invite
+                  with:
+                    site: ${ $site }
+                    visit: '${ { id: $visitor.id, visitor: ($visitor | { name, email, phone, company: $context.group[:200] }), host: { email: $context.host }, from: $context.from, until: $context.until } }'
+            catch:
+              errors: { with: { type: https://spalla.dev/errors/conflict } }
+              do:
+                - noteTwice: { call: audit.note, with: { subject: '${ $context.group }', text: a visitor of the group was already invited } }
 output:
   as: '{ group: $context.group, outcome: (.outcome // "expected") }'

@@ -1,117 +1,127 @@
 # Tests of the flow `booked-visit`.
 scenario: 'A booking in the calendar becomes a visit: the room is prepared, the visitor invited, received and seen out'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
-  - expect:
-      at: [ change, runVisit ]
-      called:
-        - { function: hrms.findPerson, with: { id: anna@example.com } }
-        - { function: tickets.create, with: { title: 'Prepare the room orion for Vera Vogel, 2026-11-23T09:00:00Z' } }
-        - { function: notify.send, with: { to: vera@vogel.example, template: visit-invitation } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - expect: { at: [ change, untilOver ], visit: { state: expected, room: orion }, called: [ { function: hrms.findPerson, with: { id: anna@example.com } }, { function: tickets.create, with: { title: 'Prepare the room orion for Vera Vogel, 2026-11-23T09:00:00Z' } }, { function: visit.notify, with: { about: invitation } } ] }
+  - visit: { action: check-in }
   - person: { who: anna@example.com, choose: approve }
-  - expect: { grants: 2, called: [ { function: notify.send, with: { to: vera@vogel.example, template: visit-ready } } ] }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials["vera@vogel.example"] }' } }
+  - visit: { action: check-out }
 expect:
   status: completed
   output: { visit: v1, outcome: completed }
-  called: [ { function: tickets.close, with: { id: '7' } } ]
   released: true
+  called: [ { function: tickets.close, with: { id: '7' } } ]
 ---
-scenario: 'The booking is moved and later deleted: the visitor is informed, and no one is let in'
+scenario: 'The booking is moved and later deleted: so is the visit, and the visitor is informed'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
-  - event: { type: visit.changed, source: 'connection:calendar', data: { change: updated, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-24T09:00:00Z', until: '2026-11-24T11:00:00Z' } }
-  - expect:
-      at: [ change, runVisit ]
-      called: [ { function: tickets.close }, { function: tickets.create, with: { title: 'Prepare the room orion for Vera Vogel, 2026-11-24T09:00:00Z' } } ]
+  - event: { type: visit.changed, source: 'connection:calendar', data: { change: updated, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Vega', host: anna@example.com, from: '2026-11-24T09:00:00Z', until: '2026-11-24T11:00:00Z' } }
+  - expect: { visit: { from: '2026-11-24T09:00:00.000Z', room: vega }, called: [ { function: tickets.close }, { function: tickets.create, with: { title: 'Prepare the room vega for Vera Vogel, 2026-11-24T09:00:00Z' } }, { function: visit.notify, with: { about: change } } ] }
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: deleted, id: v1 } }
 expect:
   status: completed
-  output: { outcome: cancelled }
-  called: [ { function: notify.send, with: { to: vera@vogel.example, template: visit-cancelled } } ]
-  notCalled: [ { function: credential.issue } ]
+  output: { visit: v1, outcome: cancelled }
   released: true
+  visit: { state: cancelled }
+  called: [ { function: visit.notify, with: { about: cancellation } } ]
 ---
 scenario: 'The booking is deleted while the visitor is here: the visit continues to the exit'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - visit: { action: check-in }
   - person: { who: anna@example.com, choose: approve }
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: deleted, id: v1 } }
-  - expect: { grants: 2 }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials["vera@vogel.example"] }' } }
+  - expect: { visit: { state: inside } }
+  - visit: { action: check-out }
 expect:
   status: completed
-  output: { outcome: completed }
+  output: { visit: v1, outcome: completed }
   released: true
 ---
 scenario: 'The host has left the company, and the place is not a room: reception completes the booking'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: false, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'online, then lunch', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
   - expect: { workItems: [ { to: 'role:reception', kind: task } ] }
-  - person: { who: rita@example.com, complete: { host: emil@example.com, room: moon }, rejected: invalid }
-  - person: { who: rita@example.com, complete: { host: emil@example.com, room: vega } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
-  - expect: { workItems: [ { to: 'user:emil@example.com', kind: approval } ] }
-  - person: { who: emil@example.com, choose: approve }
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials["vera@vogel.example"] }' } }
+  - person: { who: rita@example.com, complete: { host: ravi@example.com, room: moon }, rejected: invalid }
+  - person: { who: rita@example.com, complete: { host: ravi@example.com, room: vega } }
 expect:
-  status: completed
-  output: { outcome: completed }
-  deviceCommands: [ hq/lock-vega unlock ]
-  released: true
+  visit: { host: ravi@example.com, room: vega }
 ---
 scenario: 'HRMS, service desk and mail server do not respond: the visit takes place'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: hrms.findPerson, never: true }, { function: tickets.create, never: true }, { function: notify.send, error: communication } ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
+  responses: [ { function: hrms.findPerson, never: true }, { function: tickets.create, never: true }, { function: visit.notify, error: communication } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
   - wait: PT5M
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - visit: { action: check-in }
   - person: { who: anna@example.com, choose: approve }
-  - wait: PT5M
-  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { direction: out, credentialId: '${ .credentials["vera@vogel.example"] }' } }
+  - visit: { action: check-out }
 expect:
   status: completed
   output: { outcome: completed }
-  released: true
 ---
-scenario: The host does not admit the visitor
+scenario: The host does not admit the visitor, and the ticket cannot be closed
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
+  responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } }, { function: tickets.close, error: communication } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
-  - event: { type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: { visitId: v1, valid: true } }
+  - visit: { action: check-in }
   - person: { who: anna@example.com, choose: reject }
 expect:
   status: completed
-  output: { outcome: refused }
-  called: [ { function: tickets.close } ]
-  deviceCommands: []
+  output: { visit: v1, outcome: refused }
   released: true
+  called: [ { function: notify.send, with: { to: 'role:reception', template: close-ticket } } ]
+---
+scenario: 'The host has invited the visitor by hand: there is no second visit'
+given:
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
+when:
+  - visit: { action: invite, id: first, name: Vera Vogel, host: anna@example.com }
+  - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
+expect:
+  instance: booked-visit
+  status: completed
+  output: { outcome: over }
+  visit: { visit: first }
 ---
 scenario: 'The first run of the feed finds an old booking: nothing happens'
 given:
-  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  site: hq
+  settings: { booked-visit: { rooms: [ orion, vega ] } }
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-20T09:00:00Z', until: '2026-11-20T11:00:00Z' } }
 expect:
   status: completed
   output: { outcome: over }
-  notCalled: [ { function: hrms.findPerson }, { function: notify.send } ]
+  notCalled: [ { function: hrms.findPerson } ]

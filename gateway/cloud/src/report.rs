@@ -176,6 +176,11 @@ impl ReceivedEvent {
 
     /// What the event adds to the reports.
     pub fn usage(&self) -> Usage {
+        // The mesh group repeats the decisions of buildings in its own trail.
+        let is_repeated = || serde_json::from_str::<Value>(&self.body).is_ok_and(|event| !event["data"]["data"]["decidedBy"].is_null());
+        if self.kind.starts_with(ACCESS) && is_repeated() {
+            return Usage::default();
+        }
         Usage {
             visits: (self.kind == ARRIVED).into(),
             entries: (self.kind == format!("{ACCESS}granted")).into(),

@@ -1,4 +1,4 @@
-//! API client for the demo. Every gateway serves every request, so it tries one gateway after the other until one succeeds.
+//! API client for the demo. Every gateway serves every request about the mesh, so it tries one gateway after the other until one succeeds.
 
 use anyhow::{Context, Result, bail};
 use parking_lot::Mutex;
@@ -30,13 +30,22 @@ impl ApiClient {
 
     /// Sends a request to one gateway: POST with a body, else GET.
     pub async fn at(&self, index: usize, post: Option<&Value>, path: &str) -> Result<Value> {
+        self.send_to(index, None, post, path).await
+    }
+
+    /// As [`Self::at`], in a session of the person.
+    pub async fn at_as(&self, index: usize, person: &str, body: &Value, path: &str, until: Instant) -> Result<Value> {
+        self.send_to(index, Some(&self.session(person, until).await?), Some(body), path).await
+    }
+
+    async fn send_to(&self, index: usize, session: Option<&str>, post: Option<&Value>, path: &str) -> Result<Value> {
         let (base, token) = &self.apis[index % self.apis.len()];
         let url = format!("{base}/api/v1{path}");
         let request = match post {
             Some(body) => self.http.post(url).json(body),
             None => self.http.get(url),
         };
-        let response = request.bearer_auth(token).send().await?;
+        let response = request.bearer_auth(session.unwrap_or(token)).send().await?;
         let status = response.status();
         let body: Value = response.json().await?;
         if !status.is_success() {
@@ -53,16 +62,14 @@ impl ApiClient {
 
     /// As [`Self::anywhere`], in a session of the person.
     pub async fn anywhere_as(&self, person: &str, post: Option<&Value>, path: &str, until: Instant) -> Result<Value> {
-        let known = self.sessions.lock().get(person).cloned();
-        let session = match known {
-            Some(session) => session,
-            None => self.log_in(person, until).await?,
-        };
-        self.send(Some(&session), post, path, until).await
+        self.send(Some(&self.session(person, until).await?), post, path, until).await
     }
 
-    /// Logs a person in with a one-time code, as an operator would let them.
-    async fn log_in(&self, person: &str, until: Instant) -> Result<String> {
+    /// Logs a person in with a one-time code, as an operator would let them, unless they have a session.
+    async fn session(&self, person: &str, until: Instant) -> Result<String> {
+        if let Some(session) = self.sessions.lock().get(person) {
+            return Ok(session.clone());
+        }
         let created = self.anywhere(Some(&json!({})), &format!("/people/{person}/login-code"), until).await?;
         let login = self.anywhere(Some(&json!({ "code": created["data"]["code"] })), "/login", until).await?;
         let session = login["data"]["token"].as_str().context("the login returned no token")?.to_owned();

@@ -53,7 +53,7 @@ const RESOURCES: &[&str] = &[
     PEOPLE,
     include_str!("../../../config/roles.yaml"),
     include_str!("../../../config/three-buildings/flow-settings.yaml"),
-    include_str!("../../../config/flows/visitor.yaml"),
+    include_str!("../../../config/three-buildings/visits.yaml"),
 ];
 /// Resources that are applied after the devices.
 const REFERS_TO_DEVICES: [&str; 3] = ["kind: area", "kind: site", "kind: settings"];
@@ -139,7 +139,7 @@ impl Environment {
         let connected =
             connect_devices(&api, &gateways, &devices, &observations, action_tx, &format!("http://{webhook}/camera"), deadline).await?;
         let services = format!("http://{webhook}");
-        for text in [include_str!("other_systems.yaml"), include_str!("../../../config/library/flows/booked-visit.yaml")] {
+        for text in [include_str!("other_systems.yaml"), include_str!("../../../config/library/settings/booked-visit.yaml")] {
             api.apply(&text.replace("ADDRESS", &services), deadline).await?;
         }
         let gateways = Mutex::new(gateways);

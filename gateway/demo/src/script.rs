@@ -4,7 +4,7 @@
 use crate::environment::{Environment, SITES};
 use crate::gateway_process::{GatewayProcess, run_command};
 use crate::report::{Audit, Fault, Report, State, Summaries, Visits};
-use crate::visitors::{FLOW, VISIT_TIME_MAX, Visitors};
+use crate::visitors::{VISIT_TIME_MAX, Visitors};
 use crate::{Log, sensors, staff};
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
@@ -160,7 +160,7 @@ async fn wait_until_idle(environment: &Environment) -> Result<u64> {
     loop {
         let body = environment.api.anywhere(None, "/status", until).await?;
         let (data, newest) = (&body["data"], body["data"]["outbox"]["newest_seq"].as_u64().unwrap_or_default());
-        let visits = environment.api.anywhere(None, &format!("/instances?flow={FLOW}"), until).await?;
+        let visits = environment.api.anywhere(None, "/visits?state=expected,waiting,inside,away", until).await?;
         let idle = visits["data"].as_array().is_some_and(Vec::is_empty) && data["outbox"]["acknowledged_seq"] == newest;
         if (idle && environment.cloud.totals().await?.counts.received >= newest) || tokio::time::Instant::now() > until {
             return Ok(newest);
@@ -222,10 +222,11 @@ async fn compare_audits(histories: &[PathBuf]) -> Audit {
 /// Number of acknowledged events that are in no audit trail.
 async fn count_lost_events(environment: &Environment, histories: &[PathBuf]) -> Result<u64> {
     let mut lost = environment.observations.acknowledged_events();
-    for history in histories {
+    // The group of hq takes the events that concern only its visitors.
+    for (history, group) in histories.iter().map(|history| (history, "mesh")).chain(histories.first().map(|history| (history, "site:hq"))) {
         let mut after = 0;
         loop {
-            let records = read_audit(history, "--action event --limit 1000", after).await?;
+            let records = read_audit(history, &format!("--group {group} --action event --limit 1000"), after).await?;
             let Some(last) = records.last() else { break };
             after = last["seq"].as_u64().context("an audit record has no sequence number")?;
             for record in records.iter().filter(|record| record["action"] == "event.received" || record["action"] == "event.late") {
@@ -237,7 +238,7 @@ async fn count_lost_events(environment: &Environment, histories: &[PathBuf]) -> 
     Ok(lost.len() as u64)
 }
 
-/// The first audit records of the mesh group after a sequence number.
+/// The first audit records after a sequence number.
 async fn read_audit(history: &Path, filter: &str, after: u64) -> Result<Vec<Value>> {
     let mut body = run_command(&format!("audit tail {filter} --after {after} --file"), history).await?;
     Ok(serde_json::from_value(body["data"].take())?)

@@ -1,11 +1,12 @@
 //! Simulated staff (hosts, reception, guards, facility): completes every work item through the public API.
 
-use crate::environment::Environment;
+use crate::environment::{Environment, SITES};
 use crate::people::people;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -14,15 +15,24 @@ const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// Completes work items until the task is aborted, each after `delay`.
 pub async fn complete_work_items(environment: Arc<Environment>, delay: Duration) {
+    // Each gateway also has the work items of its own building.
+    let mut desks: JoinSet<()> = (0..SITES.len()).map(|gateway| work_at(environment.clone(), gateway, delay)).collect();
+    desks.join_next().await;
+}
+
+async fn work_at(environment: Arc<Environment>, gateway: usize, delay: Duration) {
     let mut completed: HashMap<String, Instant> = HashMap::new();
     let mut seen: HashMap<String, Instant> = HashMap::new();
     loop {
-        let until = Instant::now() + Duration::from_secs(3);
-        if let Ok(body) = environment.api.anywhere(None, "/work-items", until).await {
+        if let Ok(body) = environment.api.at(gateway, None, "/work-items?limit=1000").await {
             let items = body["data"].as_array().cloned().unwrap_or_default();
             completed.retain(|id, _| items.iter().any(|item| item["id"] == **id));
             seen.retain(|id, _| items.iter().any(|item| item["id"] == **id));
-            for item in items {
+            // Reception leaves a visitor to the host.
+            let is_of_host = |item: &Value| item["to"].as_str().is_some_and(|to| to.starts_with("user:"));
+            let is_spare =
+                |item: &Value| !is_of_host(item) && items.iter().any(|other| other["instance"] == item["instance"] && is_of_host(other));
+            for item in items.iter().filter(|item| !is_spare(item)) {
                 let Some(id) = item["id"].as_str() else { continue };
                 // People need more time to see what an alarm looks like.
                 let delay = if item["data"]["alarm"].is_string() { delay * 10 } else { delay };
@@ -32,14 +42,14 @@ pub async fn complete_work_items(environment: Arc<Environment>, delay: Duration)
                 }
                 completed.insert(id.to_owned(), Instant::now());
                 let (environment, item) = (environment.clone(), item.clone());
-                tokio::spawn(async move { complete(&environment, &item).await });
+                tokio::spawn(async move { complete(&environment, gateway, &item).await });
             }
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-async fn complete(environment: &Environment, item: &Value) {
+async fn complete(environment: &Environment, gateway: usize, item: &Value) {
     let Some(id) = item["id"].as_str() else { return };
     let to = item["to"].as_str().unwrap_or("user:demo");
     let until = Instant::now() + Duration::from_secs(10);
@@ -49,7 +59,7 @@ async fn complete(environment: &Environment, item: &Value) {
         let quorum = item["quorum"].as_u64().unwrap_or(1);
         for voter in assignees(to, quorum) {
             let body = json!({ "choice": choice });
-            if let Err(error) = environment.api.anywhere_as(&voter, Some(&body), &path, until).await {
+            if let Err(error) = environment.api.at_as(gateway, &voter, &body, &path, until).await {
                 tracing::debug!(%error, "cannot complete an approval");
             }
         }
@@ -57,7 +67,7 @@ async fn complete(environment: &Environment, item: &Value) {
     }
     for person in assignees(to, 1) {
         let body = json!({ "answers": form_values(&item["form"]) });
-        if let Err(error) = environment.api.anywhere_as(&person, Some(&body), &path, until).await {
+        if let Err(error) = environment.api.at_as(gateway, &person, &body, &path, until).await {
             tracing::debug!(%error, "cannot complete a work item");
         }
     }

@@ -1,8 +1,8 @@
-//! Simulated visitors. Each starts a visit, scans a document, waits for the approval of the host, receives a QR code by notification and
-//! presents it at the entrance and later at the exit, repeatedly if the door does not open.
+//! Simulated visitors. Each is invited, scans a document, waits for the approval of the host, receives a pass by notification, presents it at
+//! the entrance and later at the exit, repeatedly if the door does not open, and is checked out.
 
 use crate::environment::{Environment, Streams};
-use serde_json::{Value, json};
+use serde_json::json;
 use spalla_shared::id::DeviceId;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,7 +18,9 @@ const READER_OUT: &str = "hq/qr-turnstile-2";
 const DOOR_IN: &str = "hq/turnstile-1";
 const DOOR_OUT: &str = "hq/turnstile-2";
 const ROOMS: [&str; 3] = ["orion", "vega", "lyra"];
-pub const FLOW: &str = "spalla/visitor";
+const RECEPTION: &str = "rita@example.com";
+/// Index of the gateway at hq, whose group receives the visitors.
+const HQ: usize = 0;
 
 /// Names and companies of the visitors, in turn.
 const GUESTS: [(&str, &str); 12] = [
@@ -47,9 +49,13 @@ pub const VISIT_TIME_MAX: Duration = Duration::from_secs(240);
 /// How often a visitor with a booking looks whether the visit is known.
 const CALENDAR_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Name and company of a visitor.
-fn guest(number: u64) -> (&'static str, &'static str) {
-    GUESTS[usize::try_from(number).unwrap_or_default() % GUESTS.len()]
+/// Name and company of a visitor. Each has another name, because nobody can be invited twice for one time.
+fn guest(number: u64) -> (String, &'static str) {
+    let number = usize::try_from(number).unwrap_or_default();
+    let names = |at: usize| GUESTS[at % GUESTS.len()].0.split_once(' ').unwrap_or_default();
+    let (round, generation) = (number / GUESTS.len(), number / GUESTS.len().pow(2));
+    let suffix = if generation == 0 { String::new() } else { format!(" {}", generation + 1) };
+    (format!("{} {}{suffix}", names(number + round).0, names(number).1), GUESTS[number % GUESTS.len()].1)
 }
 
 fn room(number: u64) -> &'static str {
@@ -119,19 +125,23 @@ impl Visitors {
 
     async fn run(&self, stay: Duration, is_booked: bool) {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
-        let visit = format!("visit-{}-{number}", self.run);
+        let key = format!("visit-{}-{number}", self.run);
         let until = Instant::now() + VISIT_TIME_MAX;
-        let (code_tx, mut code_rx) = watch::channel(None);
-        if let Ok(mut codes) = self.codes.lock() {
-            codes.insert(visit.clone(), code_tx);
-        }
-        let instance = if is_booked { self.book(&visit, number, until).await } else { self.enter(&visit, number, until).await };
-        let outcome = match instance {
-            Some(instance) => self.attend(&instance, &visit, number, stay, until, &mut code_rx).await,
-            None => None,
+        // Messages name a booked visit by the id of its booking.
+        let entered = match is_booked {
+            true => self.book(&key, number, until).await.map(|id| (id, key)),
+            false => self.enter(&key, number, until).await.map(|id| (id.clone(), id)),
         };
-        if let Ok(mut codes) = self.codes.lock() {
-            codes.remove(&visit);
+        let mut outcome = None;
+        if let Some((id, reference)) = entered {
+            let (code_tx, mut code_rx) = watch::channel(None);
+            if let Ok(mut codes) = self.codes.lock() {
+                codes.insert(reference.clone(), code_tx);
+            }
+            outcome = self.attend(&id, &reference, number, stay, until, &mut code_rx).await;
+            if let Ok(mut codes) = self.codes.lock() {
+                codes.remove(&reference);
+            }
         }
         self.environment.observations.record_progress();
         self.tally.send_modify(|tally| match outcome.as_deref() {
@@ -141,25 +151,18 @@ impl Visitors {
         });
     }
 
-    /// Reception enters the visit. Returns the instance of the flow.
+    /// Reception invites the visitor, at any gateway. Returns the id of the visit.
     async fn enter(&self, visit: &str, number: u64, until: Instant) -> Option<String> {
         let now = jiff::Timestamp::now();
         let (name, company) = guest(number);
+        let car = number.is_multiple_of(3).then(|| json!({ "plate": format!("B-SP {number}"), "charging": number.is_multiple_of(2) }));
         let body = json!({
-            "flow": FLOW,
-            "key": visit,
-            "input": { "visit": {
-                "id": visit,
-                "visitor": { "id": format!("visitor-{}-{number}", self.run), "name": name, "company": company, "phone": format!("+49 555 {number:04}"), "document": format!("P{number:06}") },
-                "host": { "email": "anna@example.com" },
-                "room": room(number),
-                "from": (now - jiff::SignedDuration::from_mins(5)).to_string(),
-                "until": (now + jiff::SignedDuration::from_hours(4)).to_string(),
-                "vehicle": if number.is_multiple_of(3) { json!({ "plate": format!("B-SP {number}"), "ev": number.is_multiple_of(2) }) } else { Value::Null },
-            } },
+            "site": "hq", "key": visit, "visitor": { "name": name, "company": company, "phone": format!("+49 555 {number:04}") },
+            "host": "anna@example.com", "room": room(number), "car": car,
+            "from": (now - jiff::SignedDuration::from_mins(5)).to_string(), "until": (now + jiff::SignedDuration::from_hours(4)).to_string(),
         });
-        match self.environment.api.anywhere_as("rita@example.com", Some(&body), "/instances", until).await {
-            Ok(started) => started["data"]["instance"].as_str().map(str::to_owned),
+        match self.environment.api.anywhere_as(RECEPTION, Some(&body), "/visits", until).await {
+            Ok(entered) => entered["data"]["id"].as_str().map(str::to_owned),
             Err(error) => {
                 if let Ok(mut rejections) = self.rejections.lock() {
                     rejections.push(format!("{visit}: {error:#}"));
@@ -174,7 +177,7 @@ impl Visitors {
         self.rejections.lock().map(|rejections| rejections.clone()).unwrap_or_default()
     }
 
-    /// The host books the visit in the calendar. Returns the instance of the flow, which starts after the next run of the feed.
+    /// The host books the visit in the calendar. Returns the id of the visit, which exists after the next run of the feed.
     async fn book(&self, visit: &str, number: u64, until: Instant) -> Option<String> {
         let now = jiff::Timestamp::now();
         let (name, company) = guest(number);
@@ -186,12 +189,12 @@ impl Visitors {
             "until": (now + jiff::SignedDuration::from_hours(2)).to_string(),
         });
         reqwest::Client::new().post(format!("{}/calendar/visits", self.environment.services)).json(&booking).send().await.ok()?;
-        let path = format!("/instances?flow={FLOW}:&key={visit}");
+        let path = format!("/visits?state=expected&search={}", name.replace(' ', "%20"));
         while Instant::now() < until {
             if let Ok(listed) = self.environment.api.anywhere(None, &path, until).await
-                && let Some(instance) = listed["data"][0]["id"].as_str()
+                && let Some(id) = listed["data"][0]["id"].as_str()
             {
-                return Some(instance.to_owned());
+                return Some(id.to_owned());
             }
             tokio::time::sleep(CALENDAR_POLL_INTERVAL).await;
         }
@@ -201,7 +204,7 @@ impl Visitors {
     /// From the document scanner to the exit. Returns the final status of the instance; `None` if it does not end in time.
     async fn attend(
         &self,
-        instance: &str,
+        id: &str,
         visit: &str,
         number: u64,
         stay: Duration,
@@ -210,6 +213,7 @@ impl Visitors {
     ) -> Option<String> {
         self.tally.send_modify(|tally| tally.started += 1);
         self.environment.observations.record_progress();
+        let instance = &self.instance(id, until).await?;
         self.device(SCANNER)?
             .event(
                 "document-read",
@@ -229,6 +233,7 @@ impl Visitors {
         self.present(READER_IN, DOOR_IN, visit, &code, until).await?;
         tokio::time::sleep(stay).await;
         self.present(READER_OUT, DOOR_OUT, visit, &code, until).await?;
+        self.environment.api.anywhere_as(RECEPTION, Some(&json!({})), &format!("/visits/{id}/check-out"), until).await.ok()?;
         while Instant::now() < until {
             if let Some(status) = self.final_status(instance).await {
                 return Some(status);
@@ -260,8 +265,20 @@ impl Visitors {
         None
     }
 
+    /// The instance that receives the visitor, as soon as the building has the invitation.
+    async fn instance(&self, id: &str, until: Instant) -> Option<String> {
+        while Instant::now() < until {
+            let visit = self.environment.api.at(HQ, None, &format!("/visits/{id}")).await.unwrap_or_default();
+            if let Some(instance) = visit["data"]["instance"].as_str().filter(|instance| *instance != id) {
+                return Some(instance.to_owned());
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+        None
+    }
+
     async fn final_status(&self, instance: &str) -> Option<String> {
-        let body = self.environment.api.anywhere(None, &format!("/instances/{instance}"), Instant::now()).await.ok()?;
+        let body = self.environment.api.at(HQ, None, &format!("/instances/{instance}")).await.ok()?;
         match body["data"]["status"].as_str() {
             Some("running" | "suspended") | None => None,
             Some(status) => Some(status.to_owned()),

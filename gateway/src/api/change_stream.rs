@@ -90,9 +90,12 @@ struct View {
 impl View {
     fn of(app: &App, principal: &Principal) -> Self {
         let sites = principal.sites(&app.group.state().read(), Verb::View);
-        // People without this permission see only the work items that are assigned to them.
+        // People without this permission see only the work items that are assigned to them, and their own visitors.
         let sees_nothing = matches!(&sites, Sites::Some(sites) if sites.is_empty());
-        let topics = if sees_nothing { BTreeSet::from([Topic::WorkItems]) } else { Topic::ALL.into() };
+        let mut topics = if sees_nothing { BTreeSet::from([Topic::WorkItems]) } else { Topic::ALL.into() };
+        if principal.decide(&app.group.state().read(), Verb::Invite, &spalla_shared::permission::Place::Anywhere).is_ok() {
+            topics.insert(Topic::Visits);
+        }
         Self { sites, topics }
     }
 }

@@ -70,6 +70,7 @@ mod status;
 mod tokens;
 mod trusted_hosts;
 mod visits;
+mod watch_list;
 mod webhooks;
 mod work_item_links;
 mod work_items;
@@ -189,9 +190,9 @@ pub fn router(app: App) -> Router {
         .route("/work-items/{id}/complete", post(work_items::complete))
         .route("/work-items/{id}/link", post(work_item_links::create))
         .route("/changes", get(change_stream::stream))
-        .route("/visits", get(visits::list))
-        .route("/visits/{id}", get(visits::show))
-        .route("/visits/{id}/left", post(visits::left))
+        .merge(visits::routes())
+        .route("/watch-list", get(watch_list::list).post(watch_list::add))
+        .route("/watch-list/{id}", delete(watch_list::remove))
         .route("/devices", get(device_list::list).post(devices::add))
         .route("/devices/watch", get(device_watch::watch))
         .route("/devices/proposals", get(device_proposals::list))
@@ -270,6 +271,8 @@ pub fn router(app: App) -> Router {
         // Authenticated by the token in the path.
         .route("/api/v1/links/{token}", get(work_item_links::show).post(work_item_links::answer))
         .route("/api/v1/passes/{token}", get(credentials::pass))
+        .route("/api/v1/guests/{token}", get(visits::guests::show))
+        .route("/api/v1/guests/{token}/signature", post(visits::guests::sign))
         // Authenticated by the invitation, which is the bearer token of this request.
         .route("/api/v1/mesh/join", post(mesh::join))
         // Authenticated as the webhook defines it.

@@ -8,6 +8,7 @@
 use super::{ApiError, App, propose_to};
 use crate::auth::Principal;
 use crate::people_inside::Known;
+use crate::visits::person_name;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
@@ -132,7 +133,9 @@ fn list(mesh: &engine::State, site: &SiteId, roll_call: &RollCall, known: Known)
     for person in all {
         let seen = known.inside(person, site);
         // Who came in again after the mark has to be found again.
-        let mark = roll_call.marks.get(person).filter(|mark| seen.is_none_or(|seen| seen.at <= mark.at));
+        let present = known.visits.get(person).filter(|visit| visit.state.is_present());
+        let came_at = seen.map(|seen| seen.at).max(present.and_then(|visit| visit.journey.as_ref()?.moved_at));
+        let mark = roll_call.marks.get(person).filter(|mark| came_at.is_none_or(|at| at <= mark.at));
         match mark.and_then(|mark| mark.state) {
             None => totals.open += 1,
             Some(MarkState::Safe) => totals.safe += 1,
@@ -172,7 +175,7 @@ fn row(
         name: names.into_iter().flatten().find(|name| !name.is_empty()).map(ToString::to_string).unwrap_or_default(),
         kind,
         company: visit.and_then(|visit| visit.visitor.company.as_ref()).map(ToString::to_string),
-        host: visit.and_then(|visit| visit.host.as_ref()).map(|host| name_of(mesh, host)),
+        host: visit.and_then(|visit| visit.host.as_ref()).map(|host| person_name(mesh, host)),
         door: seen.map(|seen| door(mesh, &seen.device)),
         since: seen.map(|seen| seen.at).or(visit.and_then(|visit| visit.arrived_at)).map(Timestamp::to_rfc3339),
         mark: mark.and_then(|mark| {
@@ -182,14 +185,9 @@ fn row(
     }
 }
 
-pub(super) fn name_of(mesh: &engine::State, person: &str) -> String {
-    let name = mesh.people.get(person).map(|person| &*person.name).filter(|name| !name.is_empty());
-    name.unwrap_or(person).to_owned()
-}
-
 fn mark_author(mesh: &engine::State, by: &Actor) -> String {
     match by.as_str().split_once(':') {
-        Some(("user", person)) => name_of(mesh, person),
+        Some(("user", person)) => person_name(mesh, person),
         Some(("device", device)) => door(mesh, &DeviceId::new(device)).title,
         _ => by.to_string(),
     }

@@ -65,10 +65,17 @@ impl Principal {
     pub fn require_role(&self, app: &App, state: &engine::State, role: &Role) -> Result<(), ApiError> {
         let sites = role.sites.iter().map(|site| Place::Site(SiteId::new(site)));
         let places: Vec<Place> = if role.sites.is_empty() { vec![Place::Everywhere] } else { sites.collect() };
-        // Everybody who is declared can complete work items.
-        let verbs = role.allows.iter().filter(|verb| **verb != Verb::Approve);
+        // Everybody who is declared can complete work items, and be a host.
+        let verbs = role.allows.iter().filter(|verb| !matches!(verb, Verb::Approve | Verb::Invite));
+        // Tokens and roles that could give the default roles before these had the newer permissions still can.
+        let is_covered = |verb: Verb, place: &Place| match verb {
+            Verb::Kiosk => self.decide(state, Verb::Start, place).is_ok(),
+            Verb::Watchlist => self.decide(state, Verb::Lockdown, place).is_ok(),
+            _ => false,
+        };
         verbs
             .flat_map(|verb| places.iter().map(move |place| (*verb, place)))
+            .filter(|(verb, place)| !is_covered(*verb, place))
             .try_for_each(|(verb, place)| self.require_in(app, state, verb, place))
     }
 }

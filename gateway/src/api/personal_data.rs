@@ -16,7 +16,7 @@ use spalla_shared::change_control::required_approvals;
 use spalla_shared::engine;
 use spalla_shared::engine::Command;
 use spalla_shared::engine::state::pending_change::Change;
-use spalla_shared::engine::state::visit::{Visit, VisitState};
+use spalla_shared::engine::state::visit::Visit;
 use spalla_shared::erasure::{Erasure, IDENTIFIERS_MAX};
 use spalla_shared::permission::Place;
 use spalla_shared::references::check_unused;
@@ -177,7 +177,7 @@ fn check_group(group: &GroupRef, identity: &Erasure) -> Result<(), ApiError> {
         );
         return Err(conflict(message));
     }
-    if state.visits.values().any(|visit| visit.state == VisitState::Inside && names_visit(identity, visit)) {
+    if state.visits.values().any(|visit| visit.state.is_present() && names_visit(identity, visit)) {
         return Err(conflict(
             "this person is inside as a visitor, or is the host of a visitor who is inside; first record that the visitor has left",
         ));

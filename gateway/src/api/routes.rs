@@ -65,7 +65,7 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::DELETE, "/passkeys/{id}", LoggedIn),
     (Method::GET, "/permissions", LoggedIn),
     (Method::GET, "/roles", LoggedIn),
-    // A tablet at the entrance, which only starts visits, must find the host and the flow.
+    // Whoever starts flows must find the people and the flows.
     (Method::GET, "/people", NeedsEither(Verb::View, Verb::Start, Scope::Any)),
     // Also needs `export`.
     (Method::GET, "/people/{person}/data", Needs(Verb::People, Scope::Mesh)),
@@ -108,8 +108,28 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::POST, "/work-items/{id}/complete", Needs(Verb::Approve, Scope::Any)),
     // Reports only what the caller may view.
     (Method::GET, "/changes", LoggedIn),
-    (Method::GET, "/visits", Needs(Verb::View, Scope::Any)),
-    (Method::GET, "/visits/{id}", Needs(Verb::View, Scope::Any)),
+    // Hosts see and change their own visits. The handlers check the building of each visit.
+    (Method::GET, "/visits", NeedsEither(Verb::View, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits", NeedsEither(Verb::Invite, Verb::Start, Scope::Any)),
+    (Method::GET, "/visits/buildings", NeedsEither(Verb::Invite, Verb::Start, Scope::Any)),
+    (Method::GET, "/visits/export", NeedsEither(Verb::Export, Verb::Passes, Scope::Any)),
+    (Method::GET, "/visits/{id}", NeedsEither(Verb::View, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/change", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/cancel", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/remind", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/check-out", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/check-in", Needs(Verb::Start, Scope::Any)),
+    (Method::POST, "/visits/{id}/id-check", Needs(Verb::Start, Scope::Any)),
+    (Method::POST, "/visits/{id}/signature", Needs(Verb::Start, Scope::Any)),
+    (Method::POST, "/visits/{id}/pass", NeedsEither(Verb::Passes, Verb::Open, Scope::Any)),
+    (Method::GET, "/kiosk", NeedsEither(Verb::Kiosk, Verb::Start, Scope::Any)),
+    (Method::POST, "/kiosk/check-in", NeedsEither(Verb::Kiosk, Verb::Start, Scope::Any)),
+    (Method::POST, "/kiosk/register", NeedsEither(Verb::Kiosk, Verb::Start, Scope::Any)),
+    (Method::POST, "/kiosk/check-out", NeedsEither(Verb::Kiosk, Verb::Start, Scope::Any)),
+    // One list serves all buildings.
+    (Method::GET, "/watch-list", Needs(Verb::Watchlist, Scope::Any)),
+    (Method::POST, "/watch-list", Needs(Verb::Watchlist, Scope::Any)),
+    (Method::DELETE, "/watch-list/{id}", Needs(Verb::Watchlist, Scope::Mesh)),
     (Method::POST, "/visits/{id}/left", Handler),
     // For oneself; for others it needs more.
     (Method::POST, "/work-items/{id}/link", LoggedIn),
@@ -202,7 +222,9 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// Authenticated in another way, or public.
-    const PUBLIC: [&str; 16] = [
+    const PUBLIC: &[&str] = &[
+        "/api/v1/guests/{token}",
+        "/api/v1/guests/{token}/signature",
         "/api/v1/organisation/brand",
         "/api/v1/links/{token}",
         "/api/v1/passes/{token}",

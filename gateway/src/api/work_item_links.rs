@@ -7,7 +7,8 @@
 //! ```
 
 use super::sessions;
-use super::visits::{self, VisitRow};
+use super::visits::rows::{self as visits, VisitRow};
+use super::watch_list::{self, WatchRow};
 use super::work_items::{self, Completion, WorkItemRow};
 use super::{ApiError, App};
 use crate::auth::Principal;
@@ -61,6 +62,10 @@ pub struct LinkedWorkItem {
     work_item: Option<WorkItemRow>,
     /// The visit that it is about.
     visit: Option<VisitRow>,
+    /// The entries of the watch list that it asks about.
+    watch_list: Vec<WatchRow>,
+    /// Of the building of the visit, else of this gateway.
+    time_zone: String,
     /// The building of the visit is locked down since this time: the visitor cannot come in.
     locked_since: Option<String>,
     /// Who answered what: `{by, name, choice, at}`. Also set if the person has voted and others have not yet.
@@ -123,17 +128,20 @@ pub async fn show(State(app): State<App>, Path(token): Path<String>) -> Result<J
     };
     let person = LinkPerson { id: link.person.to_string(), name: name_of(&link.person) };
     let named = |by: &str, choice: Value, at: String| json!({ "by": by, "name": by.strip_prefix("user:").and_then(name_of), "choice": choice, "at": at });
+    let own_zone = spalla_shared::engine::local_time::of_site(&app.group.state().read(), &app.config.site).name.to_string();
     let data = match find(&app, &link.work_item) {
         Some((group, item)) => {
             let own = item.votes.iter().find(|vote| vote.by == Actor::user(&link.person));
             let answer = own.map(|vote| named(vote.by.as_str(), json!(vote.choice), vote.at.to_rfc3339()));
-            let visit = item.owner.instance().and_then(|instance| visits::for_host(&app, instance));
+            let visit = item.owner.instance().and_then(|instance| visits::for_question(&app, instance));
             let site = work_items::site_of(&group.state().read(), &item);
             let lockdowns = visit.as_ref().map(|_| sessions::lockdowns(&app)).unwrap_or_default();
             let locked = lockdowns.into_iter().find(|lockdown| site.as_ref().is_some_and(|site| lockdown["site"] == site.as_str()));
             let locked_since = locked.and_then(|lockdown| Some(lockdown["since"].as_str()?.to_owned()));
+            let watch_list = watch_list::entries_of(&app.group.state().read(), &item, Some(&link.person));
             let work_item = work_items::row(&app.group.state().read(), group.id(), site, item);
-            LinkedWorkItem { person, state: "open", work_item: Some(work_item), visit, locked_since, answer }
+            let time_zone = visit.as_ref().map_or(own_zone, |visit| visit.time_zone.clone());
+            LinkedWorkItem { person, state: "open", work_item: Some(work_item), visit, watch_list, time_zone, locked_since, answer }
         }
         None => {
             let (state, answer) = match last_record(&app, &link.work_item).await? {
@@ -144,7 +152,16 @@ pub async fn show(State(app): State<App>, Path(token): Path<String>) -> Result<J
                 Some(_) => ("withdrawn", None),
                 None => return Err(invalid_link()),
             };
-            LinkedWorkItem { person, state, work_item: None, visit: None, locked_since: None, answer }
+            LinkedWorkItem {
+                person,
+                state,
+                work_item: None,
+                visit: None,
+                watch_list: Vec::new(),
+                time_zone: own_zone,
+                locked_since: None,
+                answer,
+            }
         }
     };
     Ok(Json(LinkResponse { data, freshness: app.group.freshness() }))

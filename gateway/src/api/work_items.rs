@@ -3,7 +3,8 @@
 use super::flows;
 use super::group_selection::GroupQuery;
 use super::pagination::{self, Page, TimeKey};
-use super::visits::{self, VisitRow};
+use super::visits::rows::{self as visits, VisitRow, recipient_name};
+use super::watch_list::{self, WatchRow};
 use super::{ApiError, App, propose_to};
 use crate::auth::Principal;
 use crate::change_control;
@@ -17,7 +18,7 @@ use spalla_shared::engine::local_time;
 use spalla_shared::engine::state::work_item::{Vote, WorkItem, WorkItemKind};
 use spalla_shared::engine::{self, Accepted, Command, work_item};
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
-use spalla_shared::permission::{self, Place};
+use spalla_shared::permission::Place;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
@@ -152,6 +153,8 @@ pub struct WorkItemResponse {
     data: WorkItemRow,
     /// The visit that the work item is about, as its host sees it.
     visit: Option<VisitRow>,
+    /// The entries of the watch list that it asks about. Only for those who decide, and have the permission `watchlist`.
+    watch_list: Vec<WatchRow>,
     #[schema(value_type = Object)]
     freshness: Freshness,
 }
@@ -175,10 +178,11 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
         ApiError::not_found("this was answered or withdrawn in the meantime; list open work items with `spalla work-item list`")
     })?;
     let instance = item.owner.instance().cloned();
+    let watch_list = watch_list::entries_of(&mesh, &item, principal.person().map(AsRef::as_ref));
     let data = row(&mesh, &group, site, item);
     drop(mesh);
-    let visit = instance.and_then(|instance| visits::for_host(&app, &instance));
-    Ok(Json(WorkItemResponse { data, visit, freshness: app.group.freshness() }))
+    let visit = instance.and_then(|instance| visits::for_question(&app, &instance));
+    Ok(Json(WorkItemResponse { data, visit, watch_list, freshness: app.group.freshness() }))
 }
 
 fn title(item: &WorkItem) -> &Arc<str> {
@@ -216,7 +220,7 @@ pub(super) fn row(mesh: &engine::State, group: &GroupId, site: Option<SiteId>, i
         group: group.to_string(),
         site: site.as_ref().map(ToString::to_string),
         to: item.to.to_string(),
-        to_name: name_of(mesh, &item.to),
+        to_name: recipient_name(mesh, &item.to),
         state: state_of(&item),
         claimed_by: item.claimed_by.as_ref().map(ToString::to_string),
         created_at: item.created_at.to_rfc3339(),
@@ -229,15 +233,6 @@ pub(super) fn row(mesh: &engine::State, group: &GroupId, site: Option<SiteId>, i
         form,
         data: json!(item.data),
         votes: item.votes,
-    }
-}
-
-/// The name of `user:…` or `role:…`.
-fn name_of(mesh: &engine::State, to: &str) -> String {
-    match to.split_once(':') {
-        Some(("role", role)) => permission::role(mesh, role).title.to_string(),
-        Some(("user", id)) => super::muster::name_of(mesh, id),
-        _ => to.to_owned(),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::passwords::{self, PasswordCheck};
 use super::session_token::Session;
-use super::signed_claims::SESSION_MS;
+use super::signed_claims::{KIOSK_SESSION_MS, SESSION_MS};
 use super::{Authenticator, PasskeyError, ProvidedIdentity, SingleSignOnError, StartedSignOn, hash_secret};
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
@@ -11,6 +11,7 @@ use spalla_shared::engine::command::IdentityCommand;
 use spalla_shared::engine::{Accepted, Command, Rejection, State, identity, semantics};
 use spalla_shared::id::Actor;
 use spalla_shared::outside_text::has_placeholder;
+use spalla_shared::permission;
 use spalla_shared::semantics::PROVIDER_LOGINS;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -169,7 +170,8 @@ impl Authenticator {
     }
 
     pub(super) fn start_session(&self, person: &str, epoch: u64) -> Result<Login, LoginError> {
-        let session = Session::start(person, epoch, self.group.now().plus(SESSION_MS));
+        let duration_ms = if permission::is_only_kiosk(&self.group.state().read(), person) { KIOSK_SESSION_MS } else { SESSION_MS };
+        let session = Session::start(person, epoch, self.group.now().plus(duration_ms));
         let token = session.sign(&self.signing_key.current()).ok_or_else(|| LoginError::Internal("cannot encode the session".into()))?;
         Ok(Login { session, token })
     }

@@ -18,6 +18,7 @@ mod rotation;
 pub mod session_token;
 pub mod signed_claims;
 mod single_sign_on;
+pub mod visit_link;
 pub mod work_item_link;
 
 pub use audit_checkpoint::{checkpoint_signer, is_checkpoint_signed};
@@ -181,6 +182,11 @@ impl Authenticator {
     /// The path of a link, `/a/TOKEN`, signed by this gateway. `None` if it cannot be encoded.
     pub fn work_item_link(&self, link: &work_item_link::WorkItemLink) -> Option<String> {
         link.path(&self.signing_key.current())
+    }
+
+    /// The token of a link, signed by this gateway. `None` if it cannot be encoded.
+    pub fn visit_token(&self, link: &visit_link::VisitLink) -> Option<String> {
+        link.token(&self.signing_key.current())
     }
 
     /// Whether a caller that was authenticated earlier still is: for responses that take long.

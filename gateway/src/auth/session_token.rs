@@ -7,6 +7,7 @@ use coset::cbor::value::Value as Cbor;
 use coset::cwt::{ClaimName, ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::SigningKey;
 use spalla_shared::engine::State;
+use spalla_shared::permission;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -70,6 +71,10 @@ impl Session {
         let identity = &state.identity;
         if self.expires_at <= now {
             return Err(SessionError::Expired);
+        }
+        // The long session of a tablet must not get more permissions later.
+        if self.expires_at.since(now) > 2 * signed_claims::SESSION_MS && !permission::is_only_kiosk(state, &self.person) {
+            return Err(SessionError::Ended);
         }
         match identity.accounts.get(&self.person).map(|account| account.epoch) {
             Some(epoch) if epoch == self.epoch && !identity.ended_sessions.contains_key(&self.id) => Ok(()),

@@ -9,6 +9,8 @@ use spalla_shared::engine::state::identity::SigningKey as PublicKey;
 
 /// How long a session lasts: a working day.
 pub const SESSION_MS: u64 = 12 * 3_600_000;
+/// The same for a tablet at an entrance, which nobody logs in each morning. Its role lets it see nothing.
+pub const KIOSK_SESSION_MS: u64 = 365 * 24 * 3_600_000;
 /// Bytes of the public key that a token names its signer by. Short, because credentials are QR codes.
 const KEY_ID_LEN: usize = 4;
 
@@ -19,6 +21,8 @@ pub enum Purpose {
     Session,
     /// Answering one work item.
     WorkItem,
+    /// Seeing one visit.
+    Visit,
     /// Where an audit trail begins whose older records were deleted.
     AuditCheckpoint,
 }
@@ -29,6 +33,7 @@ impl Purpose {
             Self::Credential => b"spalla credential",
             Self::Session => b"spalla session",
             Self::WorkItem => b"spalla work item",
+            Self::Visit => b"spalla visit",
             Self::AuditCheckpoint => b"spalla audit checkpoint",
         }
     }
@@ -62,7 +67,7 @@ pub fn public_keys(state: &State, purpose: Purpose, key_id: &[u8]) -> Vec<Verify
         of_node.map(|other| other.since).filter(|since| *since > key.since).min()
     };
     let is_accepted = |key: &PublicKey| match purpose {
-        Purpose::Credential | Purpose::AuditCheckpoint => true,
+        Purpose::Credential | Purpose::Visit | Purpose::AuditCheckpoint => true,
         Purpose::WorkItem => !state.roster.is_removed(key.node),
         Purpose::Session => !state.roster.is_removed(key.node) && replaced_at(key).is_none_or(|at| state.clock < at.plus(SESSION_MS)),
     };

@@ -114,7 +114,7 @@ enum Command {
     /// List and complete work items: approvals and checklists for people.
     #[command(subcommand)]
     WorkItem(work_item::WorkItemCommand),
-    /// List expected and current visitors.
+    /// Invite visitors, check them in and out, and list their visits.
     #[command(subcommand)]
     Visit(visit::VisitCommand),
     /// Manage devices and their logins.

@@ -62,6 +62,7 @@ async fn gateway() -> Gateway {
         boot: 1,
         signing_key: key.into(),
         issuer: "acme/three".into(),
+        organisation: "acme".into(),
         public_url: "https://hq.example.com".into(),
         webhook: None,
         mail: None,

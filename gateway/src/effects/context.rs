@@ -33,6 +33,8 @@ pub struct ExecutorOptions {
     pub signing_key: GatewayKey,
     /// Issuer written into credentials: the name of the mesh.
     pub issuer: String,
+    /// Names the organisation in messages until the mesh has a title for it.
+    pub organisation: String,
     /// Address of the web interface, for links in messages.
     pub public_url: String,
     /// Receives notifications for recipients without an e-mail address, and all of them without a mail server.

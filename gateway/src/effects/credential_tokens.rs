@@ -70,7 +70,8 @@ impl<'a> TokenInserter<'a> {
             }
             Request::Http(http) => self.insert_into_call(http)?,
             Request::Connection(call) => self.insert_into(&mut call.with)?,
-            Request::ReadDevice { .. } | Request::SignCredential { .. } | Request::Function { .. } => {}
+            Request::VisitMessage { to, .. } => to.iter_mut().for_each(|to| to.edit_texts(&unmark)),
+            Request::ReadDevice { .. } | Request::SignCredential { .. } | Request::Screen { .. } | Request::Function { .. } => {}
         }
         Ok(request)
     }

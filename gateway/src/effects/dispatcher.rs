@@ -5,7 +5,7 @@
 
 use super::context::ExecutorContext;
 use super::credential_tokens::{TokenInserter, pass_placeholder, placeholder};
-use super::{connection_call, device, done, effect_span, failed, notification};
+use super::{connection_call, device, done, effect_span, failed, notification, visits};
 use crate::auth::credential_token;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
@@ -316,6 +316,8 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
         }
         Request::Connection(request) => return Box::pin(connection_call::run(context, effect, request, until)).await,
         Request::Notify { to, template, data } => return Box::pin(notification::send(context, effect, to, template, data, until)).await,
+        Request::VisitMessage { visit, about, to } => Box::pin(visits::send(context, effect, visit, about, to.as_deref(), until)).await,
+        Request::Screen { visit } => visits::screen(context, visit),
         Request::SignCredential { credential, holder, kind, valid_from, valid_until, claims } => {
             let content = credential_token::Content {
                 issuer: &context.options.issuer,

@@ -126,11 +126,15 @@ impl Mailer {
     }
 
     fn message(&self, id: &str, to: Address, letter: &Letter) -> Result<Message, Problem> {
-        let from = match &self.server {
-            ServerInForce::File(file) => file.from.parse().map_err(|error| configuration(format!("`from` in [notify.mail]: {error}")))?,
-            ServerInForce::Mesh { server, .. } => sender(server).map_err(|error| configuration(error.to_string()))?,
-        };
-        letter.message(id, from, to).map_err(|error| Problem::standard("validation", 400, format!("the message is not valid: {error}")))
+        let message = letter.message(id, self.from()?, to);
+        message.map_err(|error| Problem::standard("validation", 400, format!("the message is not valid: {error}")))
+    }
+
+    pub(super) fn from(&self) -> Result<Mailbox, Problem> {
+        match &self.server {
+            ServerInForce::File(file) => file.from.parse().map_err(|error| configuration(format!("`from` in [notify.mail]: {error}"))),
+            ServerInForce::Mesh { server, .. } => sender(server).map_err(|error| configuration(error.to_string())),
+        }
     }
 }
 

@@ -24,6 +24,7 @@ mod notification;
 #[cfg(test)]
 pub(crate) mod test_support;
 mod timers;
+mod visits;
 mod workbook;
 
 pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways};

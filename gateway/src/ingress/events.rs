@@ -1,7 +1,7 @@
 //! Turns what devices report into events of the log: converts it into a CloudEvent, verifies presented credentials (raw tokens are
 //! removed here), and commits the event to every group in which something depends on it.
 //!
-//! While the mesh group is unreachable, the site group takes the events that must not wait (doors, passages, alarms, and those that
+//! The site group takes the events about its own credentials. While the mesh group is unreachable, it also takes the other events that must not wait (doors, passages, alarms, and those that
 //! its own flows listen for) and relays them to the mesh group later.
 
 use super::counters::count;
@@ -20,7 +20,7 @@ use spalla_consensus::{GroupRef, ProposeError, Receipt};
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, Profile, check_event};
 use spalla_shared::engine::access_control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
 use spalla_shared::engine::command::SiteCommand;
-use spalla_shared::engine::{ClientAuditAction, Command, access_control, interlock, muster, site_group};
+use spalla_shared::engine::{ClientAuditAction, Command, State, access_control, interlock, muster, site_group, visit};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::Device;
@@ -94,6 +94,8 @@ struct EventTargets {
     site: bool,
     /// The site group may take the event if the mesh group is unreachable.
     site_may_substitute: bool,
+    /// The event is about a credential that the site group has issued to this holder, so that group handles it.
+    own_holder: Option<Arc<str>>,
 }
 
 impl Ingress {
@@ -247,6 +249,9 @@ impl Ingress {
             }
         }
         let started = Instant::now();
+        if let Some(site) = self.site.as_ref().filter(|_| targets.own_holder.is_some()) {
+            return self.commit_at_site(site, device, normalized, qos, targets.own_holder.as_ref()).await;
+        }
         if targets.mesh {
             let command = normalized.command_for(&self.mesh);
             let substitute = self.site.as_ref().filter(|_| targets.site_may_substitute);
@@ -258,7 +263,8 @@ impl Ingress {
                 && !matches!(error, ProposeError::TooLarge { .. })
             {
                 tracing::debug!(%device, kind = %event.kind, %error, "mesh group unreachable; event committed to the site group");
-                return self.commit_at_site(site, device, normalized, qos).await;
+                count(&self.counters.events_taken_by_site);
+                return self.commit_at_site(site, device, normalized, qos, None).await;
             }
             if let Some(verdict) = self.rejection_verdict(device, event, qos, result) {
                 return verdict;
@@ -275,11 +281,18 @@ impl Ingress {
     }
 
     /// Commits an event for the mesh group to the site group, which relays it later and also delivers it to the flows of the site.
-    async fn commit_at_site(&self, site: &GroupRef, device: &DeviceId, normalized: &NormalizedEvent, qos: Qos) -> Verdict {
-        count(&self.counters.events_taken_by_site);
+    async fn commit_at_site(
+        &self,
+        site: &GroupRef,
+        device: &DeviceId,
+        normalized: &NormalizedEvent,
+        qos: Qos,
+        own_holder: Option<&Arc<str>>,
+    ) -> Verdict {
         let event = &normalized.event;
-        let is_access_event = matches!(&*event.kind, PRESENTED_EVENT | PASSED_EVENT | ADMITTED_EVENT);
-        let access = is_access_event.then(|| Box::new(site_group::access_snapshot(&self.mesh.state().read(), event)));
+        let is_connected = own_holder.is_some() && !self.is_mesh_unreachable(&self.mesh);
+        let access = is_access_event(event)
+            .then(|| Box::new(site_group::access_snapshot(&self.mesh.state().read(), event, own_holder, is_connected)));
         let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site), historical: normalized.historical, access };
         let result = self.propose_with_retry(site, Command::Site(offline)).await;
         self.rejection_verdict(device, event, qos, result).unwrap_or(HANDLED)
@@ -294,10 +307,13 @@ impl Ingress {
         let mesh_needs_it = doors_need_it || mesh_state.flows_need_event(event);
         drop(mesh_state);
         let site_state = site_group.map(|group| group.state().read());
-        let site_needs_it = site_state.as_ref().is_some_and(|state| state.flows_need_event(event) || muster::needs_event(state, event));
+        let needs_it =
+            |state: &State| state.flows_need_event(event) || muster::needs_event(state, event) || visit::doors::needs_event(state, event);
+        let site_needs_it = site_state.as_deref().is_some_and(needs_it);
+        let own_holder = site_state.as_deref().filter(|_| is_access_event(event)).and_then(|state| site_group::own_holder(state, event));
         let is_declared = site_state.is_some_and(|state| state.devices.contains_key(device));
         let site_may_substitute = mesh_needs_it && is_declared && (site_needs_it || doors_need_it);
-        EventTargets { mesh: mesh_needs_it, site: site_needs_it, site_may_substitute }
+        EventTargets { mesh: mesh_needs_it, site: site_needs_it, site_may_substitute, own_holder }
     }
 
     /// Proposes to the mesh group an event that the site group could take instead. Gives up as soon as the mesh group is known to
@@ -359,6 +375,10 @@ impl Ingress {
             }
         }
     }
+}
+
+fn is_access_event(event: &Event) -> bool {
+    matches!(&*event.kind, PRESENTED_EVENT | PASSED_EVENT | ADMITTED_EVENT)
 }
 
 /// The event with its time converted to log time. After a leader's clock was ahead, log time stays ahead until the clocks catch up;

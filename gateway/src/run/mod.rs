@@ -159,6 +159,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         boot: mesh.boot(),
         signing_key: signing_key.clone(),
         issuer: config.mesh.clone(),
+        organisation: config.organisation.clone(),
         public_url: config.public_url(),
         webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
         mail: Some(mail.clone()),

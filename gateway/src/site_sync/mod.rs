@@ -213,7 +213,11 @@ impl Batch {
     fn relevant_items(&self, to: &State) -> Option<(Vec<RelayItem>, u64)> {
         let is_relevant = |item: &&RelayItem| match &item.payload {
             RelayPayload::FlowEvent { event } => needs_relayed_event(to, event),
-            RelayPayload::DeviceEvent { .. } | RelayPayload::StartFlow(_) | RelayPayload::FlowResult { .. } => true,
+            RelayPayload::DeviceEvent { .. }
+            | RelayPayload::StartFlow(_)
+            | RelayPayload::FlowResult { .. }
+            | RelayPayload::VisitRequest { .. }
+            | RelayPayload::VisitCopy { .. } => true,
         };
         let items: Vec<RelayItem> = self.items.iter().filter(is_relevant).cloned().collect();
         (!items.is_empty()).then_some((items, self.upto))

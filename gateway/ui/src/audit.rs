@@ -3,7 +3,6 @@
 
 use super::client::Client;
 use super::translations::Words;
-use super::visits::{find_person, wanted_person};
 use super::{PageError, Ui, segment, times};
 use axum::Router;
 use axum::extract::Query;
@@ -11,7 +10,7 @@ use axum::response::Response;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Lists in the search parameter `terms` of the API, and texts in each. Every text is compared with every record.
 pub const TERMS_MAX: usize = 8;
@@ -71,6 +70,13 @@ async fn list(client: Client, Query(search): Query<Search>) -> Result<Response, 
     let (mut records, next) = merge(trails, PAGE_LEN);
     // Buildings record what they copy from the mesh, whose own record names the person.
     records.retain(|record| groups.len() == 1 || record["actor"] != "group:mesh");
+    // The mesh repeats the steps of visits, and what buildings have decided at their doors.
+    let mut shown = BTreeSet::new();
+    records.retain(|record| {
+        let at = record["data"]["presentedAt"].as_str().or(record["data"]["holder"].as_str().and(record["data"]["at"].as_str()));
+        let key = |at| json!([at, record["action"], record["subject"], record["data"]["holder"], record["data"]["about"]]).to_string();
+        groups.len() == 1 || at.is_none_or(|at| shown.insert(key(at)))
+    });
     let mut verified = Vec::new();
     for group in groups.iter().filter(|group| search.verify.is_some() && !missing.contains(&group.trim_start_matches("site:"))) {
         let mut result = client.get(&format!("/audit/verify?group={}", segment(group))).await?["data"].take();
@@ -82,6 +88,29 @@ async fn list(client: Client, Query(search): Query<Search>) -> Result<Response, 
         "groups": groups, "missing": missing, "people": names.people,
     });
     client.render("pages/audit.html", me, values)
+}
+
+/// The id in `Name (id)`, or the whole text.
+fn wanted_person(text: &str) -> &str {
+    text.trim().rsplit_once('(').map_or(text.trim(), |(_, id)| id.trim_end_matches(')'))
+}
+
+/// The id of the person with this id, name, or `Name (id)` as the list of suggestions writes it.
+fn find_person(text: &str, people: &Value) -> Option<String> {
+    let wanted = wanted_person(text).to_lowercase();
+    let matches =
+        |person: &&Value| ["id", "name"].iter().any(|key| person[*key].as_str().is_some_and(|text| text.to_lowercase() == wanted));
+    let people = people.as_array()?;
+    let is_part = |person: &&Value| {
+        !wanted.is_empty() && person["name"].as_str().is_some_and(|name| name.to_lowercase().split_whitespace().any(|part| part == wanted))
+    };
+    // Two people with the same name: the id decides. A first or last name is sufficient if it is the only one.
+    let mut found: Vec<&Value> = people.iter().filter(matches).collect();
+    if found.is_empty() {
+        found = people.iter().filter(is_part).collect();
+    }
+    let [only] = found[..] else { return None };
+    only["id"].as_str().map(str::to_owned)
 }
 
 /// The conditions of the search as parameters of the API.

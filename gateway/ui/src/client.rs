@@ -114,12 +114,8 @@ impl Client {
         }
         let text = |key: &str| body["error"][key].as_str().unwrap_or_default().to_owned();
         let (code, message) = (text("code"), text("message"));
-        Err(ApiRefusal {
-            status: status.as_u16(),
-            message: translations::refusal(&self.language, &code, message),
-            code,
-            details: body["error"]["details"].clone(),
-        })
+        let (message, details) = (translations::refusal(&self.language, &code, message), body["error"]["details"].clone());
+        Err(ApiRefusal { status: status.as_u16(), code, message, details })
     }
 
     /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`)

@@ -1,73 +1,93 @@
-//! The page of a tablet at the entrance, where visitors register themselves. It needs a login of its own, with a role that allows
-//! only `start`.
+//! The tablet at the entrance, where visitors check in and out by themselves. It needs a login of its own, with the role `kiosk`.
 
 use super::client::Client;
 use super::session::language_cookie;
-use super::visits::{VisitForm, VisitRefusal, start_visit};
-use super::{PageError, Ui, segment, times};
+use super::visit_form::{VisitForm, VisitRefusal};
+use super::{PageError, Ui, guest, segment};
 use axum::Router;
-use axum::extract::{Form, Path};
+use axum::extract::{Form, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// How long a visit lasts that a visitor registers.
-const VISIT_HOURS: i64 = 4;
-
 pub fn routes() -> Router<Ui> {
-    Router::new().route("/kiosk", get(show).post(register)).route("/kiosk/welcome", get(welcome)).route("/pass/{token}", get(pass))
+    Router::new().route("/kiosk", get(show).post(submit)).route("/kiosk/welcome", get(welcome))
 }
 
-async fn show(client: Client) -> Result<Response, PageError> {
-    page(&client, &VisitForm::default(), None).await
-}
-
-async fn page(client: &Client, form: &VisitForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
-    let field = refused.as_ref().map(|refused| refused.field);
-    let reason = refused.map(|refused| refused.reason);
-    client.page("pages/kiosk.html", json!({ "form": form, "field": field, "problem": reason, "welcome": false })).await
-}
-
-#[derive(Deserialize)]
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
 struct KioskForm {
+    /// Which form: `code`, `register`, `delivery` or `out`.
+    step: String,
     /// Not empty: show the form in this language, as it is filled.
-    #[serde(default)]
     language: String,
+    code: String,
+    returns: String,
     #[serde(flatten)]
     visit: VisitForm,
 }
 
-async fn register(mut client: Client, Form(KioskForm { language, visit: mut form }): Form<KioskForm>) -> Result<Response, PageError> {
-    if !language.is_empty() {
-        let cookie = language_cookie(language.clone());
-        client.language = language;
+#[derive(Deserialize)]
+struct KioskQuery {
+    #[serde(default)]
+    step: String,
+}
+
+async fn show(client: Client, Query(KioskQuery { step }): Query<KioskQuery>) -> Result<Response, PageError> {
+    page(&client, &KioskForm { step, ..KioskForm::default() }, None).await
+}
+
+async fn page(client: &Client, form: &KioskForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
+    let mut values = VisitRefusal::values(refused);
+    (values["kiosk"], values["form"]) = (client.get("/kiosk").await?["data"].take(), json!(form));
+    client.page("pages/kiosk.html", values).await
+}
+
+async fn submit(mut client: Client, Form(mut form): Form<KioskForm>) -> Result<Response, PageError> {
+    if form.step.is_empty() {
+        form.step = "register".into();
+    }
+    if !form.language.is_empty() {
+        let cookie = language_cookie(form.language.clone());
+        client.language.clone_from(&form.language);
         return Ok((cookie, page(&client, &form, None).await?).into_response());
     }
-    let zone = client.zone(None).await?;
-    let hour = |hours: i64| {
-        let at = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(hours);
-        times::form_time(&minijinja::Value::from(at.to_string()), &zone)
+    // The link to a visitor's page has small letters.
+    let code = if form.code.contains("/guest/") { form.code.clone() } else { super::scan::pass_of(&form.code) };
+    let (path, body) = match &*form.step {
+        "code" => ("check-in", json!({ "code": code })),
+        "out" => ("check-out", json!({ "visitor": code, "returns": !form.returns.is_empty() })),
+        step => (
+            "register",
+            json!({ "visitor": form.visit.visitor(), "host": form.visit.host, "delivery": step == "delivery", "key": form.visit.key }),
+        ),
     };
-    (form.from, form.until) = (hour(0), hour(VISIT_HOURS));
-    match start_visit(&client, &form).await? {
-        Ok(()) => Ok(Redirect::to("/kiosk/welcome").into_response()),
-        Err(refused) => page(&client, &form, Some(refused)).await,
+    let next = match client.post(&format!("/kiosk/{path}"), &body).await {
+        Ok(left) if form.step == "out" => format!("/kiosk?step={}", if left["data"]["can_return"] == true { "away" } else { "gone" }),
+        Ok(arrival) => format!("/kiosk/welcome?visit={}", segment(arrival["data"]["token"].as_str().unwrap_or_default())),
+        Err(refusal) => {
+            // A scanner types behind what is in the field.
+            form.code.clear();
+            return page(&client, &form, Some(VisitRefusal::of(refusal)?)).await;
+        }
+    };
+    Ok(Redirect::to(&next).into_response())
+}
+
+#[derive(Deserialize)]
+struct WelcomeQuery {
+    /// The token of the visit. Empty for a flow that keeps its visits by itself.
+    #[serde(default)]
+    visit: String,
+}
+
+async fn welcome(client: Client, Query(WelcomeQuery { visit }): Query<WelcomeQuery>) -> Result<Response, PageError> {
+    if visit.is_empty() {
+        return page(&client, &KioskForm { step: "registered".into(), ..KioskForm::default() }, None).await;
     }
-}
-
-async fn welcome(client: Client) -> Result<Response, PageError> {
-    client.page("pages/kiosk.html", json!({ "form": VisitForm::default(), "field": null, "welcome": true })).await
-}
-
-/// The pass on the phone of a visitor. The link contains the code, so it needs no login and shows nothing else.
-async fn pass(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    let pass = match client.get(&format!("/passes/{}", segment(&token))).await {
-        Ok(mut found) => found["data"].take(),
-        Err(refusal) if refusal.status == 400 => json!({ "state": "unknown" }),
-        Err(refusal) => return Err(refusal.into()),
-    };
-    // A pass for tomorrow is shown, so that people can save it.
-    let code = if matches!(pass["state"].as_str(), Some("valid" | "not-yet")) { super::qr::picture(&token) } else { None };
-    client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": pass })).await
+    match guest::page(&client, &visit, true, None).await {
+        Err(PageError::Api(refusal)) if refusal.status == 404 => Ok(Redirect::to("/kiosk").into_response()),
+        page => page,
+    }
 }

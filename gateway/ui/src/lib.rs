@@ -32,6 +32,7 @@ mod flow_start;
 mod flows;
 mod form_responses;
 mod forms;
+mod guest;
 mod help;
 mod kiosk;
 mod library;
@@ -52,8 +53,11 @@ mod templates;
 mod test_support;
 mod times;
 mod translations;
+mod visit_form;
 mod visit_import;
+pub mod visit_mail;
 mod visits;
+mod watch_list;
 mod work_items;
 pub mod yaml;
 
@@ -99,6 +103,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(floors::routes())
         .merge(flows::routes())
         .merge(flow_start::routes())
+        .merge(guest::routes())
         .merge(help::routes())
         .merge(kiosk::routes())
         .merge(library::routes())
@@ -111,8 +116,10 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(scan::routes())
         .merge(settings::routes())
         .merge(site_editor::routes())
+        .merge(visit_form::routes())
         .merge(visit_import::routes())
         .merge(visits::routes())
+        .merge(watch_list::routes())
         .merge(work_items::routes())
         .merge(assets::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
@@ -132,6 +139,8 @@ async fn home(client: Client) -> Result<Response, PageError> {
         () if may("flows") => "/flows",
         () if may("start") => "/visits",
         () if may("audit") => "/audit",
+        () if may("invite") && me["data"]["open_work_items"] == 0 => "/visits",
+        () if may("kiosk") => "/kiosk",
         () => "/my-work",
     };
     Ok(Redirect::to(page).into_response())

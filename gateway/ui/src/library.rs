@@ -83,7 +83,11 @@ async fn form(
 ) -> Result<Response, PageError> {
     let problems = refusal.as_ref().and_then(|refusal| refusal.details.as_array().cloned()).unwrap_or_default();
     for setting in view["settings"].as_array_mut().into_iter().flatten() {
-        let shown = texts(&setting["value"]);
+        let mut shown = texts(&setting["value"]);
+        // A default can name places that this company does not have. Ticked, they would make every addition to the list invalid.
+        if let Some(choices) = setting["choices"].as_array().filter(|_| setting["is_list"] == true && setting["source"] == "default") {
+            shown.retain(|value| choices.iter().any(|choice| choice["value"] == *value));
+        }
         let chosen = sent.map_or_else(|| shown.clone(), |fields| values_of(fields, &format!("value.{}", name_of(setting))));
         setting["problem"] = json!(problems.iter().find(|problem| problem["setting"] == setting["name"]));
         setting["options"] = options(setting, &chosen);

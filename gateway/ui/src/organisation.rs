@@ -45,11 +45,8 @@ async fn save(client: Client, Form(form): Form<OrganisationForm>) -> Result<Resp
 
 async fn upload_logo(client: Client, mut form: Multipart) -> Result<Response, PageError> {
     let file = async { Ok(if let Some(field) = form.next_field().await? { field.bytes().await? } else { Default::default() }) }.await;
-    let unreadable = |error: axum::extract::multipart::MultipartError| ApiRefusal {
-        details: Value::Null,
-        status: error.status().as_u16(),
-        code: "invalid".into(),
-        message: format!("cannot read the file: {}", error.body_text()),
+    let unreadable = |error: axum::extract::multipart::MultipartError| {
+        ApiRefusal::new(error.status().as_u16(), "invalid", format!("cannot read the file: {}", error.body_text()))
     };
     client.put_file("/organisation/logo", file.map_err(unreadable)?).await?;
     Ok(saved())

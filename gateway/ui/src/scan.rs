@@ -1,4 +1,4 @@
-//! Scans the code of a visitor's pass, with the camera or with a scanner that types.
+//! Scans the code of a visitor's pass or invitation, with the camera or with a scanner that types.
 
 use super::client::Client;
 use super::{PageError, Ui, segment};
@@ -34,10 +34,20 @@ async fn check(client: Client, Form(scanned): Form<Scanned>) -> Result<Response,
             client.page("pages/scan.html", json!({ "pass": pass, "visit": visit })).await
         }
         Err(refusal) if refusal.status == 400 => {
-            client.page("pages/scan.html", json!({ "pass": { "state": "unknown" }, "visit": null })).await
+            let visit = invited(&client, &pass_of(&scanned.code)).await?;
+            let state = if visit.is_null() { "unknown" } else { "invitation" };
+            client.page("pages/scan.html", json!({ "pass": { "state": state }, "visit": visit })).await
         }
         Err(refusal) => Err(refusal.into()),
     }
+}
+
+/// The next visit of the invitation with this code. Null: there is none.
+async fn invited(client: &Client, code: &str) -> Result<Value, PageError> {
+    let letters = |text: &str| text.chars().filter(char::is_ascii_alphanumeric).collect::<String>();
+    let found = client.get(&format!("/visits?state=expected,waiting,inside,away&search={}", segment(&letters(code)))).await?;
+    let has_code = |visit: &&Value| visit["journey"]["code"].as_str().is_some_and(|own| letters(own) == letters(code));
+    Ok(found["data"].as_array().into_iter().flatten().find(has_code).cloned().unwrap_or_default())
 }
 
 /// The code of a pass. Phones may show it as a link, `https://…/pass/CODE`. Codes have no small letters, but scanners send them while Caps Lock

@@ -203,11 +203,14 @@ async fn end_sessions(client: Client) -> Result<Response, PageError> {
 
 pub type SetCookie = AppendHeaders<[(header::HeaderName, String); 1]>;
 
-/// `login` is the answer of the API: `{data: {token, …}}`. The session ends with its token, at the latest with the browser.
+/// `login` is the answer of the API: `{data: {token, …}}`. The session ends with its token, at the latest with the browser. That of
+/// a tablet, which lasts for months, also survives a restart of the tablet.
 pub fn session_cookie(client: &Client, login: &Value) -> SetCookie {
     let token = login["data"]["token"].as_str().unwrap_or_default().to_owned();
     let cookie = Cookie::build((SESSION_COOKIE, token)).path("/").http_only(true).same_site(SameSite::Lax).secure(client.is_secure);
-    set_cookie(cookie.build())
+    let expires_at = login["data"]["expires_at"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
+    let days = expires_at.map_or(0, |at| at.duration_since(jiff::Timestamp::now()).as_hours() / 24);
+    set_cookie(if days > 7 { cookie.max_age(cookie::time::Duration::days(days)).build() } else { cookie.build() })
 }
 
 fn expired(name: &'static str) -> Cookie<'static> {

@@ -32,6 +32,15 @@ fn load() -> Environment<'static> {
     environment.add_filter("day_time", |state: &State, at: Value| times::day_time(&at, &zone(state)));
     environment.add_filter("form_time", |state: &State, at: Value| times::form_time(&at, &zone(state)));
     environment.add_filter("iso", |at: Value| times::iso(&at));
+    environment.add_function("period", |state: &State, from: Value, until: Value, is_daily: Value| {
+        times::period(&language(state), from.as_str(), until.as_str(), is_daily.is_true(), &zone(state))
+    });
+    // The message for a code, if there is one; else the text as it is.
+    let of_codes = words.clone();
+    environment.add_filter("known", move |state: &State, code: &str, prefix: &str| {
+        let key = format!("{prefix}{code}");
+        Some(of_codes.get(&language(state), &key, &FluentArgs::new())).filter(|text| *text != key).unwrap_or_else(|| code.to_owned())
+    });
     // Makes a double click one action.
     environment.add_function("random_key", || format!("{:032x}", rand::random::<u128>()));
     let of_steps = words.clone();

@@ -1,5 +1,6 @@
 //! Times as people in a building read them: in its time zone.
 
+use super::translations::text;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use minijinja::Value;
@@ -21,6 +22,21 @@ pub fn day_time(at: &Value, zone: &str) -> String {
         Some(local) if local.date() == today => time(at, zone),
         Some(_) => format(at, zone, "%Y-%m-%d %H:%M"),
         None => String::new(),
+    }
+}
+
+/// The days and hours of a visit: `Thu 2026-12-24, 09:00 – 11:00`. `is_daily`: these hours on each of several days.
+pub fn period(language: &str, from: Option<&str>, until: Option<&str>, is_daily: bool, zone: &str) -> String {
+    let [from, until] = [from, until].map(|at| local(&at?.into(), zone));
+    let day = |at: &Zoned| format!("{} {}", text(language, &format!("weekday-{}", at.weekday().to_monday_one_offset()), &[]), at.date());
+    let hour = |at: &Zoned| at.strftime("%H:%M").to_string();
+    match (from, until) {
+        (Some(from), Some(until)) if from.date() == until.date() => format!("{}, {} – {}", day(&from), hour(&from), hour(&until)),
+        (Some(from), Some(until)) if is_daily => {
+            let hours = text(language, "period-daily", &[("from", hour(&from)), ("until", hour(&until))]);
+            format!("{} – {}, {hours}", day(&from), day(&until))
+        }
+        (from, until) => [from, until].iter().flatten().map(|at| format!("{}, {}", day(at), hour(at))).collect::<Vec<_>>().join(" – "),
     }
 }
 
@@ -72,5 +88,14 @@ mod tests {
         assert_eq!(time(&Value::from(()), "Europe/Berlin"), "");
         assert_eq!(from_form("2026-07-02T00:30", "Europe/Berlin").as_deref(), Some("2026-07-01T22:30:00Z"));
         assert_eq!(from_form("tomorrow", "Europe/Berlin"), None);
+    }
+
+    #[test]
+    fn a_period_names_its_days_and_hours() {
+        let until = |until, is_daily| period("en", Some("2026-12-24T08:00:00Z"), until, is_daily, "Europe/Berlin");
+        assert_eq!(until(Some("2026-12-24T10:00:00Z"), false), "Thu 2026-12-24, 09:00 – 11:00");
+        assert_eq!(until(Some("2026-12-26T10:00:00Z"), true), "Thu 2026-12-24 – Sat 2026-12-26, each day 09:00 – 11:00");
+        assert_eq!(until(Some("2026-12-26T10:00:00Z"), false), "Thu 2026-12-24, 09:00 – Sat 2026-12-26, 11:00");
+        assert_eq!(until(None, false), "Thu 2026-12-24, 09:00");
     }
 }

@@ -195,6 +195,11 @@ static LIBRARY_TEXTS: LazyLock<BTreeMap<&str, BTreeMap<String, String>>> = LazyL
 
 static WORDS: LazyLock<Words> = LazyLock::new(Words::load);
 
+/// A message outside a template.
+pub fn text(language: &str, key: &str, arguments: &[(&str, String)]) -> String {
+    WORDS.get(language, key, &arguments.iter().map(|(name, value)| (*name, value.as_str())).collect())
+}
+
 /// The sentence of the API for people. It is English, so other languages have a more general one for each code; where the details matter, they
 /// follow in brackets.
 pub fn refusal(language: &str, code: &str, message: String) -> String {

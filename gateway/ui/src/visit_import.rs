@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::spreadsheet::{self, Moment, Reader, Unreadable};
-use super::visits::{VisitForm, VisitRefusal, start_visit, visit_zone};
+use super::visit_form::{self, VisitForm, VisitRefusal};
 use super::{PageError, Ui};
 use axum::Router;
 use axum::extract::Form;
@@ -18,14 +18,18 @@ const ROWS_MAX: usize = 200;
 /// The columns in the order of the page, if the first row does not name them.
 const COLUMNS: [&str; 9] = ["name", "company", "phone", "email", "host", "room", "from", "until", "plate"];
 /// Columns that every list needs; a first and a last name also make a name.
-const REQUIRED: [&str; 5] = ["name", "phone", "host", "from", "until"];
+const REQUIRED: [&str; 4] = ["name", "host", "from", "until"];
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/visits/import", get(show).post(import))
 }
 
 async fn show(client: Client) -> Result<Response, PageError> {
-    let values = json!({ "cells": "", "refused": [], "missing": [], "order": "", "asks_order": false, "done": 0 });
+    page(&client, "", json!({ "cells": "", "refused": [], "missing": [], "order": "", "asks_order": false, "done": 0 })).await
+}
+
+async fn page(client: &Client, site: &str, mut values: Value) -> Result<Response, PageError> {
+    (values["buildings"], values["chosen"], _) = visit_form::buildings(client, site, "").await?;
     client.page("pages/visit_import.html", values).await
 }
 
@@ -35,18 +39,23 @@ struct Cells {
     /// `day` or `month`: what is first in 3/4/2026. Empty: not chosen.
     #[serde(default)]
     order: String,
+    /// The building of all rows, in whose time they are.
+    #[serde(default)]
+    site: String,
 }
 
 /// Registers each row by itself. Rows that were refused come back with the reason; the others are registered once, also if the page is sent
 /// again.
-async fn import(client: Client, Form(Cells { cells, order }): Form<Cells>) -> Result<Response, PageError> {
+async fn import(client: Client, Form(Cells { cells, order, site }): Form<Cells>) -> Result<Response, PageError> {
     let sheet = Sheet::read(&cells);
     let missing = sheet.missing_columns();
     if !missing.is_empty() {
         let values = json!({ "cells": cells, "refused": [], "missing": missing, "order": order, "asks_order": false, "done": 0 });
-        return client.page("pages/visit_import.html", values).await;
+        return page(&client, &site, values).await;
     }
-    let zone = TimeZone::get(&visit_zone(&client).await?).unwrap_or(TimeZone::UTC);
+    let (_, chosen, _) = visit_form::buildings(&client, &site, "").await?;
+    let zone = TimeZone::get(chosen["building"]["time_zone"].as_str().unwrap_or_default()).unwrap_or(TimeZone::UTC);
+    let site = if site.is_empty() { chosen["building"]["name"].as_str().unwrap_or_default().to_owned() } else { site };
     let today = jiff::Timestamp::now().to_zoned(zone.clone()).date();
     let reader = Reader { zone, today, month_first: (!order.is_empty()).then_some(order == "month") };
     let mut refused: Vec<Value> = Vec::new();
@@ -55,16 +64,16 @@ async fn import(client: Client, Form(Cells { cells, order }): Form<Cells>) -> Re
     for (at, row) in sheet.rows.iter().enumerate() {
         let result = match sheet.form(row, &reader) {
             _ if at >= ROWS_MAX => Err(VisitRefusal::new("", "too-many-rows")),
-            Ok(form) => start_visit(&client, &form).await?,
+            Ok(form) => visit_form::enter(&client, &VisitForm { site: site.clone(), key: format!("{site} {}", form.key), ..form }).await?,
             Err(refusal) => Err(refusal),
         };
         match result {
-            Ok(()) => done += 1,
+            Ok(_) => done += 1,
             Err(VisitRefusal { field, reason }) => {
                 left.push(row.join("\t"));
                 refused.push(json!({
-                    "row": left.len(), "name": sheet.name(row), "field": field, "column": sheet.heading(field),
-                    "value": sheet.cell(row, field), "reason": reason,
+                    "row": left.len(), "name": sheet.name(row), "field": field, "column": sheet.heading(&field),
+                    "value": sheet.cell(row, &field), "reason": reason,
                 }));
             }
         }
@@ -76,7 +85,7 @@ async fn import(client: Client, Form(Cells { cells, order }): Form<Cells>) -> Re
     let values = json!({
         "cells": left.join("\n"), "refused": refused, "missing": [], "order": order, "asks_order": asks_order, "done": done,
     });
-    client.page("pages/visit_import.html", values).await
+    page(&client, &site, values).await
 }
 
 /// Reasons of refused cells that have texts of their own.
@@ -164,11 +173,9 @@ impl Sheet {
             room: cell("room"),
             from: time("from", from)?,
             until: time("until", until)?,
-            confirmed_until: String::new(),
             plate: cell("plate"),
-            ev: String::new(),
             key,
-            flow: String::new(),
+            ..VisitForm::default()
         })
     }
 }
@@ -210,10 +217,10 @@ mod tests {
         let refused = |from: &str, until: &str| {
             forms(&row(from, until)).remove(0).map(|_| ()).map_err(|why| (why.field, why.reason.replacen("refused-", "", 1)))
         };
-        assert_eq!(refused("soon", "11:00"), Err(("from", FORMAT.into())));
-        assert_eq!(refused("3/4/2027 9:00", "11:00"), Err(("from", ORDER.into())));
-        assert_eq!(refused("9:00", "11:00"), Err(("from", NO_DATE.into())));
-        assert_eq!(refused("2026-12-24 9:00", ""), Err(("until", FORMAT.into())));
+        assert_eq!(refused("soon", "11:00"), Err(("from".into(), FORMAT.into())));
+        assert_eq!(refused("3/4/2027 9:00", "11:00"), Err(("from".into(), ORDER.into())));
+        assert_eq!(refused("9:00", "11:00"), Err(("from".into(), NO_DATE.into())));
+        assert_eq!(refused("2026-12-24 9:00", ""), Err(("until".into(), FORMAT.into())));
         assert_eq!(Sheet::read("Name\tTelefon\tVon\tBis\nVera\t1\t9:00\t10:00").missing_columns(), ["host"]);
     }
 }

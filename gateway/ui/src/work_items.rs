@@ -36,8 +36,8 @@ async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
 }
 
 async fn item_page(client: &Client, id: &str, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
-    let (item, visit) = match client.get(&format!("/work-items/{}", segment(id))).await {
-        Ok(mut found) => (found["data"].take(), found["visit"].take()),
+    let [item, visit, watch_list] = match client.get(&format!("/work-items/{}", segment(id))).await {
+        Ok(mut found) => ["data", "visit", "watch_list"].map(|part| found[part].take()),
         // With the back button, after the answer.
         Err(refusal) if refusal.status == 404 => return Ok(Redirect::to("/my-work?done=work-gone").into_response()),
         Err(refusal) => return Err(refusal.into()),
@@ -52,7 +52,10 @@ async fn item_page(client: &Client, id: &str, typed: &Typed, problem: Option<Val
         Some(device) => client.get(&format!("/devices?ids={}", segment(device))).await.map(|mut found| found["data"][0].take()),
         None => Ok(Value::Null),
     };
-    let values = json!({ "item": item, "device": device.unwrap_or_default(), "answer": answer, "problem": problem, "change": change, "visit": visit });
+    let values = json!({
+        "site": visit["site"], "item": item, "device": device.unwrap_or_default(), "answer": answer, "problem": problem, "change": change,
+        "visit": visit, "watch_list": watch_list,
+    });
     client.page("pages/work_item.html", values).await
 }
 

@@ -37,7 +37,9 @@ impl Group {
             files.extend(std::fs::read_dir(config.join(folder)).unwrap().map(|entry| entry.unwrap().path()));
         }
         let resources: Vec<Resource> = files.iter().flat_map(|file| read(&std::fs::read_to_string(file).unwrap()).unwrap()).collect();
-        let mut group = Self::new(&[]);
+        // The flow `visitor` runs in the group of a building.
+        let mut group = Self { state: State::new(GroupId::flow_test_at(&"hq".into())) };
+        group.state.semantics = spalla_shared::semantics::VERSION;
         group.apply(spalla_shared::validation::deploy(&group.state, resources, Actor::system()).unwrap());
         group
     }

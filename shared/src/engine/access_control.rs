@@ -20,9 +20,10 @@ use super::state::credential::Credential;
 use super::state::effect::Owner;
 use super::state::outbox::OutboxClass;
 use super::state::precedence::{self, CommandRequest, Mode, Priority};
+use super::visit::doors::{self as visit_doors, PassRule};
 use crate::device::{Bound, CommandClass, Profile};
-use crate::event::{DEVICE_EVENTS, Event};
-use crate::id::{Actor, CredentialId, DeviceId, GrantId};
+use crate::event::{DENIED_EVENT, DEVICE_EVENTS, Event, GRANTED_EVENT};
+use crate::id::{Actor, CredentialId, DeviceId, GrantId, GroupId};
 use crate::semantics::EMERGENCIES;
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -34,16 +35,14 @@ pub const PASSED_EVENT: &str = "spalla.device.passed";
 pub const ADMITTED_EVENT: &str = "spalla.device.admitted";
 /// A controller or lock refused a card or a code.
 pub const REFUSED_EVENT: &str = "spalla.device.refused";
-pub const GRANTED_EVENT: &str = "spalla.access.granted";
-pub const DENIED_EVENT: &str = "spalla.access.denied";
 
 /// A presentation whose time differs more than this from the log's time opens no door: the person has probably left, or a clock is wrong.
 pub const PRESENTATION_AGE_MAX_MS: u64 = 10_000;
 /// Preferred opening commands of a door, in this order.
 const PREFERRED_OPENING_COMMANDS: [&str; 2] = ["open", "unlock"];
 
-/// How this group handles a device event in access control. Exactly one group decides access: the mesh group, or the site group while the
-/// mesh group is unreachable.
+/// How this group handles a device event in access control. Exactly one group decides access: the site group for the credentials that it
+/// has issued and while the mesh group is unreachable, else the mesh group.
 #[derive(Clone, Copy, Debug)]
 pub enum DoorHandling<'a> {
     /// Decide access. A site group gets the mesh group's data on the credential with the event.
@@ -71,6 +70,7 @@ pub(super) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     interlock::record_contact(context, event);
     if matches!(&*event.kind, PASSED_EVENT | ADMITTED_EVENT) {
         presence::record_passage(context, event, credential);
+        record_visitor_passage(context, event, event.time.min(context.now));
     }
     let action = match &*event.kind {
         ADMITTED_EVENT => "access.admitted",
@@ -84,6 +84,24 @@ pub(super) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     let fields = [("person", person), ("reader", Value::from(reader.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
     let data = Value::object(fields.into_iter().chain(reported.into_iter().filter(|(_, value)| value.as_str().is_some())));
     context.audit(Actor::device(&reader), action, door.as_str(), data);
+}
+
+/// Tells the register of visits that the holder of the credential in the event has passed its door.
+fn record_visitor_passage(context: &mut ApplyContext, event: &Event, at: Timestamp) {
+    let Some(credential) = event.data.get("credentialId").and_then(Value::as_str) else { return };
+    let Some((device, enters)) = event.source_device().zip(presence::is_entry(context.state, event)) else { return };
+    let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
+    visit_doors::record_passage(context, &CredentialId::new(credential), &door, enters, at);
+}
+
+/// Repeats a decision of a site group in the audit trail of the mesh group. Flows can emit events of the same type, but no `reader` sends them.
+pub(super) fn record_decision_of_site(context: &mut ApplyContext, site: &GroupId, event: &Event) {
+    let reader = event.source_device().filter(|reader| Some(reader.site()) == site.site());
+    let (Some(reader), Some(door), Some(fields)) = (reader, &event.subject, event.data.as_object()) else { return };
+    let mut fields = fields.clone();
+    fields.insert("decidedBy".into(), Value::from(site.as_str()));
+    let action = if &*event.kind == GRANTED_EVENT { "access.granted" } else { "access.denied" };
+    context.audit(Actor::device(&reader), action, door, Value::Object(Arc::new(fields)));
 }
 
 /// Whether access control needs the event. It must then be in the log even if no flow listens to it.
@@ -112,6 +130,15 @@ fn handle_presentation(context: &mut ApplyContext, event: &Event, historical: bo
         }
         Ok(granted)
     });
+    // An old presentation is no news about the visitor.
+    if !historical {
+        visit_doors::record_decision(context, &credential, &door, decision.as_ref().err().map(|denied| denied.reason.clone()));
+    }
+    // The roll call must rather list one too many: an opened entrance counts at once, an exit only if nothing will report the passage.
+    let is_exit = presence::is_entry(context.state, event) == Some(false);
+    if decision.is_ok() && !(is_exit && presence::reports_passages(context.state, &door, &reader)) {
+        record_visitor_passage(context, event, context.now);
+    }
     let holder = find_credential(context, &credential, snapshot).map_or(Value::Null, |credential| Value::String(credential.holder.clone()));
     let (action, kind, detail, warning, area) = match decision {
         Ok(AccessGranted { grant, warning }) => {
@@ -187,12 +214,19 @@ fn decide_access(
     if event.time.since(now) > PRESENTATION_AGE_MAX_MS {
         return Err("time-in-future".into());
     }
-    if event.data.get("verified").and_then(Value::as_bool) != Some(true) {
+    let leaves = presence::is_entry(context.state, event) == Some(false);
+    let pass_rule = visit_doors::pass_rule(context.state, now, credential, door, leaves);
+    // A gateway names a credential only if its token is genuine, and also if the times in the token are over. For a pass the times of its visit
+    // count, which may have been moved since.
+    if event.data.get("verified").and_then(Value::as_bool) != Some(true) && pass_rule.is_none() {
         return Err("unverified".into());
     }
     let Some(credential) = find_credential(context, credential, snapshot) else { return Err("unknown-credential".into()) };
     if credential.revoked_at.is_some() {
         return Err("revoked".into());
+    }
+    if pass_rule == Some(PassRule::LetOut) {
+        return Ok(AccessGranted { grant: GrantId::new("exit"), warning: None });
     }
     if now < credential.valid_from {
         return Err("not-yet-valid".into());
@@ -200,7 +234,9 @@ fn decide_access(
     if credential.valid_until <= now {
         return Err("expired".into());
     }
-    if snapshot.is_some() && offline_lease_expired(context) && !credential.is_emergency() {
+    // The building itself ends the pass of a visitor, so that needs no news from the mesh.
+    let is_offline = snapshot.is_some_and(|snapshot| !snapshot.is_connected) && pass_rule.is_none();
+    if is_offline && offline_lease_expired(context) && !credential.is_emergency() {
         return Err("offline-lease-expired".into());
     }
     let covers = |doors: &[DeviceId]| doors.contains(door);
@@ -217,6 +253,7 @@ fn decide_access(
         return Err("no-grant".into());
     }
     let active = covering.find(|grant| grant.from <= now && now < grant.until);
+    let active = active.filter(|_| pass_rule != Some(PassRule::OutsideHours));
     let Some(grant) = active.map(|grant| grant.id.clone()) else { return Err("outside-grant-time".into()) };
     match presence::check_entry(context, event, credential, door, snapshot.map(|snapshot| &*snapshot.areas)) {
         EntryCheck::Allowed => Ok(AccessGranted { grant, warning: None }),

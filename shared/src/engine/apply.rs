@@ -10,7 +10,7 @@ use super::state::{State, Timer, TimerKind};
 use super::{
     ApplyOutput, client_audit, connectivity, dedupe, deletion, deploy, effect_lifecycle, erasure, feed, flow_versions, function, identity,
     muster, pending_change, policy, presence, reading_changes, relay, roster, schedule, secret, semantics, site_group, skipped_entry,
-    uplink, visit, work_item,
+    uplink, visit, watch_list, work_item,
 };
 use crate::id::Actor;
 use crate::value::Value;
@@ -97,12 +97,14 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::Change(command) => pending_change::handle(context, command),
         Command::AntiPassback(command) => presence::handle(context, command),
         Command::ReportOutages { lost, restored } => connectivity::handle_outages(context, lost, restored),
-        Command::VisitorLeft { instance, by } => visit::handle_left(context, instance, by),
+        Command::VisitorLeft { instance, by } => visit::register::handle_left(context, instance, by),
         Command::Muster(command) => muster::handle(context, command),
         Command::Feed(command) => feed::handle(context, command),
         Command::SkipEntry(skipped) => skipped_entry::handle(interpreter, skipped),
         Command::Erase { erasure, by } => erasure::handle(context, erasure, by),
         Command::Delete { resource, checked, by } => deletion::handle(context, resource, *checked, by),
+        Command::Visit(command) => visit::entry::handle(context, command),
+        Command::WatchList(command) => watch_list::handle(context, command),
     }
 }
 
@@ -171,7 +173,8 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::EffectDeadline { effect } => effect_lifecycle::handle_deadline(interpreter.context, effect),
         TimerKind::Schedule { flow } => interpreter.fire_schedule(*flow, timer.due),
         TimerKind::GrantExpiry { grant } => function::access::handle_grant_end(interpreter.context, &grant),
-        TimerKind::VisitRemoval { instance } => visit::handle_removal(interpreter.context, &instance),
+        TimerKind::VisitRemoval { instance } => visit::register::handle_removal(interpreter.context, &instance),
+        TimerKind::VisitDue { visit } => visit::clock::handle_due(interpreter.context, &visit),
         TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),
         TimerKind::ReadingLasted(watched) => {
             if let Some(event) = reading_changes::lasted(interpreter.context, &watched, timer.due) {

@@ -7,6 +7,7 @@ use super::state::effect::Outcome;
 use super::state::identity::{ApiToken, MachineLogin, Passkey};
 use super::state::incarnation::Incarnation;
 use super::state::interlock::InterlockedDoor;
+use super::state::journey::{Proof, VisitAction};
 use super::state::muster::MarkState;
 pub use super::state::pending_change::FlowAction;
 use super::state::pending_change::{Change, RequiredApproval};
@@ -17,6 +18,8 @@ use super::state::relay::RelayItem;
 use super::state::roster::VotingPolicy;
 use super::state::secret::{GatewayKeys, SealedSecret};
 use super::state::suspect::Suspect;
+use super::state::visit::{Booking, Visit};
+use super::state::watch_list::WatchEntry;
 use crate::envelope::{self, DecodeError};
 use crate::erasure::Erasure;
 use crate::event::Event;
@@ -170,6 +173,46 @@ pub enum Command {
         checked: Checked,
         by: Actor,
     },
+    /// The register of visits. Since semantics version 3.
+    Visit(Box<VisitCommand>),
+    /// Accepted by the mesh group only, from semantics version 3 on.
+    WatchList(WatchListCommand),
+}
+
+/// The proposer derives the id of a new visit from the key of the request, so a repeated request has no effect, in whichever group.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum VisitCommand {
+    /// `repeats`: id, start and end of the further visits of a series.
+    Invite {
+        id: InstanceId,
+        booking: Booking,
+        repeats: Vec<(InstanceId, Timestamp, Timestamp)>,
+        by: Actor,
+    },
+    /// Registers a visitor and checks them in; or checks in the visit that they have today. Accepted by site groups only.
+    WalkIn {
+        id: InstanceId,
+        booking: Booking,
+        proof: Proof,
+        is_id_checked: bool,
+        by: Actor,
+    },
+    Act {
+        visits: Vec<InstanceId>,
+        action: VisitAction,
+        by: Actor,
+    },
+    /// The building takes a visit from a gateway's replica of the mesh group, because the visitor is there before the relayed visit.
+    Adopt {
+        id: InstanceId,
+        visit: Visit,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum WatchListCommand {
+    Add { id: Arc<str>, entry: WatchEntry },
+    Remove { id: Arc<str>, by: Actor },
 }
 
 /// An entry that no replica applies, although it is in the log.
@@ -380,7 +423,7 @@ pub enum SiteCommand {
     },
     /// The mesh group is reachable. For up to `lease_ms` after the newest renewal, the site may decide access on its own.
     RenewOfflineLease { lease_ms: u64 },
-    /// A device event while the mesh group is unreachable. This group handles it in place of the mesh group, and queues it for relay.
+    /// A device event about a credential of this group, or while the mesh group is unreachable. This group handles it in place of the mesh group, and queues it for relay.
     OfflineEvent { event: Event, historical: bool, access: Option<Box<AccessSnapshot>> },
     /// Gateways that were removed from the mesh.
     RemoveNodes { nodes: Vec<NodeId> },
@@ -561,6 +604,9 @@ pub struct AccessSnapshot {
     /// The other doors of the door's interlocks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interlocked: Vec<InterlockedDoor>,
+    /// The mesh group is reachable: the site group decides because it has issued the credential. Since semantics version 3.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_connected: bool,
 }
 
 /// Returned to the proposer of a command.
@@ -610,6 +656,10 @@ pub enum Accepted {
     /// The gateway that was added, changed or removed.
     Member {
         node: NodeId,
+    },
+    /// The visit that was entered, or that the visitor already had.
+    Visit {
+        id: InstanceId,
     },
 }
 

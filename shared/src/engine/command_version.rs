@@ -2,11 +2,11 @@
 //! gateways know it.
 
 use super::command::{AntiPassbackCommand, ClientAuditAction, Command, Rejection, SiteCommand, UplinkCommand, WorkItemAction};
-use super::command::{ChangeCommand, MemberCommand, OperatorAction, RelayCommand, SecretCommand};
+use super::command::{ChangeCommand, IdentityCommand, MemberCommand, OperatorAction, RelayCommand, SecretCommand};
 use super::semantics::require;
 use super::state::State;
 use super::state::pending_change::FlowAction;
-use crate::semantics::{BASELINE, MESH_SECRETS};
+use crate::semantics::{BASELINE, JOURNEYS, MESH_SECRETS};
 
 /// Commands that the first builds did not know.
 const SECOND: u32 = 2;
@@ -70,6 +70,9 @@ impl Command {
             | Self::ResumeYielded
             | Self::ReportSemantics { .. }
             | Self::EnableSemantics { .. } => BASELINE,
+            Self::Identity(IdentityCommand::AddApiToken { token, .. }) => {
+                token.allows.iter().map(|verb| crate::semantics::since("role", &format!("allows={verb}"))).fold(SECOND, u32::max)
+            }
             Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
             Self::Identity(_)
             | Self::ReportOutages { .. }
@@ -78,6 +81,7 @@ impl Command {
             | Self::Feed(_)
             | Self::SkipEntry(_)
             | Self::Erase { .. } => SECOND,
+            Self::Visit(_) | Self::WatchList(_) => JOURNEYS,
         }
     }
 

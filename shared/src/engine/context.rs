@@ -10,7 +10,7 @@ use super::state::outbox::OutboxClass;
 use super::state::precedence::Priority;
 use super::state::{State, Timer, TimerKind};
 use crate::event::Event;
-use crate::id::{Actor, EffectId, derived_u64};
+use crate::id::{Actor, EffectId, InstanceId, derived_u64};
 use crate::time::Timestamp;
 use crate::value::Value;
 use std::collections::VecDeque;
@@ -27,6 +27,8 @@ pub struct ApplyContext<'a> {
     pub wakeups: VecDeque<(Owner, Result<Value, Problem>)>,
     /// Events that this entry produced (`emit`, lifecycle, access decisions). Flows receive them within the same entry.
     pub events: VecDeque<Event>,
+    /// Visits whose flow the interpreter starts before the entry ends.
+    pub visits_without_flow: VecDeque<InstanceId>,
     /// For the expressions in policies.
     pub(super) policy_budget: EntryBudget,
     ordinal: u32,
@@ -42,6 +44,7 @@ impl<'a> ApplyContext<'a> {
             records: Vec::new(),
             wakeups: VecDeque::new(),
             events: VecDeque::new(),
+            visits_without_flow: VecDeque::new(),
             policy_budget: EntryBudget::new(),
             ordinal: 0,
         }

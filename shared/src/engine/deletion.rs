@@ -10,7 +10,7 @@ use super::state::State;
 use super::state::effect::{Effect, Request};
 use super::state::feed::{FeedState, feed_key};
 use super::state::precedence::Mode;
-use super::{people, presence, schedule, semantics, unused_secrets};
+use super::{people, presence, schedule, semantics, unused_secrets, visit};
 use crate::id::{Actor, DeviceId, GroupId};
 use crate::resource::{Floor, ResourceKey, ResourceKind, Site};
 use crate::semantics::DELETIONS;
@@ -122,6 +122,7 @@ fn person_users(state: &State, person: &Arc<str>) -> Vec<String> {
 
 /// Deletes the resource and everything that exists only for it. Does nothing if it is not declared.
 pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Actor) {
+    let kept_days = context.state.visits_kept_days();
     let name = &resource.name;
     if resource.kind == ResourceKind::Person {
         people::delete(context, name, by);
@@ -162,6 +163,7 @@ pub(super) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
         context.audit(by.clone(), "resource.deleted", resource.to_string(), Value::empty_object());
         context.state.declared_index = context.index;
         unused_secrets::remove(context, by);
+        visit::register::renew_removals(context, kept_days);
     }
 }
 

@@ -9,7 +9,7 @@ use super::context::ApplyContext;
 use super::problem::Problem;
 use super::state::pool::PoolState;
 use super::state::{DeviceState, Flow, State};
-use super::{feed, people, pool, presence, schedule, semantics, unused_secrets};
+use super::{feed, people, pool, presence, schedule, semantics, unused_secrets, visit};
 use crate::connector::Connector;
 use crate::flow::plan::{FlowKey, Plan};
 use crate::id::Actor;
@@ -152,7 +152,9 @@ fn declare(context: &mut ApplyContext, resource: &Resource, by: &Actor) -> bool 
             changed
         }
         Resource::Organisation(organisation) => {
+            let kept_days = context.state.visits_kept_days();
             let changed = context.state.organisation.replace(Arc::new(organisation.clone())).as_deref() != Some(organisation);
+            visit::register::renew_removals(context, kept_days);
             unused_secrets::remove(context, by);
             changed
         }

@@ -7,6 +7,7 @@
 //! ```
 
 use super::function::device;
+use super::interlock;
 use super::state::State;
 use super::state::effect::{Effect, EffectClass, Request};
 use super::state::precedence::{self, CommandRequest, Mode, Priority};
@@ -50,6 +51,11 @@ impl<'a> CommandIntent<'a> {
         if let Some((held, hold)) = holds.and_then(|holds| precedence::refusal(holds, &request)) {
             let position = if hold.mode == Mode::Open { "open" } else { "shut" };
             return Some(format!("{device} is held {position} by {} of group `{}`", held.name(), other.group));
+        }
+        // Each group opens doors for its own credentials, and knows the other one's openings only from here.
+        let is_checked = self.mode == Some(Mode::Open) && self.priority < Priority::Emergency;
+        if let Some(door) = interlock::unlocked_neighbour(other, self.effect.issued_at, device).filter(|_| is_checked) {
+            return Some(format!("group `{}` has unlocked {door}, which is interlocked with {device}", other.group));
         }
         let is_duplicate = self.yields && device::was_just_sent(other, device, command, args, self.effect.issued_at);
         is_duplicate.then(|| format!("group `{}` has just sent the same command to {device}", other.group))

@@ -11,7 +11,7 @@ use super::context::ApplyContext;
 use super::problem::Problem;
 use super::state::effect::{Attempt, Effect, EffectClass, Executor, Outcome, Owner, Repeat, Request};
 use super::state::index::OwnedItem;
-use super::{interlock, presence, trace};
+use super::{interlock, presence, trace, visit};
 use crate::event::DATA_SIZE_MAX;
 use crate::id::{Actor, EffectId, NodeId};
 use crate::value::Value;
@@ -261,6 +261,9 @@ fn finish(context: &mut ApplyContext, effect: Effect, action: &str, by: Actor, r
             presence::cancel_opening(context, device, args.get("credentialId").and_then(Value::as_str).unwrap_or_default());
         }
     }
+    if let Request::VisitMessage { visit, about, to } = &effect.request {
+        visit::actions::record_message(context, visit, about, to.as_deref(), &result);
+    }
     interlock::command_ended(context, &effect, result.is_ok());
     let waiters = close_recent_command(context, &effect, result.as_ref().ok(), action == "effect.unknown");
     for owner in std::iter::once(effect.owner).chain(waiters) {
@@ -335,6 +338,7 @@ fn subject(request: &Request) -> Arc<str> {
         Request::Notify { to, .. } => to.clone(),
         Request::SignCredential { credential, .. } => credential.as_str().into(),
         Request::AppendRow { workbook, .. } | Request::FindRow { workbook, .. } => workbook.clone(),
+        Request::VisitMessage { visit, .. } | Request::Screen { visit } => visit.as_str().into(),
         Request::Function { function, .. } => function.clone(),
     }
 }

@@ -7,12 +7,15 @@ use super::command::{Accepted, Rejection, Reply};
 use super::context::ApplyContext;
 use super::people;
 use super::semantics;
+use super::state::State;
 use super::state::changes::Topic;
-use super::state::visit::{VisitState, Visitor};
+use super::state::journey::Journey;
+use super::state::relay::RelayPayload;
+use super::state::visit::{Visit, VisitState, Visitor};
 use super::state::work_item::WorkItemKind;
-use super::state::{State, Timer, TimerKind};
+use super::visit::register;
 use crate::erasure::Erasure;
-use crate::id::{Actor, GroupId, InstanceId};
+use crate::id::{Actor, GroupId};
 use crate::semantics::DELETIONS;
 use crate::value::Value;
 use std::sync::Arc;
@@ -64,24 +67,54 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
 /// list for an evacuation. So do visits with the person as the host.
 fn erase_visits(state: &mut State, erasure: &Erasure) {
     let is_named = |text: &Option<Arc<str>>| text.as_ref().is_some_and(|text| erasure.is_person(text));
-    let mut removed: Vec<(InstanceId, Timer)> = Vec::new();
-    for (instance, visit) in &mut state.visits {
+    let is_of_person = |visit: &Visit| {
+        let visitor = &visit.visitor;
+        let has_id = visit.journey.as_ref().is_some_and(|journey| erasure.is_person(&journey.visitor_id));
+        has_id || erasure.is_person(&visitor.name) || [&visitor.email, &visitor.phone, &visitor.plate].into_iter().any(is_named)
+    };
+    // Returns whether the person is the visitor.
+    let erase = |visit: &mut Visit| {
         if is_named(&visit.host) {
             visit.host = Some(erasure.pseudonym.clone());
         }
-        let visitor = &visit.visitor;
-        if !erasure.is_person(&visitor.name) && ![&visitor.email, &visitor.phone, &visitor.plate].into_iter().any(is_named) {
-            continue;
-        }
-        if visit.state == VisitState::Inside || state.instances.contains_key(instance) {
+        let is_visitor = is_of_person(visit);
+        if is_visitor {
             visit.visitor = Visitor { name: erasure.pseudonym.clone(), ..Visitor::default() };
-        } else {
-            removed.push((instance.clone(), Timer { due: visit.remove_at, kind: TimerKind::VisitRemoval { instance: instance.clone() } }));
+        }
+        if let Some(journey) = visit.journey.as_deref_mut() {
+            erase_journey(journey, erasure, is_visitor);
+        }
+        is_visitor
+    };
+    let mut removed = Vec::new();
+    for (id, visit) in &mut state.visits {
+        let lasts =
+            visit.state == VisitState::Inside || state.instances.contains_key(id) || visit.journey.is_some() && !visit.state.has_ended();
+        if erase(visit) && !lasts {
+            removed.push(id.clone());
         }
     }
-    for (instance, timer) in removed {
-        state.visits.remove(&instance);
-        state.timers.remove(&timer);
+    removed.iter().for_each(|id| register::remove(state, id));
+    for item in state.relay.outboxes.values_mut().flat_map(|outbox| &mut outbox.items) {
+        if let RelayPayload::VisitRequest { visit, .. } | RelayPayload::VisitCopy { visit, .. } = &mut item.payload {
+            erase(visit);
+        }
+    }
+}
+
+fn erase_journey(journey: &mut Journey, erasure: &Erasure, is_visitor: bool) {
+    if is_visitor {
+        (journey.name_key, journey.note) = (erasure.pseudonym.clone(), None);
+        journey.signature.iter_mut().for_each(|signature| signature.name = erasure.pseudonym.clone());
+    }
+    let checker = journey.id_check.iter_mut().map(|check| &mut check.by);
+    for by in journey.steps.iter_mut().map(|step| &mut step.by).chain(checker).filter(|by| erasure.is_person(by.as_str())) {
+        *by = Actor::user(&erasure.pseudonym);
+    }
+    for text in journey.steps.iter_mut().flat_map(|step| [&mut step.subject, &mut step.text]).flatten() {
+        if let Some(erased) = erasure.erase_text(text) {
+            *text = erased.into();
+        }
     }
 }
 

@@ -13,8 +13,11 @@ pub(super) mod device;
 mod device_list;
 mod external;
 mod human;
+mod journey;
 mod resource;
 mod visit;
+mod visit_booking;
+mod visit_pass;
 
 use super::caller::Caller;
 use super::context::ApplyContext;
@@ -30,14 +33,14 @@ use arguments::Arguments;
 #[derive(Clone, Debug, PartialEq)]
 pub enum CallOutcome {
     Done(Result<Value, Problem>),
-    /// The result follows later. Waits for an `effect`, a `work-item` or a `pool`.
+    /// The result follows later. Waits for an `effect`, a `work-item`, a `pool` or a `visit`.
     Waiting(&'static str),
 }
 
 type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
 
 /// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
-const FUNCTIONS: [(&str, Function); 19] = [
+const FUNCTIONS: [(&str, Function); 28] = [
     ("access.grant", access::grant),
     ("access.revoke", access::revoke_grant),
     ("audit.note", external::note),
@@ -56,7 +59,16 @@ const FUNCTIONS: [(&str, Function); 19] = [
     ("resource.releaseAll", resource::release_all),
     ("sheet.appendRow", external::append_row),
     ("sheet.findRow", external::find_row),
+    ("visit.change", visit_booking::change),
+    ("visit.invite", visit_booking::invite),
+    ("visit.notify", journey::notify),
+    ("visit.open", visit_booking::open),
+    ("visit.park", visit_pass::park),
+    ("visit.pass", visit_pass::pass),
+    ("visit.record", journey::record),
+    ("visit.screen", journey::screen),
     ("visit.update", visit::update),
+    ("visit.wait", journey::wait),
 ];
 
 /// Calls `function` (its canonical name without a version, or an operation of a connection) with the arguments `with`.
@@ -76,6 +88,7 @@ pub fn withdraw(context: &mut ApplyContext, owner: &Owner) {
         end_effects(context, instance, |waiting| waiting.belongs_to(owner));
         pool::cancel_requests(context, instance, |waiting| waiting == owner);
         super::work_item::withdraw(context, instance, |waiting| waiting == owner);
+        super::visit::register::end_waits(context.state, instance, |waiting, _| waiting == owner);
     }
     let pending = context.wakeups.len();
     context.wakeups.retain(|(waiting, _)| waiting != owner);
@@ -94,7 +107,7 @@ pub fn release_instance(context: &mut ApplyContext, instance: &InstanceId) {
     context.wakeups.retain(|(owner, _)| !is_owned(owner));
     pool::release_all(context, &LeaseSelector::Instance(instance));
     access::revoke_of_instance(context, instance);
-    super::visit::end_instance(context, instance);
+    super::visit::register::end_instance(context, instance);
 }
 
 fn end_group_calls(context: &mut ApplyContext, instance: &InstanceId) {

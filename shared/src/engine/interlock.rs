@@ -46,6 +46,12 @@ pub(super) fn conflict(state: &State, now: Timestamp, door: &DeviceId, from_mesh
     })
 }
 
+/// Another door of the interlocks of `door` that this group has unlocked, or is about to.
+pub(super) fn unlocked_neighbour<'a>(state: &'a State, at: Timestamp, door: &'a DeviceId) -> Option<&'a DeviceId> {
+    let mut others = interlocks_of(state, door).flat_map(|area| &area.doors).filter(|other| *other != door);
+    others.find(|other| unlocked_until(state, other).is_some_and(|until| at < until))
+}
+
 /// `None` if the door is closed and locked.
 fn reason_not_closed(state: &State, now: Timestamp, door: &DeviceId, from_mesh: Option<&InterlockedDoor>) -> Option<String> {
     if state.anti_passback.unreachable_sites.contains(&door.site()) {

@@ -61,7 +61,8 @@ pub mod skipped_entry;
 pub mod trace;
 mod unused_secrets;
 pub mod uplink;
-mod visit;
+pub mod visit;
+pub mod watch_list;
 pub mod work_item;
 
 mod interpreter;

@@ -3,9 +3,10 @@
 
 use super::command::{
     ChangeCommand, Command, FeedChange, FeedCommand, IdentityCommand, MusterCommand, OperatorAction, SecretCommand, SiteCommand,
-    WorkItemAction,
+    VisitCommand, WorkItemAction,
 };
 use super::state::effect::Outcome;
+use super::state::journey::{Terms, VisitAction};
 use super::state::pending_change::Change;
 use crate::outside_text::{Edit, Texts, mark};
 use crate::resource::Resource;
@@ -34,6 +35,7 @@ impl Command {
             Self::Feed(FeedCommand::Failed { problem, .. }) => problem.edit_texts(mark),
             Self::Identity(IdentityCommand::LogInWithProvider { name, .. }) => name.edit_texts(mark),
             Self::Muster(MusterCommand::Mark { marks, .. }) => marks.iter_mut().for_each(|new| new.name.edit_texts(mark)),
+            Self::Visit(command) => command.edit_texts(mark),
             Self::Deploy { resources, .. }
             | Self::Secret(SecretCommand::Declare { resources, .. })
             | Self::Change(
@@ -63,6 +65,7 @@ impl Command {
             | Self::AntiPassback(_)
             | Self::ReportOutages { .. }
             | Self::VisitorLeft { .. }
+            | Self::WatchList(_)
             | Self::Muster(_)
             | Self::Feed(_)
             | Self::SkipEntry(_)
@@ -88,6 +91,41 @@ impl Texts for Resource {
             Self::Organisation(organisation) => organisation.title.edit_texts(edit),
             _ => {}
         }
+    }
+}
+
+impl Texts for VisitCommand {
+    fn edit_texts(&mut self, edit: Edit) {
+        match self {
+            Self::Invite { booking, .. } | Self::WalkIn { booking, .. } => {
+                let visitor = &mut booking.visitor;
+                visitor.name.edit_texts(edit);
+                [&mut visitor.company, &mut visitor.email, &mut visitor.phone, &mut booking.note]
+                    .into_iter()
+                    .for_each(|text| text.edit_texts(edit));
+                booking.terms.edit_texts(edit);
+            }
+            Self::Act { action, .. } => match action {
+                VisitAction::Change(terms) => terms.edit_texts(edit),
+                VisitAction::Cancel { reason } => reason.edit_texts(edit),
+                // No text, or none that reaches a flow.
+                VisitAction::Remind
+                | VisitAction::CheckIn { .. }
+                | VisitAction::CheckId { .. }
+                | VisitAction::Sign(_)
+                | VisitAction::CheckOut { .. }
+                | VisitAction::Note { .. } => {}
+            },
+            // Copied from the mesh group.
+            Self::Adopt { .. } => {}
+        }
+    }
+}
+
+impl Texts for Terms {
+    fn edit_texts(&mut self, edit: Edit) {
+        self.room.edit_texts(edit);
+        self.plate.edit_texts(edit);
     }
 }
 
@@ -132,9 +170,18 @@ mod tests {
         {"Feed": {"Failed": {"connection": "a", "feed": "b", "problem": "T"}}}
         {"Identity": {"LogInWithProvider": {"subject": "a", "person": "b", "name": "T", "roles": []}}}
         {"Muster": {"Mark": {"marks": [{"id": "1", "person": "a", "name": "T", "state": null, "at": 0}], "by": "x"}}}
+        {"Visit": {"Invite": {"id": "1", "booking": BOOKING, "repeats": [], "by": "x"}}}
+        {"Visit": {"WalkIn": {"id": "1", "booking": BOOKING, "proof": "name", "is_id_checked": false, "by": "x"}}}
+        {"Visit": {"Act": {"visits": [], "action": {"Change": TERMS}, "by": "x"}}}
+        {"Visit": {"Act": {"visits": [], "action": {"Cancel": {"reason": "T"}}, "by": "x"}}}
         {"Deploy": {"resources": RESOURCES, "checked": CHECKED, "by": "x"}}
         {"Change": {"Propose": {"change": {"resources": RESOURCES}, "checked": CHECKED, "by": "x", "reason": "", "approvals": []}}}"#;
-    const PARTS: [(&str, &str); 5] = [
+    const PARTS: [(&str, &str); 7] = [
+        (
+            "BOOKING",
+            r#"{"flow": "a/b", "kind": "invited", "visitor": {"name": "T", "company": "T", "email": "T", "phone": "T"}, "note": "T", "terms": TERMS}"#,
+        ),
+        ("TERMS", r#"{"from": 0, "until": 1, "is_daily": false, "room": "T", "plate": "T"}"#),
         ("EVENT", r#"{"id": "T", "source": "webhook:a", "type": "b", "subject": "T", "time": 0, "data": "T", "extensions": {"a": "T"}}"#),
         ("CHANGES", r#"[{"Changed": {"id": "T", "digest": 1, "data": "T"}}, {"Deleted": {"id": "T"}}]"#),
         ("CHECKED", r#"{"semantics": 1, "declared_index": 0}"#),

@@ -127,13 +127,25 @@ pub(super) fn record_opening(context: &mut ApplyContext, event: &Event, credenti
             |area| Opening { area, person: credential.holder.clone(), credential: credential.id.clone(), door: door.clone(), until };
         openings.extend(areas.into_iter().map(of_area));
     }
-    let reports_passages = |device: &DeviceId| {
-        let device = context.state.devices.get(device);
-        device.and_then(|known| context.state.profiles.get(&known.device.profile)).is_some_and(|profile| profile.declares_event("passed"))
-    };
-    if !reports_passages(door) && !reports_passages(&reader) {
+    if !reports_passages(context.state, door, &reader) {
         record_last_seen(context, &reader, &credential.holder, direction, now);
     }
+}
+
+pub(super) fn reports_passages(state: &State, door: &DeviceId, reader: &DeviceId) -> bool {
+    let profile = |device: &DeviceId| state.profiles.get(&state.devices.get(device)?.device.profile);
+    [door, reader].into_iter().filter_map(profile).any(|profile| profile.declares_event("passed"))
+}
+
+/// The person has left `site`, whether or not a door has seen it. Their next entry is allowed.
+pub(super) fn record_absence(context: &mut ApplyContext, person: &Arc<str>, site: Option<&SiteId>) {
+    let at = context.now;
+    if let Some(seen) = context.state.presence.get_mut(person).filter(|seen| site.is_none_or(|site| seen.site == *site)) {
+        (seen.inside, seen.at) = (false, at);
+    }
+    let passages = context.state.anti_passback.passages.values_mut().filter_map(|people| people.get_mut(person));
+    passages.filter(|passage| passage.inside == Some(true)).for_each(|passage| *passage = Passage { inside: None, at });
+    context.changed(Topic::Areas);
 }
 
 /// The door did not open, so the person can use another one at once.
@@ -195,11 +207,12 @@ pub(super) fn person(context: &ApplyContext, data: &Value, received: Option<&Cre
     };
     let holder = text("credentialId").map(|id| CredentialId::new(&*id)).and_then(|id| {
         let own = context.state.credentials.get(&id);
-        own.or(received.filter(|credential| credential.id == id))
+        let of_building = || Some(context.state.visit_of_pass(&id)?.1.journey.as_ref()?.visitor_id.clone());
+        own.or(received.filter(|credential| credential.id == id)).map(|credential| credential.holder.clone()).or_else(of_building)
     });
     let fits = |name: &Arc<str>| !name.is_empty() && name.len() <= NAME_LEN_MAX;
     let named = || PERSON_KEYS.iter().filter_map(|key| text(key)).find(fits);
-    holder.map(|credential| credential.holder.clone()).or_else(named)
+    holder.or_else(named)
 }
 
 /// People who are inside, optionally only at a site or in a zone, sorted by name.
@@ -209,7 +222,22 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
             && site.is_none_or(|site| present.site.as_str() == site)
             && zone.is_none_or(|zone| present.zone.as_deref() == Some(zone))
     };
-    context.state.presence.iter().filter(|(_, present)| matches(present)).map(|(person, _)| Value::String(person.clone())).collect()
+    let mut people: BTreeSet<&Arc<str>> =
+        context.state.presence.iter().filter(|(_, seen)| matches(seen)).map(|(person, _)| person).collect();
+    // The register knows better than the doors whether a visitor is in the building.
+    let visits = || {
+        context
+            .state
+            .open_journeys()
+            .filter(|(_, visit, _)| site.is_none_or(|site| visit.site.as_ref().is_some_and(|own| own.as_str() == site)))
+    };
+    let present: BTreeSet<&Arc<str>> =
+        visits().filter(|(_, visit, _)| visit.state.is_present()).map(|(.., journey)| &journey.visitor_id).collect();
+    for (.., journey) in visits().filter(|(.., journey)| !present.contains(&journey.visitor_id)) {
+        people.remove(&journey.visitor_id);
+    }
+    people.extend(present.into_iter().filter(|_| zone.is_none()));
+    people.into_iter().cloned().map(Value::String).collect()
 }
 
 /// Rejected with `not-found`, or `invalid` in a site group.
@@ -333,15 +361,18 @@ fn check_area(area: &Arc<str>, rule: AntiPassback, entering: bool, last: Option<
     }
 }
 
-/// The areas of `door` that have a rule, with the last passage of the holder of `credential`, from a replica of the mesh group.
-pub(super) fn area_snapshots(mesh: &State, credential: &CredentialId, door: &DeviceId) -> Vec<AreaSnapshot> {
-    let holder = mesh.credentials.get(credential).map(|credential| &credential.holder);
+/// The areas of `door` that have a rule, with the last passage of `holder`, from a replica of the mesh group.
+pub(super) fn area_snapshots(mesh: &State, holder: Option<&Arc<str>>, door: &DeviceId, is_connected: bool) -> Vec<AreaSnapshot> {
     let snapshot = |(rule, area): (AntiPassback, &Area)| AreaSnapshot {
         name: area.name.clone(),
         rule,
         passage: holder.and_then(|holder| mesh.anti_passback.last_passage(&area.name, holder)),
         opening: holder.and_then(|holder| mesh.anti_passback.awaited_entry(&area.name, holder, mesh.clock)).cloned(),
-        spans_sites: area.doors.iter().any(|other| other.site() != door.site()),
+        spans_sites: area
+            .doors
+            .iter()
+            .map(DeviceId::site)
+            .any(|other| other != door.site() && (!is_connected || mesh.anti_passback.unreachable_sites.contains(&other))),
     };
     areas_with_rule(mesh, door).map(snapshot).collect()
 }

@@ -18,8 +18,9 @@ use super::state::State;
 use super::state::effect::Owner;
 use super::state::instance::PolicyHistory;
 use super::state::relay::RelayPayload;
-use crate::event::Event;
+use crate::event::{DENIED_EVENT, Event, GRANTED_EVENT};
 use crate::id::{GroupId, SiteId};
+use crate::semantics::JOURNEYS;
 use crate::value::Value;
 use std::collections::BTreeSet;
 
@@ -29,6 +30,11 @@ pub(super) fn enqueue(context: &mut ApplyContext, to: &GroupId, payload: RelayPa
     let (accepted, dropped) = outbox.push(context.now, payload);
     context.state.counters.dropped_events += dropped;
     accepted
+}
+
+/// Whether `count` more visits can be queued for group `to`.
+pub(super) fn has_room(state: &State, to: &GroupId, count: usize) -> bool {
+    state.relay.outboxes.get(to).is_none_or(|outbox| outbox.has_room(count))
 }
 
 /// Queues an event of this group for other groups. A site group queues all its events for the mesh group; the gateway that carries them
@@ -55,8 +61,17 @@ pub(super) fn enqueue_event(context: &mut ApplyContext, event: &Event, from: Opt
 
 /// Whether an event that another group emitted is needed here: a flow of this group, or of a group that this one relays to, listens to it.
 pub fn needs_relayed_event(state: &State, event: &Event) -> bool {
+    is_decision_of_site(state, event) || has_listener(state, event)
+}
+
+fn has_listener(state: &State, event: &Event) -> bool {
     let mut budget = EntryBudget::new();
     state.flows_need_event(event) || state.remote_flows.iter().any(|flow| flow.needs_event(&mut budget, event))
+}
+
+/// Whether the event is an access decision, which the audit trail of the mesh group repeats, so that one trail has those of all buildings.
+pub(super) fn is_decision_of_site(state: &State, event: &Event) -> bool {
+    state.semantics >= JOURNEYS && state.group == GroupId::mesh() && matches!(&*event.kind, GRANTED_EVENT | DENIED_EVENT)
 }
 
 /// Sites with a gateway that has started at least once.
@@ -105,4 +120,4 @@ pub(super) fn enqueue_flow_result(
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -1,7 +1,7 @@
 //! Commands of site groups: mirroring resources of the mesh group, and deciding access in its place while it is unreachable.
 //!
-//! Resources are declared in the mesh group; a site group gets a copy of those that its site needs. The mesh group decides access at doors.
-//! While it is unreachable, the site group decides from the last known state of the mesh, for a limited time (the offline lease).
+//! Resources are declared in the mesh group; a site group gets a copy of those that its site needs. Each group decides about the credentials
+//! that it has issued. While the mesh group is unreachable, the site group decides from the last known state of the mesh, for a limited time (the offline lease).
 
 use super::access_control::DoorHandling;
 use super::command::{Accepted, AccessSnapshot, Rejection, Reply, SiteCommand};
@@ -16,8 +16,10 @@ use crate::event::{DATA_SIZE_MAX, Event};
 use crate::flow::plan::FlowKey;
 use crate::id::{Actor, CredentialId, GroupId, NodeId};
 use crate::resource::{Resource, ResourceKey};
+use crate::semantics::JOURNEYS;
 use crate::value::Value;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Longest offline lease.
 pub const OFFLINE_LEASE_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
@@ -111,20 +113,29 @@ fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool
 const SNAPSHOT_GRANTS_MAX: usize = 64;
 
 /// The part of `mesh`, a gateway's newest state of the mesh group, that is needed to decide about a credential presented at a reader.
-pub fn access_snapshot(mesh: &State, event: &Event) -> AccessSnapshot {
+/// `own_holder`: who holds it, if the site group has issued it. `is_connected`: the mesh group is reachable.
+pub fn access_snapshot(mesh: &State, event: &Event, own_holder: Option<&Arc<str>>, is_connected: bool) -> AccessSnapshot {
     let door = event.source_device().and_then(|reader| mesh.devices.get(&reader)?.device.opens.clone());
     let id = CredentialId::new(event.data.get("credentialId").and_then(Value::as_str).unwrap_or_default());
     let covers_door = |grant: &&Grant| {
         let area_doors = grant.area.as_ref().and_then(|area| mesh.areas.get(area)).map(|area| &area.doors);
         door.as_ref().is_some_and(|door| area_doors.unwrap_or(&grant.doors).contains(door))
     };
+    let holder = own_holder.or_else(|| mesh.credentials.get(&id).map(|credential| &credential.holder));
     AccessSnapshot {
         credential: mesh.credentials.get(&id).cloned(),
         grants: mesh.grants_for(&id).filter(covers_door).take(SNAPSHOT_GRANTS_MAX).cloned().collect(),
         holds: door.as_ref().and_then(|door| mesh.device_commands.holds.get(door).cloned()).unwrap_or_default(),
         interlocked: door.as_ref().map(|door| interlock::other_doors(mesh, door)).unwrap_or_default(),
-        areas: door.map(|door| presence::area_snapshots(mesh, &id, &door)).unwrap_or_default(),
+        areas: door.map(|door| presence::area_snapshots(mesh, holder, &door, is_connected)).unwrap_or_default(),
+        is_connected,
     }
+}
+
+/// The holder of the credential in a device event, if this site group has issued it. The site group then handles the event.
+pub fn own_holder(site: &State, event: &Event) -> Option<Arc<str>> {
+    let id = event.data.get("credentialId").and_then(Value::as_str).filter(|_| site.semantics >= JOURNEYS)?;
+    site.credentials.get(&CredentialId::new(id)).map(|credential| credential.holder.clone())
 }
 
 #[cfg(test)]

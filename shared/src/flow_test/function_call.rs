@@ -79,6 +79,10 @@ fn request(request: &Request) -> (&str, Value) {
                 ("columns", Value::array(columns.iter().map(text).collect())),
             ]),
         ),
+        Request::VisitMessage { about, to, .. } => {
+            ("visit.notify", Value::object([("about", text(about)), ("to", to.as_ref().map(text).unwrap_or_default())]))
+        }
+        Request::Screen { .. } => ("visit.screen", Value::empty_object()),
         Request::Function { function, with } => (function, with.clone()),
     }
 }

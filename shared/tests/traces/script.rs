@@ -2,7 +2,7 @@
 //!
 //! | command | effect |
 //! |---|---|
-//! | `config` | deploys `config/`, with all devices connected. `config 1` deploys the configuration of the baseline under its semantics |
+//! | `config` | deploys `config/` of release 0.1.0, with all devices connected. `config 1` deploys the configuration of the baseline under its semantics |
 //! | `flow NAME VERSION` | deploys the flow on the following lines, which start with `\| ` |
 //! | `start NAME JSON` | starts a flow with this input |
 //! | `event TYPE SOURCE JSON` | sends an event |
@@ -51,8 +51,8 @@ use std::path::{Path, PathBuf};
 
 /// 2026-11-23T09:00:00Z.
 const START: i64 = 1_795_424_400_000;
-/// The semantics version that the flows in `config/` need.
-const CONFIG_SEMANTICS: u32 = 3;
+/// The semantics version that the flows of release 0.1.0 need.
+const CONFIG_SEMANTICS: u32 = 2;
 /// The semantics version that `building` enables.
 const BUILDING_SEMANTICS: u32 = 2;
 const SITE_GROUP: &str = "site:hq";
@@ -130,7 +130,7 @@ impl Trace {
         let by = Actor::from("user:golden");
         match name {
             "config" if first == "1" => self.config("tests/golden/1/config", BASELINE),
-            "config" => self.config("../config", CONFIG_SEMANTICS),
+            "config" => self.config("../tests/baseline/2/config", CONFIG_SEMANTICS),
             "flow" => {
                 let head = format!("document: {{ dsl: '1.0.3', namespace: golden, name: {first}, version: '{second}' }}\n");
                 let checked = flow::check(&format!("{head}{block}")).unwrap_or_else(|found| panic!("{line}: {found:#?}"));
@@ -148,7 +148,7 @@ impl Trace {
             "event" => self.apply(Command::Event { event: self.event(first, second, third), historical: false }),
             "offline" => {
                 let event = self.event(first, second, third);
-                let access = Some(Box::new(access_snapshot(self.mesh(), &event)));
+                let access = Some(Box::new(access_snapshot(self.mesh(), &event, None, false)));
                 self.apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access }));
             }
             "advance" => {
@@ -177,7 +177,7 @@ impl Trace {
             "set-context" => self.operate(OperatorAction::SetContext { context: json(rest) }),
             "delete" => {
                 let resource = ResourceKey::new(ResourceKind::parse(first).unwrap(), second);
-                let checked = Checked { semantics: spalla_shared::semantics::DELETIONS, declared_index: self.state.declared_index };
+                let checked = Checked { semantics: CONFIG_SEMANTICS, declared_index: self.state.declared_index };
                 self.apply(Command::Delete { resource, checked, by });
             }
             "erase" => {
@@ -226,11 +226,7 @@ impl Trace {
             id: format!("e{at_site}{}", self.state.applied).into(),
             source: source.into(),
             kind: kind.into(),
-            // Gateways set it, and flows with settings select devices by it. The traces of earlier semantics were recorded without it.
-            subject: source
-                .strip_prefix("/sites/")
-                .filter(|_| self.state.semantics >= 3)
-                .map(|device| device.replace("/devices/", "/").into()),
+            subject: None,
             time: self.at,
             data: Value::from_json(&data.replace("CREDENTIAL", &credential)).unwrap_or_else(|error| panic!("{data}: {error}")),
             extensions: Default::default(),
@@ -352,8 +348,6 @@ impl Trace {
         for folder in ["flows", "profiles"] {
             files.extend(std::fs::read_dir(config.join(folder)).unwrap().map(|entry| entry.unwrap().path()));
         }
-        // The first baseline has no settings.
-        files.extend(Some(config.join("three-buildings/flow-settings.yaml")).filter(|file| file.exists()));
         files.sort();
         let mut resources: Vec<Resource> = files.iter().flat_map(|file| read(&std::fs::read_to_string(file).unwrap()).unwrap()).collect();
         resources.sort_by_key(|resource| matches!(resource, Resource::Flow(_) | Resource::Area(_)));
@@ -461,7 +455,8 @@ fn typical_outcome(request: &Request) -> Outcome {
         Request::DeviceCommand { .. } => r#"{"status":"done","detail":null,"at":"2026-11-23T09:00:00Z"}"#.to_owned(),
         Request::ReadDevice { .. } => r#"{"value":1,"observedAt":"2026-11-23T09:00:00Z","quality":"good"}"#.to_owned(),
         Request::SignCredential { credential, .. } => format!(r#"{{"credentialId":"{credential}","token":"t"}}"#),
-        Request::Notify { .. } => r#"{"delivered":1}"#.to_owned(),
+        Request::Notify { .. } | Request::VisitMessage { .. } => r#"{"delivered":1}"#.to_owned(),
+        Request::Screen { .. } => r#"{"entries":[]}"#.to_owned(),
         Request::AppendRow { .. } => r#"{"row":1}"#.to_owned(),
         Request::FindRow { .. } | Request::Function { .. } => "null".to_owned(),
         Request::Http(_) | Request::Connection(_) => {

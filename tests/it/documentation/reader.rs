@@ -13,13 +13,12 @@ use tempfile::TempDir;
 
 /// What a reader copies from an output: its name in the documents, the command that prints it, and the text before it. Without such a text,
 /// it is the whole line.
-const COPIED: [(&str, &str, &str); 7] = [
+const COPIED: [(&str, &str, &str); 6] = [
     ("CODE", "", "--code "),
     ("PASSWORD", "device add", "password  "),
     ("INSTANCE", "instance start", ""),
     ("ID", "work-item list", "SINCE\n"),
-    ("CREDENTIAL", "instance show", "\"credentialId\":\""),
-    ("TOKEN", "credential token", ""),
+    ("VISIT", "visit invite", "visit "),
     ("TOKEN", "mesh invite", "token "),
 ];
 /// Commands that run until somebody stops them, and the text after which the reader continues.

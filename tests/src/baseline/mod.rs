@@ -30,7 +30,9 @@ pub fn copy(from: &Path, to: &Path) {
         if entry.file_type().expect("a type").is_dir() {
             copy(&entry.path(), &target);
         } else {
-            std::fs::copy(entry.path(), target).expect("copied");
+            std::fs::copy(entry.path(), &target).expect("copied");
+            // A clone is readable for all users, and a gateway refuses such keys.
+            std::fs::set_permissions(target, std::os::unix::fs::PermissionsExt::from_mode(0o600)).expect("permissions");
         }
     }
 }

@@ -11,9 +11,6 @@ use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The flows for visits, which have the names of the example buildings in their text.
-const VISIT_FLOWS: [&str; 4] = ["visitor", "booked-visit", "group-visit", "group-visitor"];
-
 fn config() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../config")
 }
@@ -70,13 +67,15 @@ fn texts(value: &Value) -> Vec<&str> {
 
 #[test]
 fn no_ready_flow_names_anything_of_the_example_buildings() {
-    let (names, mut found) = (other_names(), Vec::new());
+    let (mut names, mut found) = (other_names(), Vec::new());
+    // The manual recommends these names: a building that has such areas needs no settings for its visitors.
+    names.retain(|(name, _)| !["main-entrance", "car-park"].contains(&name.as_str()));
     assert!(
-        ["hq", "plant/goods-camera", "main-entrance", "goods-docks", "fire-chief"]
+        ["hq", "plant/goods-camera", "room/orion", "goods-docks", "fire-chief"]
             .iter()
             .all(|name| names.iter().any(|(known, _)| known == name))
     );
-    for item in Kind::Flow.items().filter(|item| !VISIT_FLOWS.iter().any(|name| item.name == format!("spalla/{name}"))) {
+    for item in Kind::Flow.items() {
         let Some(Resource::Flow(flow)) = item.resource() else { panic!("{}", item.name) };
         for text in texts(&flow.document) {
             // A sentence may speak of the stores or the plant.
@@ -110,7 +109,6 @@ fn the_scenarios_of_all_ready_flows_pass_in_buildings_with_other_names() {
     copy_renamed(&config(), folder.path(), &other_names());
     let devices = std::fs::read_to_string(folder.path().join("three-buildings/devices.yaml")).unwrap();
     assert!(devices.contains("id: hq-2/device-") && !devices.contains("hq/"));
-    let mut scenarios = files::expand(&["scenarios", "library/scenarios"].map(|name| folder.path().join(name))).unwrap();
-    scenarios.retain(|file| !VISIT_FLOWS.iter().any(|name| file.ends_with(format!("{name}.yaml"))));
+    let scenarios = files::expand(&["scenarios", "library/scenarios"].map(|name| folder.path().join(name))).unwrap();
     assert_eq!(failures(scenarios, 20), "");
 }

@@ -200,28 +200,6 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn visit_of_getting_started_asks_the_host_after_the_document_scan() {
-        let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
-        let visit = include_str!("../../../../config/three-buildings/visit.json");
-        let text = format!(
-            "scenario: the visit of Getting started
-given: {{ resources: [ flows, profiles, three-buildings/devices.yaml, pools.yaml, people.yaml, areas.yaml ] }}
-when:
-  - start: {{ flow: visitor, input: {} }}
-  - event: {{ type: spalla.device.document-read, source: /sites/hq/devices/id-scanner, data: {{ visitId: visit-1, valid: true }} }}
-expect: {{ at: [ askHost ], workItems: [ {{ to: 'user:anna@example.com' }} ] }}
-",
-            visit.replace('\n', " ")
-        );
-        let scenarios = scenario::read(&text).unwrap();
-        let mismatches = on_deep_stack(move || {
-            let Ok(world) = WorldCache::default().get(&config.join("readme.yaml"), &scenarios[0])? else { bail!("a file is invalid") };
-            Ok(scenario::run(&scenarios[0], world).mismatches)
-        });
-        assert_eq!(mismatches.unwrap(), []);
-    }
-
-    #[test]
     fn failed_expectation_is_reported_with_line_and_trace() {
         let folder = tempfile::tempdir().unwrap();
         let flow = "document: { dsl: '1.0.3', namespace: test, name: flow, version: '1.0.0' }\ndo: [ { sleep: { wait: P7D } }, { last: { set: { a: 1 } } } ]";

@@ -53,6 +53,7 @@ impl Gateway {
             boot,
             signing_key: signed_claims::signing_key(&"07".repeat(32)).unwrap().into(),
             issuer: "acme/three".into(),
+            organisation: "acme".into(),
             public_url: "https://hq.example.com".into(),
             webhook,
             mail: None,

@@ -48,10 +48,12 @@ class CodeScanner extends HTMLElement {
   }
 
   async check(event) {
+    const result = document.getElementById("scan-result");
+    // At the tablet, a code leads to another page.
+    if (!result) return;
     event.preventDefault();
     const code = this.field.value;
     const body = new URLSearchParams({ code });
-    const result = document.getElementById("scan-result");
     this.field.value = "";
     // The verdict about the previous person must not be taken for this one's.
     result.replaceChildren();

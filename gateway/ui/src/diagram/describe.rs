@@ -125,8 +125,33 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
         "sheet.appendRow" => (Kind::System, with_prefix("adds a row to ", "workbook").into_iter().collect()),
         "sheet.findRow" => (Kind::System, with_prefix("searches ", "workbook").into_iter().collect()),
         "visit.update" => (Kind::Note, with_prefix("records that the visit is ", "state").into_iter().collect()),
+        "visit.open" => (Kind::Note, vec!["reads the visit".into()]),
+        "visit.wait" => match arguments.get("for").and_then(Value::as_array) {
+            Some(awaited) => (
+                Kind::Wait,
+                vec![format!("waits for: {}", awaited.iter().filter_map(Value::as_str).map(visit_event).collect::<Vec<_>>().join(" or "))],
+            ),
+            None => (Kind::Note, vec!["reads the visit".into()]),
+        },
+        "visit.record" => (Kind::Note, vec!["records the decision".into()]),
+        "visit.screen" => (Kind::System, vec!["searches the watch list".into()]),
+        "visit.park" => (Kind::Resource, vec!["reserves a parking space".into()]),
+        "visit.pass" => (Kind::Access, vec!["issues the pass".into()]),
+        "visit.notify" => (Kind::Message, with_prefix("message: ", "about").into_iter().collect()),
+        "visit.invite" => (Kind::Note, vec!["invites the visitor".into()]),
+        "visit.change" => (Kind::Note, vec!["changes the visit".into()]),
         "audit.note" => (Kind::Note, with_prefix("records: ", "text").into_iter().collect()),
         other => (Kind::System, vec![other.to_owned()]),
+    }
+}
+
+/// An item of `for` in `visit.wait`.
+fn visit_event(name: &str) -> &str {
+    match name {
+        "arrival" | "agreement" | "change" => name,
+        "end" => "end of the visit",
+        "id-check" | "id-check-by-person" => "check of the document",
+        _ => "the visitor",
     }
 }
 

@@ -107,14 +107,13 @@ fn texts_are_in_plain_english() {
     let visitor = shipped_flows().into_iter().find(|plan| &*plan.key.name == "visitor").expect("the visitor flow");
     let drawn = svg(&visitor, None);
     for words in [
-        "Ask host",
+        "Ask reception",
         "asks the host",
-        "“Admit ‹visitor",
-        "after 2 minutes",
+        "“Security check: can ‹name›",
+        "waits for: end of the visit",
         "whichever finishes first",
         "at the same time",
-        "car",
-        "on foot",
+        "courier",
     ] {
         assert!(drawn.contains(words), "`{words}` is missing");
     }

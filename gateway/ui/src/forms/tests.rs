@@ -17,7 +17,7 @@ const PAGES: [&str; 3] = ["/my-work/1", "/a/token", "/flows/start?flow=it/form"]
 async fn submit(page: &str, form: &Value, fill: impl Fn(&str, ElementRef) -> Option<String>) -> Value {
     let item = json!({ "id": "1", "kind": "task", "title": "Check", "to_name": "Guards", "created_at": 0, "form": form, "data": {}, "checklist": [], "time_zone": "Europe/Berlin" });
     let flow = json!({ "flow": "it/form:1.0.0", "title": "Form", "current": true, "scope": "mesh", "sites": [], "input": form });
-    let link = json!({ "person": { "id": "gus", "name": null }, "work_item": item, "visit": null, "answer": null, "locked_since": null });
+    let link = json!({ "person": { "id": "gus", "name": null }, "work_item": item, "visit": null, "answer": null, "locked_since": null, "watch_list": [], "time_zone": "Europe/Berlin" });
     let received = Arc::new(Mutex::new(Value::Null));
     let sink = received.clone();
     let receive = async move |Json(body): Json<Value>| {

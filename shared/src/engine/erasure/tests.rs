@@ -12,6 +12,7 @@ use crate::time::Timestamp;
 
 fn visit(name: &str, host: &str) -> Visit {
     Visit {
+        journey: None,
         state: VisitState::Gone,
         reason: None,
         site: None,

@@ -28,6 +28,20 @@ const SIGN_DEADLINE_MS: u64 = 30_000;
 const DOORS_MAX: usize = 1_000;
 
 pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let Credential { id, holder, kind, valid_from, valid_until, claims, .. } = create_credential(context, &owner, caller, with)?;
+    let request = Request::SignCredential { credential: id, holder, kind, valid_from, valid_until, claims };
+    let deadline = context.now.plus(SIGN_DEADLINE_MS).min(caller.deadline.unwrap_or(crate::time::Timestamp::MAX));
+    context.open_effect(owner, CommandClass::Neutral, deadline, request);
+    Ok(CallOutcome::Waiting("effect"))
+}
+
+/// `with`: the arguments of `credential.issue`.
+pub(super) fn create_credential(
+    context: &mut ApplyContext,
+    owner: &Owner,
+    caller: &Caller,
+    with: Arguments,
+) -> Result<Credential, Problem> {
     let holder = with.text("holder")?;
     let kind = with.text_or_none("kind")?.unwrap_or_else(|| "qr".into());
     if !matches!(&*kind, "qr" | "card" | "pin") {
@@ -48,7 +62,6 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
         return Err(Problem::spalla("limit", 429, format!("the limit of {CREDENTIALS_MAX} credentials is reached")));
     }
     let id = CredentialId::new(context.new_id("credential"));
-    let claims = with.value("claims");
     let credential = Credential {
         id: id.clone(),
         owner: owner.clone(),
@@ -56,11 +69,11 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
         kind: kind.clone(),
         valid_from,
         valid_until,
-        claims: claims.clone(),
+        claims: with.value("claims"),
         revoked_at: None,
     };
-    context.state.index.add(&owner, OwnedItem::Credential(id.clone()));
-    context.state.credentials.insert(id.clone(), credential);
+    context.state.index.add(owner, OwnedItem::Credential(id.clone()));
+    context.state.credentials.insert(id.clone(), credential.clone());
     let data = Value::object([
         ("holder", Value::String(holder.clone())),
         ("kind", Value::String(kind.clone())),
@@ -68,10 +81,7 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
         ("validUntil", Value::from(valid_until.to_rfc3339())),
     ]);
     context.audit(Actor::flow(&caller.instance), "credential.issued", id.as_str(), data);
-    let request = Request::SignCredential { credential: id, holder, kind, valid_from, valid_until, claims };
-    let deadline = context.now.plus(SIGN_DEADLINE_MS).min(caller.deadline.unwrap_or(crate::time::Timestamp::MAX));
-    context.open_effect(owner, CommandClass::Neutral, deadline, request);
-    Ok(CallOutcome::Waiting("effect"))
+    Ok(credential)
 }
 
 /// Removes credentials that ended more than [`ENDED_KEPT_MS`] ago.
@@ -193,7 +203,7 @@ pub fn revoke_of_holder(context: &mut ApplyContext, person: &str, by: &Actor) {
     }
 }
 
-fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, by: &Actor) {
+pub(in crate::engine) fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, by: &Actor) {
     let now = context.now;
     let Some(credential) = context.state.credentials.get_mut(id) else { return };
     if credential.revoked_at.is_some() {

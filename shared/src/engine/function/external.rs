@@ -80,7 +80,7 @@ fn bounded(with: Arguments, name: &str) -> Result<Value, Problem> {
     Ok(value)
 }
 
-fn open_effect(context: &mut ApplyContext, owner: Owner, caller: &Caller, request: Request) -> CallOutcome {
+pub(super) fn open_effect(context: &mut ApplyContext, owner: Owner, caller: &Caller, request: Request) -> CallOutcome {
     let deadline = context.now.plus(DEADLINE_MS).min(caller.deadline.unwrap_or(Timestamp::MAX));
     context.open_effect(owner, CommandClass::Neutral, deadline, request);
     CallOutcome::Waiting("effect")

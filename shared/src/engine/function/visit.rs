@@ -8,7 +8,7 @@ use crate::engine::local_time;
 use crate::engine::problem::Problem;
 use crate::engine::state::effect::Owner;
 use crate::engine::state::visit::VisitState;
-use crate::engine::visit;
+use crate::engine::visit::register;
 use crate::id::SiteId;
 use crate::value::Value;
 use std::sync::Arc;
@@ -18,9 +18,16 @@ const TEXT_LEN_MAX: usize = 200;
 
 /// Changes the visit of the calling instance. Arguments that are absent or null leave their fields as they are.
 pub fn update(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let state = match with.text_or_none("state")?.as_deref().map(VisitState::parse) {
+    if context.state.visit_of_instance(&caller.instance).is_some_and(|(_, visit)| visit.journey.is_some()) {
+        return Err(Problem::spalla("conflict", 409, "the register manages this visit; use `visit.record` or `visit.change`"));
+    }
+    let state = match with
+        .text_or_none("state")?
+        .as_deref()
+        .map(|text| VisitState::parse(text).filter(|state| VisitState::OF_FLOWS.contains(state)))
+    {
         Some(None) => {
-            let states = VisitState::ALL.map(VisitState::as_str).join(", ");
+            let states = VisitState::OF_FLOWS.map(VisitState::as_str).join(", ");
             return Err(invalid_argument("state", &format!("must be one of {states}")));
         }
         Some(state) => state,
@@ -42,7 +49,7 @@ pub fn update(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     let (phone, plate) = (short_text(visitor, "phone")?, short_text(visitor, "plate")?);
     let (host, room, reason) = (short_text(with, "host")?, short_text(with, "room")?, short_text(with, "reason")?);
     let credential = short_text(with, "credential")?;
-    let state = visit::update(context, &caller.instance, |visit| {
+    let state = register::update(context, &caller.instance, |visit| {
         let is_new_state = state.is_some_and(|state| state != visit.state);
         visit.state = state.unwrap_or(visit.state);
         // A reason explains one state only.
@@ -65,7 +72,7 @@ pub fn update(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
 }
 
 /// An empty text, as from a form that was not filled in, counts as absent.
-fn short_text(with: Arguments, name: &str) -> Result<Option<Arc<str>>, Problem> {
+pub(super) fn short_text(with: Arguments, name: &str) -> Result<Option<Arc<str>>, Problem> {
     if with.get(name).and_then(Value::as_str) == Some("") {
         return Ok(None);
     }

@@ -8,7 +8,7 @@ use crate::engine::entry_budget::EntryBudget;
 use crate::engine::state::instance::{Frame, ListenProgress, TaskProgress};
 use crate::engine::state::interests::{attribute_matches, matches_statically, may_match_without_type};
 use crate::engine::state::{EarlyEvent, State};
-use crate::engine::{dedupe, muster, reading_changes};
+use crate::engine::{dedupe, muster, reading_changes, visit};
 use crate::event::{CHANGED, DATA_SIZE_MAX, Event};
 use crate::flow::plan::{AttributeMatch, EventFilter, FlowKey, Listen, ReadingChange, TaskId, TaskKind};
 use crate::id::{Actor, InstanceId};
@@ -53,6 +53,9 @@ impl Interpreter<'_, '_> {
             DoorHandling::Ignore => {}
         }
         muster::record_check_in(self.context, event);
+        if !historical {
+            visit::doors::record_document(self.context, event);
+        }
         self.consumers.clear();
         self.deliver_event(event, !historical);
         for change in reading_changes::record(self.context, &mut self.budget, event, historical) {

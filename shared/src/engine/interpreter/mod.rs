@@ -16,6 +16,7 @@ mod scheduled_start;
 mod task;
 mod task_lifecycle;
 mod unwind;
+mod visit_start;
 
 pub(super) use evaluate::check_size;
 pub(super) use instance_lifecycle::NewInstance;
@@ -114,6 +115,8 @@ impl<'a, 's> Interpreter<'a, 's> {
                 self.context.state.current_work.instance = None;
             } else if let Some(event) = self.context.events.pop_front() {
                 self.deliver_event(&event, true);
+            } else if let Some(visit) = self.context.visits_without_flow.pop_front() {
+                self.start_for_visit(&visit);
             } else {
                 return;
             }

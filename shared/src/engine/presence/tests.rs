@@ -174,7 +174,7 @@ fn s12_isolated_site_uses_the_mesh_snapshot_and_its_own_passages() {
         let mut site_log = Log::of(GroupId::of_site(&"hq".into()), PassbackRule::Hard, when_unreachable);
         let present = |site_log: &mut Log, mesh: &Log| {
             let event = site_log.event(PRESENTED_EVENT, "hq", "in");
-            let mut known = site_group::access_snapshot(&mesh.state, &event);
+            let mut known = site_group::access_snapshot(&mesh.state, &event, None, false);
             assert!(known.areas[0].spans_sites && known.areas[0].passage.is_some_and(|passage| passage.inside == Some(true)), "{known:?}");
             known.areas[0].spans_sites = spans_sites;
             known.areas[0].rule.when_unreachable = when_unreachable;
@@ -186,7 +186,7 @@ fn s12_isolated_site_uses_the_mesh_snapshot_and_its_own_passages() {
         // Vera leaves. The site records it, so the snapshot of the mesh is older.
         site_log.at = NOW.plus(1);
         let event = site_log.event(PASSED_EVENT, "hq", "out");
-        let known = site_group::access_snapshot(&mesh.state, &event);
+        let known = site_group::access_snapshot(&mesh.state, &event, None, false);
         site_log
             .apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access: Some(Box::new(known)) }))
             .reply
@@ -349,7 +349,7 @@ fn isolated_site_knows_which_door_the_mesh_has_just_opened() {
     let mut mesh = Log::mesh(PassbackRule::Hard, WhenUnreachable::Warn);
     assert_eq!(mesh.present("plant", "in"), "granted");
     let event = mesh.event(PRESENTED_EVENT, "hq", "in");
-    let mut known = site_group::access_snapshot(&mesh.state, &event);
+    let mut known = site_group::access_snapshot(&mesh.state, &event, None, false);
     known.areas[0].spans_sites = false;
     let mut site = Log::of(GroupId::of_site(&"hq".into()), PassbackRule::Hard, WhenUnreachable::Warn);
     let applied = site.apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access: Some(Box::new(known)) }));

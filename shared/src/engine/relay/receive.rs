@@ -1,11 +1,12 @@
 //! `Command::Relay`: receives the items of another group, and removes items that the other group has committed.
 
-use crate::engine::access_control::DoorHandling;
+use crate::engine::access_control::{self, DoorHandling};
 use crate::engine::command::{Accepted, Rejection, RelayCommand, Reply};
 use crate::engine::context::ApplyContext;
 use crate::engine::interpreter::{Interpreter, NewInstance, start_problem};
 use crate::engine::state::effect::Owner;
 use crate::engine::state::relay::{DELIVERY_LEN_MAX, FlowRequest, RelayItem, RelayPayload};
+use crate::engine::visit::copies;
 use crate::engine::{flow_versions, policy, relay};
 use crate::event::Event;
 use crate::id::{Actor, GroupId};
@@ -62,6 +63,12 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
     let late = is_late(interpreter.context, item);
     match &item.payload {
         RelayPayload::FlowEvent { event } => {
+            if relay::is_decision_of_site(interpreter.context.state, event) {
+                access_control::record_decision_of_site(interpreter.context, from, event);
+                if !relay::has_listener(interpreter.context.state, event) {
+                    return;
+                }
+            }
             // A rejected event (too large) or a duplicate is not relayed further, and is not retried.
             if !matches!(interpreter.handle_event(&mark_late(event, late), late, DoorHandling::Ignore), Ok(Accepted::Duplicate) | Err(_)) {
                 // The mesh group relays the events of one site to the others.
@@ -80,6 +87,8 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
             }
             interpreter.context.wake(owner.clone(), result.clone());
         }
+        RelayPayload::VisitRequest { id, request, visit } => copies::receive_request(interpreter.context, id, request.as_deref(), visit),
+        RelayPayload::VisitCopy { id, visit } => copies::receive_copy(interpreter.context, from, id, visit),
     }
 }
 

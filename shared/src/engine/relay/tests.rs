@@ -15,13 +15,13 @@ fn flow(name: &str, metadata: &str, fields: &str) -> String {
 }
 
 /// The mesh group and the site group of `hq`, with the same flows deployed.
-struct GroupPair {
-    mesh: Harness,
-    site: Harness,
+pub(in crate::engine) struct GroupPair {
+    pub mesh: Harness,
+    pub site: Harness,
 }
 
 impl GroupPair {
-    fn new(flows: &[String]) -> Self {
+    pub fn new(flows: &[String]) -> Self {
         let texts: Vec<&str> = flows.iter().map(String::as_str).collect();
         let mut mesh = Harness::new(&texts);
         for (node, site) in [(NodeId(1), "hq"), (NodeId(2), "plant")] {
@@ -32,13 +32,13 @@ impl GroupPair {
         Self { mesh, site }
     }
 
-    fn advance(&mut self, millis: u64) {
+    pub fn advance(&mut self, millis: u64) {
         self.mesh.advance(millis);
         self.site.advance(millis);
     }
 
     /// Relays all items in both directions, as a gateway does.
-    fn relay(&mut self) {
+    pub fn relay(&mut self) {
         relay(&mut self.site, &mut self.mesh);
         relay(&mut self.mesh, &mut self.site);
         relay(&mut self.site, &mut self.mesh);

@@ -121,6 +121,16 @@ pub enum Request {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         columns: Vec<Arc<str>>,
     },
+    /// A message about a visit, which the gateway writes from the register. `to`: as for `Notify`; `None`: the visitor. Output: `{delivered}`.
+    VisitMessage {
+        visit: InstanceId,
+        about: Arc<str>,
+        to: Option<Arc<str>>,
+    },
+    /// Compares the visitor with the watch list. Output: `{entries}`, the ids of those that were not cleared.
+    Screen {
+        visit: InstanceId,
+    },
     /// A catalog function as it was called. Used by flow tests, which stub devices and people; never by a deployed flow.
     Function {
         function: Arc<str>,

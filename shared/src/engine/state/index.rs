@@ -4,6 +4,7 @@ use super::State;
 use super::effect::Owner;
 use super::instance::Instance;
 use super::listener_index::ListenerIndex;
+use super::visit_index::VisitIndex;
 use crate::flow::plan::FlowKey;
 use crate::id::{CredentialId, DeviceId, EffectId, GrantId, InstanceId, WorkItemId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +23,7 @@ pub struct Index {
     /// Running instances of flows with a `spalla/singleton`, by its value.
     singletons: BTreeMap<FlowName, BTreeMap<Arc<str>, InstanceId>>,
     pub listeners: ListenerIndex,
+    pub visits: VisitIndex,
 }
 
 /// Something that an instance waits for or owns, and that must be withdrawn or released when the instance ends.
@@ -52,6 +54,7 @@ impl Index {
         state.instances.values().for_each(|instance| index.add_instance(instance));
         state.effects.values().for_each(|effect| index.add(&effect.owner, OwnedItem::Effect(effect.id)));
         state.work_items.values().for_each(|item| index.add(&item.owner, OwnedItem::WorkItem(item.id.clone())));
+        state.visits.iter().for_each(|(id, visit)| index.visits.add(id, visit));
         for (pool, pool_state) in &state.pools {
             for (unit, lease) in &pool_state.leases {
                 index.add(&lease.owner, OwnedItem::Lease { pool: pool.clone(), unit: unit.clone() });

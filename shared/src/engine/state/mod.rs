@@ -18,6 +18,7 @@ pub(in crate::engine) mod index;
 pub mod instance;
 pub mod interests;
 pub mod interlock;
+pub mod journey;
 mod listener_index;
 pub mod muster;
 mod organisation;
@@ -33,6 +34,8 @@ mod settings;
 pub mod suspect;
 mod timer;
 pub mod visit;
+mod visit_index;
+pub mod watch_list;
 pub mod watched_reading;
 pub mod work_item;
 
@@ -64,6 +67,7 @@ use index::Index;
 use instance::Instance;
 use interests::{Interests, RemoteFlow};
 use interlock::InterlockState;
+use journey::Awaited;
 use muster::RollCall;
 use outbox::Outbox;
 use pending_change::PendingChange;
@@ -77,6 +81,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use suspect::CurrentWork;
 use visit::Visit;
+use watch_list::WatchEntry;
 use watched_reading::WatchedReading;
 use work_item::WorkItem;
 
@@ -166,9 +171,15 @@ pub struct State {
     pub effects: BTreeMap<EffectId, Effect>,
     pub timers: BTreeSet<Timer>,
     pub work_items: BTreeMap<WorkItemId, WorkItem>,
-    /// By the instance that handles the visit.
+    /// By id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub visits: BTreeMap<InstanceId, Visit>,
+    /// Tasks that wait for their visit, by instance.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub visit_waits: BTreeMap<InstanceId, Vec<(Owner, Vec<Awaited>)>>,
+    /// By id. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub watch_list: BTreeMap<Arc<str>, WatchEntry>,
     /// The roll call after an evacuation. Used in site groups only.
     #[serde(default, skip_serializing_if = "RollCall::is_unused")]
     pub roll_call: RollCall,
@@ -337,6 +348,8 @@ impl State {
             timers: BTreeSet::new(),
             work_items: BTreeMap::new(),
             visits: BTreeMap::new(),
+            visit_waits: BTreeMap::new(),
+            watch_list: BTreeMap::new(),
             roll_call: RollCall::default(),
             credentials: BTreeMap::new(),
             grants: BTreeMap::new(),

@@ -81,6 +81,6 @@ pub struct AreaSnapshot {
     pub passage: Option<Passage>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opening: Option<Opening>,
-    /// Whether the area has doors at other sites.
+    /// Whether the area has doors at other sites that cannot be reached.
     pub spans_sites: bool,
 }

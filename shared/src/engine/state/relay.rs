@@ -3,9 +3,11 @@
 
 use super::effect::Owner;
 use super::instance::PolicyHistory;
+use super::journey::VisitRequest;
+use super::visit::Visit;
 use crate::engine::problem::Problem;
 use crate::event::Event;
-use crate::id::{Actor, GroupId};
+use crate::id::{Actor, GroupId, InstanceId};
 use crate::time::Timestamp;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
@@ -13,7 +15,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// Items queued for one group, and their total size in bytes. Enough for weeks without a link at a quiet site. At either limit the oldest
-/// events are dropped and counted, and requests to start a flow are rejected. Flow results are never dropped.
+/// events are dropped and counted, and requests to start a flow are rejected. Flow results and visits are never dropped.
 pub const ITEMS_LEN_MAX: usize = 10_000;
 pub const ITEMS_SIZE_MAX: usize = 16 << 20;
 /// Items in one delivery, which is one log entry.
@@ -62,6 +64,10 @@ pub enum RelayPayload {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         policy_history: Option<Box<PolicyHistory>>,
     },
+    /// To the building: a new visit, or an action on one. `visit`: the copy in the mesh group afterwards.
+    VisitRequest { id: InstanceId, request: Option<Box<VisitRequest>>, visit: Box<Visit> },
+    /// To the mesh group: the visit as it is now. Replaces an earlier item for the same visit.
+    VisitCopy { id: InstanceId, visit: Box<Visit> },
 }
 
 /// A request of one group to start a flow in another one.
@@ -98,6 +104,13 @@ impl GroupOutbox {
     pub(in crate::engine) fn push(&mut self, at: Timestamp, payload: RelayPayload) -> (bool, u64) {
         let size = payload.size();
         let mut dropped_count = 0;
+        if let RelayPayload::VisitCopy { id, .. } = &payload
+            && let Some(earlier) =
+                self.items.iter().rposition(|item| matches!(&item.payload, RelayPayload::VisitCopy { id: of, .. } if of == id))
+            && let Some(replaced) = self.items.remove(earlier)
+        {
+            self.size = self.size.saturating_sub(replaced.payload.size());
+        }
         while self.is_full(size) {
             let Some(oldest) = self.items.iter().position(|item| item.payload.is_droppable()) else { break };
             if let Some(dropped) = self.items.remove(oldest) {
@@ -105,13 +118,18 @@ impl GroupOutbox {
                 dropped_count += 1;
             }
         }
-        let accepted = !self.is_full(size) || matches!(payload, RelayPayload::FlowResult { .. });
+        let accepted = !self.is_full(size) || payload.must_arrive();
         if accepted {
             self.newest_seq += 1;
             self.size += size;
             self.items.push_back(RelayItem { seq: self.newest_seq, at, payload });
         }
         (accepted, dropped_count)
+    }
+
+    /// Whether `count` more visits fit, if need be in the place of events.
+    pub(in crate::engine) fn has_room(&self, count: usize) -> bool {
+        self.items.iter().filter(|item| !item.payload.is_droppable()).count() + count <= ITEMS_LEN_MAX
     }
 
     fn is_full(&self, added_size: usize) -> bool {
@@ -144,7 +162,12 @@ impl RelayPayload {
             Self::StartFlow(request) => request.input.size(),
             Self::FlowResult { result: Ok(value), .. } => value.size(),
             Self::FlowResult { result: Err(_), .. } => 512,
+            Self::VisitRequest { .. } | Self::VisitCopy { .. } => 1024,
         }
+    }
+
+    fn must_arrive(&self) -> bool {
+        matches!(self, Self::FlowResult { .. } | Self::VisitRequest { .. } | Self::VisitCopy { .. })
     }
 
     fn is_droppable(&self) -> bool {

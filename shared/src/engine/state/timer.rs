@@ -44,4 +44,8 @@ pub enum TimerKind {
     },
     /// The end of a roll call that was not finished.
     RollCallExpiry,
+    /// See [`Journey::due`](super::journey::Journey::due).
+    VisitDue {
+        visit: InstanceId,
+    },
 }

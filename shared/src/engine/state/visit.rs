@@ -1,7 +1,11 @@
-//! Visits: people who are expected or inside, kept up to date by the flow instances that handle them.
+//! Visits: people who are expected, inside or gone.
 
-use crate::id::SiteId;
+use super::credential::Credential;
+use super::effect::Owner;
+use super::journey::{Journey, KnownVisitor, Terms, VisitKind};
+use crate::id::{CredentialId, SiteId};
 use crate::time::Timestamp;
+use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -15,12 +19,19 @@ pub enum VisitState {
     Inside,
     Gone,
     Refused,
-    /// The flow ended before the visitor was let in.
+    /// It was called off, or the flow ended before the visitor was let in.
     Cancelled,
+    /// Has left, and can come back. Only with a journey.
+    Away,
+    /// Did not come. Only with a journey.
+    Missed,
 }
 
 impl VisitState {
-    pub const ALL: [Self; 6] = [Self::Expected, Self::Waiting, Self::Inside, Self::Gone, Self::Refused, Self::Cancelled];
+    pub const ALL: [Self; 8] =
+        [Self::Expected, Self::Waiting, Self::Inside, Self::Away, Self::Gone, Self::Refused, Self::Cancelled, Self::Missed];
+    /// Those that `visit.update` can set.
+    pub const OF_FLOWS: [Self; 6] = [Self::Expected, Self::Waiting, Self::Inside, Self::Gone, Self::Refused, Self::Cancelled];
 
     pub fn as_str(self) -> &'static str {
         match self {
@@ -30,6 +41,8 @@ impl VisitState {
             Self::Gone => "gone",
             Self::Refused => "refused",
             Self::Cancelled => "cancelled",
+            Self::Away => "away",
+            Self::Missed => "missed",
         }
     }
 
@@ -39,11 +52,15 @@ impl VisitState {
 
     /// Whether the visit is over.
     pub fn has_ended(self) -> bool {
-        matches!(self, Self::Gone | Self::Refused | Self::Cancelled)
+        matches!(self, Self::Gone | Self::Refused | Self::Cancelled | Self::Missed)
+    }
+
+    /// Whether the visitor is in the building.
+    pub fn is_present(self) -> bool {
+        matches!(self, Self::Waiting | Self::Inside)
     }
 }
 
-/// The visit of one instance.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Visit {
     pub state: VisitState,
@@ -66,6 +83,9 @@ pub struct Visit {
     pub changed_at: Timestamp,
     /// When it is removed, unless it changes or its instance still needs it.
     pub remove_at: Timestamp,
+    /// `None`: a flow keeps this visit by itself, with `visit.update`, and the id of its instance is that of the visit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journey: Option<Box<Journey>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -77,7 +97,90 @@ pub struct Visitor {
     pub plate: Option<Arc<str>>,
 }
 
+/// What is known about a visit when it is entered.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Booking {
+    pub site: Option<SiteId>,
+    /// See [`Journey::flow`].
+    pub flow: Arc<str>,
+    pub kind: VisitKind,
+    pub reference: Option<Arc<str>>,
+    pub visitor: Visitor,
+    pub known: Option<KnownVisitor>,
+    pub host: Option<Arc<str>>,
+    pub code: Option<Arc<str>>,
+    pub note: Option<Arc<str>>,
+    pub terms: Terms,
+}
+
 impl Visit {
+    pub fn new(now: Timestamp) -> Self {
+        Self {
+            state: VisitState::Expected,
+            reason: None,
+            site: None,
+            visitor: Visitor::default(),
+            host: None,
+            room: None,
+            from: None,
+            until: None,
+            credential: None,
+            created_at: now,
+            arrived_at: None,
+            left_at: None,
+            changed_at: now,
+            remove_at: now,
+            journey: None,
+        }
+    }
+
+    /// Whether the two have a time in common, between their first start and their last end.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.from < other.until && other.from < self.until
+    }
+
+    /// The credential of a visit with a journey, as its building has it. With this, a gateway without that group can show the pass.
+    pub fn pass_credential(&self) -> Option<Credential> {
+        let journey = self.journey.as_deref()?;
+        Some(Credential {
+            id: CredentialId::new(self.credential.as_ref()?),
+            owner: Owner::Detached,
+            holder: journey.visitor_id.clone(),
+            kind: "qr".into(),
+            valid_from: Timestamp(self.from?.millis().saturating_sub_unsigned(journey.pass.as_ref()?.early_ms)),
+            valid_until: self.until?,
+            claims: Value::Null,
+            revoked_at: self.state.has_ended().then_some(self.changed_at),
+        })
+    }
+
+    pub fn terms_with(&self, journey: &Journey) -> Terms {
+        Terms {
+            from: self.from.unwrap_or(self.created_at),
+            until: self.until.unwrap_or(self.created_at),
+            is_daily: journey.is_daily,
+            room: self.room.clone(),
+            car: journey.car,
+            plate: self.visitor.plate.clone(),
+        }
+    }
+
+    pub(in crate::engine) fn set_terms(&mut self, journey: &mut Journey, terms: &Terms) {
+        (self.from, self.until, self.room, self.visitor.plate) =
+            (Some(terms.from), Some(terms.until), terms.room.clone(), terms.plate.clone());
+        (journey.is_daily, journey.car) = (terms.is_daily, terms.car);
+    }
+
+    pub(in crate::engine) fn come_in(&mut self, journey: &mut Journey, at: Timestamp) {
+        self.state = if journey.is_admitted { VisitState::Inside } else { VisitState::Waiting };
+        self.arrived_at.get_or_insert(at);
+        (self.left_at, journey.moved_at) = (None, Some(at));
+    }
+
+    pub(in crate::engine) fn go_out(&mut self, journey: &mut Journey, at: Timestamp) {
+        (self.state, self.left_at, journey.moved_at) = (VisitState::Away, Some(at), Some(at));
+    }
+
     /// Inside for longer than booked.
     pub fn is_overstayed(&self, now: Timestamp) -> bool {
         self.state == VisitState::Inside && self.until.is_some_and(|until| until < now)

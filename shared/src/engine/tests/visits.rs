@@ -25,7 +25,7 @@ fn visit(harness: &Harness, instance: &InstanceId) -> Visit {
 }
 
 #[test]
-fn a_visit_follows_its_instance_and_is_removed_a_week_after_its_end() {
+fn a_visit_follows_its_instance_and_is_removed_90_days_after_its_end() {
     let mut harness = Harness::flow(JOURNEY);
     let instance = harness.start(r#"{"plate":"B-X 1"}"#);
     let expected = visit(&harness, &instance);
@@ -48,7 +48,7 @@ fn a_visit_follows_its_instance_and_is_removed_a_week_after_its_end() {
     let gone = visit(&harness, &instance);
     assert_eq!((gone.state, gone.left_at), (VisitState::Gone, Some(harness.at)));
     harness.assert_empty();
-    harness.advance(7 * DAY_MS - 1);
+    harness.advance(90 * DAY_MS - 1);
     assert_eq!(harness.state.visits.len(), 1);
     harness.advance(1);
     assert!(harness.state.visits.is_empty() && harness.state.timers.is_empty());
@@ -73,7 +73,7 @@ fn a_visitor_who_was_not_let_in_when_the_flow_ends_is_not_expected_any_more() {
     assert_eq!((left(&late), left(&late)), (Ok(Accepted::Applied), Ok(Accepted::Duplicate)));
     assert_eq!(left(&"none".into()), Err("not-found".into()));
     assert_eq!(visit(&harness, &late).left_at, Some(harness.at));
-    harness.advance(8 * DAY_MS);
+    harness.advance(91 * DAY_MS);
     assert!(harness.state.visits.is_empty());
 }
 
@@ -83,12 +83,12 @@ fn a_visit_that_takes_longer_than_the_retention_period_is_kept() {
     let instance = harness.start("{}");
     harness.event("1", "arrived", "{}");
     harness.event("2", "entered", "{}");
-    harness.advance(30 * DAY_MS);
+    harness.advance(200 * DAY_MS);
     assert_eq!(visit(&harness, &instance).state, VisitState::Inside);
     let early = Command::VisitorLeft { instance: instance.clone(), by: "user:rita".into() };
     assert!(harness.apply(early).reply.is_err(), "its flow waits for the exit");
     harness.event("3", "left", "{}");
-    harness.advance(8 * DAY_MS);
+    harness.advance(91 * DAY_MS);
     assert!(harness.state.visits.is_empty());
 }
 

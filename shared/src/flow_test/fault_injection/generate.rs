@@ -43,7 +43,7 @@ fn sample(schema: &Value, depth: u32, last: &mut Timestamp) -> Value {
     if depth >= DEPTH_MAX {
         return Value::Null;
     }
-    if let Some(one) = first("anyOf").or_else(|| first("oneOf")) {
+    if let Some(one) = first("anyOf").or_else(|| first("oneOf")).filter(|_| schema.get("properties").is_none()) {
         return sample(one, depth + 1, last);
     }
     let kind = match schema.get("type") {

@@ -396,7 +396,7 @@ impl<'a> Runner<'a> {
                 match &token.wait {
                     Wait::Events => blocked.push((task, true)),
                     Wait::Incident { .. } | Wait::Join | Wait::Child(_) => {}
-                    Wait::External(what) if **what == *"work-item" => blocked.push((task, true)),
+                    Wait::External(what) if matches!(&**what, "work-item" | "visit") => blocked.push((task, true)),
                     // A pool without a free unit.
                     Wait::External(what) if **what == *"pool" => blocked.push((task, true)),
                     Wait::External(_) | Wait::Ready(_) | Wait::Timer { .. } => blocked.push((task, false)),

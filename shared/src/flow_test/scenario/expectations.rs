@@ -56,6 +56,7 @@ pub fn check(world: &World, environment: &Environment, id: Option<&InstanceId>, 
                 let actual = Value::object(held.iter().map(|(pool, units)| (pool, texts(units))));
                 if actual == *expected { None } else { mismatch(expected.to_json(), actual.to_json()) }
             }
+            "visit" => compare(&super::visits::to_value(world, expected.get("reference").and_then(Value::as_str))),
             "grants" => compare(&count(world.state.grants.len())),
             "running" => compare(&count(world.state.instances.len())),
             "emitted" => compare(&Value::array(world.emitted.iter().map(crate::event::Event::to_value).collect())),

@@ -6,6 +6,7 @@ mod expectations;
 mod parser;
 mod runner;
 mod view;
+mod visits;
 
 pub use expectations::Mismatch;
 pub use parser::{Action, Given, PersonAction, Scenario, Step, read, schema};

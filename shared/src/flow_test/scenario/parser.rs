@@ -59,6 +59,8 @@ pub enum Action {
     },
     Event(EventTemplate),
     Person(PersonAction),
+    /// The fields of the step.
+    Visit(Value),
     Device {
         id: DeviceId,
         is: Arc<str>,
@@ -215,6 +217,7 @@ impl Parser<'_> {
             }
             "event" => Action::Event(EventTemplate::of(value)),
             "person" => Action::Person(self.person(value, &at)?),
+            "visit" => Action::Visit(value.clone()),
             "device" => Action::Device { id: DeviceId::new(text("id").unwrap_or_default()), is: text("is").unwrap_or_default() },
             "operator" => Action::Operator { instance: text("instance"), action: operator(value) },
             "wait" => Action::Wait(duration_ms(step, "wait", pointer, &mut self.diagnostics)),

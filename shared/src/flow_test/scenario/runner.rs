@@ -2,7 +2,7 @@
 
 use super::expectations::{self, Mismatch};
 use super::parser::{Action, Given, PersonAction, Scenario, Step};
-use super::view;
+use super::{view, visits};
 use crate::engine::command::{Accepted, Command, Entry, FlowSelector, Reply};
 use crate::engine::local_time;
 use crate::engine::record::RecordBody;
@@ -103,6 +103,11 @@ impl ScenarioRun {
                 Ok(())
             }
             Action::Person(person) => self.person(person),
+            Action::Visit(step) => {
+                let (step, number) = (template::fill(step, &self.expression_input())?, self.next_number());
+                let command = visits::command(&self.world, &step, number)?;
+                check_reply(self.world.apply(command).reply, step.get("rejected").and_then(Value::as_str))
+            }
             Action::Device { id, is } => match &**is {
                 "online" => setup::set_online(&mut self.world, id, true),
                 "offline" => setup::set_online(&mut self.world, id, false),

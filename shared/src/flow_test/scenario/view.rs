@@ -12,7 +12,7 @@ const TRACE_LEN_MAX: usize = 200;
 /// Maximum number of characters of a value in the trace.
 const VALUE_LEN_MAX: usize = 160;
 
-/// Input of the expressions in a scenario: `{now, instances: {name: id}, credentials: {holder: id}, units: {holder: unit}}`.
+/// Input of the expressions in a scenario: `{now, instances: {name: id}, credentials: {holder: id}, units: {holder: unit}, visit}`.
 pub fn expression_input(world: &World, names: &BTreeMap<Arc<str>, InstanceId>) -> Value {
     let state = &world.state;
     let credentials = state.credentials.values().filter(|credential| credential.revoked_at.is_none());
@@ -21,6 +21,7 @@ pub fn expression_input(world: &World, names: &BTreeMap<Arc<str>, InstanceId>) -
         ("now", Value::from(world.at.to_rfc3339())),
         ("instances", Value::object(names.iter().map(|(name, id)| (name, Value::from(id.as_str()))))),
         ("credentials", Value::object(credentials.map(|credential| (&credential.holder, Value::from(credential.id.as_str()))))),
+        ("visit", super::visits::to_value(world, None)),
         ("units", Value::object(units.map(|(unit, lease)| (&lease.holder, Value::String(unit.clone()))))),
     ])
 }

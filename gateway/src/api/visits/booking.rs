@@ -1,0 +1,287 @@
+//! New visits, and changes of their time, room and car.
+
+use super::buildings::with_gateway;
+use super::input::{self, NewVisitor, Repeat, refusal};
+use super::proposals::{self, ChangeResponse, Changed};
+use super::rights::{self, Rights};
+use crate::api::{ApiError, App, propose_to};
+use crate::auth::Principal;
+use crate::visits::Reception;
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use serde::Deserialize;
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use spalla_shared::engine::command::{FlowSelector, VisitCommand};
+use spalla_shared::engine::state::journey::{Car, Proof, Terms, VisitAction, VisitKind};
+use spalla_shared::engine::state::visit::Booking;
+use spalla_shared::engine::visit::{entry, hours, recognition};
+use spalla_shared::engine::{self, Accepted, Command, local_time};
+use spalla_shared::flow::plan::Scope;
+use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::permission::Place;
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+
+/// How long a visit lasts whose end nobody has entered.
+pub(super) const STAY_DEFAULT_MS: u64 = 4 * 60 * 60 * 1000;
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewVisit {
+    /// Default: the building of this gateway.
+    site: Option<String>,
+    /// `namespace/name`, if the building has several flows for visits.
+    flow: Option<String>,
+    visitor: NewVisitor,
+    /// Id, address or name of a person. Default: the caller. Another one needs the permission `start`.
+    host: Option<String>,
+    /// `2026-12-24T09:00` in the time of the building, or RFC 3339. Default: now.
+    from: Option<String>,
+    /// Default: four hours later.
+    until: Option<String>,
+    /// For several days: the pass also works between the time of `until` and the time of `from` on the next day.
+    #[serde(default)]
+    around_the_clock: bool,
+    room: Option<String>,
+    car: Option<NewCar>,
+    /// For the visitor, in the invitation.
+    note: Option<String>,
+    repeat: Option<Repeat>,
+    /// The visitor is here, and is checked in at once. One who is expected today gets no second visit.
+    #[serde(default)]
+    check_in: bool,
+    /// With `check_in`: the caller has seen a valid document.
+    #[serde(default)]
+    id_checked: bool,
+    /// Idempotency key: the same request with the same key enters one visit.
+    key: Option<String>,
+}
+
+#[derive(Clone, Default, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewCar {
+    plate: Option<String>,
+    /// It needs a charging point.
+    #[serde(default)]
+    charging: bool,
+}
+
+/// Invites a visitor, or registers one who is here.
+#[utoipa::path(post, path = "/api/v1/visits", request_body = NewVisit,
+    responses((status = 200, description = "The visit is entered", body = ChangeResponse),
+        (status = 400, description = "`details` has the `field` and the `reason`"), (status = 409, description = "The visitor is already invited for this time")))]
+pub async fn create(State(app): State<App>, principal: Principal, Json(new): Json<NewVisit>) -> Result<Json<ChangeResponse>, ApiError> {
+    let site = new.site.as_ref().map_or_else(|| app.config.site.clone(), SiteId::new);
+    let now = app.group.now();
+    let (reception, booking, repeats) = {
+        let (mesh, place) = (app.group.state().read(), Place::Site(site.clone()));
+        let may_start = principal.decide(&mesh, Verb::Start, &place).is_ok();
+        if !may_start {
+            principal.require_in(&app, &mesh, Verb::Invite, &place)?;
+        }
+        let reception = reception(&mesh, &site, new.flow.as_deref())?;
+        let visitor = input::visitor(&new.visitor)?;
+        let named = new.host.as_deref().filter(|host| !host.trim().is_empty()).or(principal.person().map(AsRef::as_ref));
+        let host = input::host(&mesh, named.unwrap_or_default(), |_| true);
+        // A host must not find out by trying who else works here.
+        if !may_start && (new.check_in || host.as_ref().ok() != principal.person()) {
+            principal.require_in(&app, &mesh, Verb::Start, &place)?;
+        }
+        let rules = local_time::of_site(&mesh, &site).rules;
+        let from = new.from.as_ref().filter(|_| !new.check_in).map_or(Ok(now), |from| input::time("from", from, &rules))?;
+        let until = new.until.as_ref().map_or(Ok(from.plus(STAY_DEFAULT_MS)), |until| input::time("until", until, &rules))?;
+        let terms = Terms {
+            is_daily: input::check_period(from, until, new.around_the_clock, &rules, now)?,
+            room: room(&mesh, &reception, new.room.as_deref())?,
+            ..with_car(Terms { from, until, ..Terms::default() }, new.car.as_ref())?
+        };
+        let repeats = new.repeat.as_ref().map_or(Ok(Vec::new()), |repeat| input::repeats(from, until, repeat, &rules))?;
+        if !repeats.is_empty() && (new.check_in || !reception.has_journeys()) {
+            return Err(refusal("every", "repeat-impossible", "only an invitation for a flow that calls `visit.open` can be repeated"));
+        }
+        let kind = if new.check_in { VisitKind::WalkIn } else { VisitKind::Invited };
+        let booking = Booking { kind, visitor, host: Some(host?), note: input::note(new.note.as_deref())?, terms, ..Booking::default() };
+        let booking = complete(&mesh, &reception, &site, booking);
+        (reception, booking, repeats)
+    };
+    let id = new_id(&app, &principal.actor, new.key.as_deref(), &booking);
+    let by = principal.actor;
+    let response = if !reception.has_journeys() {
+        start_flow(&app, &reception, &id, &booking, by).await?
+    } else if new.check_in {
+        walk_in(&app, id, booking, (Proof::Staff, new.id_checked), by).await?
+    } else {
+        let repeats = repeats.into_iter().map(|(from, until)| (derived_id(&format!("{id} {from}")), from, until)).collect();
+        let invited = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats, by }).await;
+        invited.map_err(|error| match error.code.as_str() {
+            "conflict" => error.with_details(json!({ "field": "name", "reason": "already-invited" })),
+            _ => error,
+        })?
+    };
+    Ok(Json(response))
+}
+
+/// The flow for a new visit.
+pub(super) fn reception(mesh: &engine::State, site: &SiteId, flow: Option<&str>) -> Result<Reception, ApiError> {
+    let sites = with_gateway(mesh);
+    if !sites.contains(site) {
+        let known: Vec<&str> = sites.iter().map(|site| site.as_str()).collect();
+        return Err(refusal("site", "site", format!("there is no building `{site}` with a gateway; there are: {}", known.join(", "))));
+    }
+    let found = Reception::all_at(mesh, site).into_iter().find(|reception| flow.is_none_or(|flow| reception.flow() == flow));
+    found.ok_or_else(|| {
+        refusal("site", "no-flow", format!("no such flow takes visits at `{site}`; switch one on that has the tag `form: visit`"))
+    })
+}
+
+/// A flow without journeys may know rooms that are no areas.
+fn room(mesh: &engine::State, reception: &Reception, text: Option<&str>) -> Result<Option<std::sync::Arc<str>>, ApiError> {
+    let rooms = reception.rooms(mesh);
+    if rooms.is_empty() && !reception.has_journeys() { input::line("room", text) } else { input::room(&rooms, text) }
+}
+
+fn with_car(terms: Terms, car: Option<&NewCar>) -> Result<Terms, ApiError> {
+    let plate = input::line("plate", car.and_then(|car| car.plate.as_deref()))?;
+    Ok(Terms { car: car.map(|car| Car { needs_charging: car.charging }), plate, ..terms })
+}
+
+/// Adds what does not come from the request.
+pub(super) fn complete(mesh: &engine::State, reception: &Reception, site: &SiteId, booking: Booking) -> Booking {
+    Booking {
+        site: Some(site.clone()),
+        flow: reception.flow().into(),
+        known: recognition::known_visitor(mesh, &booking.visitor),
+        code: (booking.kind != VisitKind::Delivery).then(|| entry::code_from(&rand::random::<[u8; 32]>()).into()),
+        ..booking
+    }
+}
+
+/// The same for the same request, until that visit has ended. A form that is changed after “Back” has its old key.
+pub(super) fn new_id(app: &App, by: &Actor, key: Option<&str>, booking: &Booking) -> InstanceId {
+    let key = key.filter(|key| !key.is_empty()).map_or_else(|| rand::random::<u128>().to_string(), str::to_owned);
+    let terms = Some(&booking.terms).filter(|_| booking.kind == VisitKind::Invited);
+    let mut id = derived_id(&json!([by, key, booking.site, booking.visitor, booking.host, terms]).to_string());
+    let register = app.visits();
+    while register.find(&id).is_some_and(|visit| visit.state.has_ended()) {
+        id = derived_id(id.as_str());
+    }
+    id
+}
+
+fn derived_id(seed: &str) -> InstanceId {
+    InstanceId::new(hex::encode(&Sha256::digest(seed)[..8]))
+}
+
+pub(super) async fn walk_in(
+    app: &App,
+    id: InstanceId,
+    booking: Booking,
+    (proof, is_id_checked): (Proof, bool),
+    by: Actor,
+) -> Result<ChangeResponse, ApiError> {
+    let site = booking.site.clone();
+    let group = proposals::building(app, site.as_ref())?;
+    let now = app.group.now();
+    let invited = {
+        let mesh = app.group.state().read();
+        recognition::due_visit(&mesh, recognition::open_visits_of(&mesh, &booking), now).map(|(id, visit)| (id.clone(), visit.clone()))
+    };
+    if let Some((id, visit)) = invited {
+        proposals::adopt(&group, &id, &visit).await?;
+    }
+    proposals::propose(app, &group, site.as_ref(), None, VisitCommand::WalkIn { id, booking, proof, is_id_checked, by }).await
+}
+
+/// Starts a flow that keeps its visits by itself, with the input that such flows expect.
+pub(super) async fn start_flow(
+    app: &App,
+    reception: &Reception,
+    id: &InstanceId,
+    booking: &Booking,
+    by: Actor,
+) -> Result<ChangeResponse, ApiError> {
+    let Booking { visitor, terms, .. } = booking;
+    let mut person = json!({ "id": format!("visitor-{id}"), "name": visitor.name });
+    for (name, text) in [("company", &visitor.company), ("email", &visitor.email), ("phone", &visitor.phone)] {
+        if let Some(text) = text {
+            person[name] = json!(text);
+        }
+    }
+    let seconds = |at: Timestamp| jiff::Timestamp::from_second(at.millis() / 1_000).unwrap_or_default().to_string();
+    let input = json!({ "visit": {
+        "id": format!("visit-{id}"), "visitor": person, "host": { "email": booking.host }, "room": terms.room, "from": seconds(terms.from),
+        "until": seconds(terms.until), "vehicle": terms.car.map(|car| json!({ "plate": terms.plate, "ev": car.needs_charging })),
+    }});
+    let plan = &reception.plan;
+    if plan.permission != Verb::Start {
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", format!("{} needs the permission `{}`", plan.key, plan.permission)));
+    }
+    let group = if plan.scope == Scope::Site { proposals::building(app, booking.site.as_ref())? } else { app.group.clone() };
+    let flow = FlowSelector { namespace: plan.key.namespace.clone(), name: plan.key.name.clone(), version: None };
+    let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
+    let command = Command::StartInstance { flow, input: (&input).into(), key: id.as_str().into(), by, on_behalf_of };
+    let (receipt, Accepted::Started { instance }) = propose_to(&group, command).await? else {
+        return Err(ApiError::internal("the flow did not start"));
+    };
+    Ok(ChangeResponse { data: Changed { id: instance.to_string(), index: receipt.index, duplicate: false, confirmed: true } })
+}
+
+/// What is absent stays as it is.
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VisitChange {
+    /// As for a new visit, or `now`.
+    from: Option<String>,
+    until: Option<String>,
+    around_the_clock: Option<bool>,
+    /// Empty: none.
+    room: Option<String>,
+    /// False: the visitor no longer comes by car.
+    by_car: Option<bool>,
+    car: Option<NewCar>,
+}
+
+/// Moves or extends a visit, or changes its room or car. The visitor gets a message, and a pass goes on working with the new times.
+#[utoipa::path(post, path = "/api/v1/visits/{id}/change", params(("id" = String, Path)), request_body = VisitChange,
+    responses((status = 200, description = "The visit is changed", body = ChangeResponse), (status = 404, description = "No such visit"),
+        (status = 409, description = "The visit is over")))]
+pub async fn change(
+    State(app): State<App>,
+    principal: Principal,
+    Path(id): Path<String>,
+    Json(change): Json<VisitChange>,
+) -> Result<Json<ChangeResponse>, ApiError> {
+    let id = InstanceId::new(id);
+    let visit = rights::permitted(&app, &principal, &id, Rights::changes)?;
+    let now = app.group.now();
+    let terms = {
+        let mesh = app.group.state().read();
+        let before = visit.terms_with(&visit.journey.as_deref().cloned().unwrap_or_default());
+        let rules = hours::time_zone(&mesh, &visit).rules;
+        // A form has minutes, and sends an unchanged time back.
+        let time = |field, text: Option<&str>, before: Timestamp| match text {
+            None => Ok(before),
+            Some("now") => Ok(now),
+            Some(text) => {
+                input::time(field, text, &rules).map(|at| if at.millis() == before.millis() / 60_000 * 60_000 { before } else { at })
+            }
+        };
+        let (from, until) = (time("from", change.from.as_deref(), before.from)?, time("until", change.until.as_deref(), before.until)?);
+        let was_around_the_clock = !before.is_daily && before.until.since(before.from) > 25 * 60 * 60 * 1000;
+        let is_daily = input::check_period(from, until, change.around_the_clock.unwrap_or(was_around_the_clock), &rules, now)?;
+        let room = match change.room.as_deref().filter(|room| Some(*room) != before.room.as_deref()) {
+            Some(room) => input::room(&Reception::of_visit(&mesh, &visit).map(|one| one.rooms(&mesh)).unwrap_or_default(), Some(room))?,
+            None => before.room.clone(),
+        };
+        let terms = Terms { from, until, is_daily, room, ..before };
+        match (change.by_car, change.car) {
+            (Some(false), _) => with_car(terms, None)?,
+            (Some(true), None) if terms.car.is_none() => with_car(terms, Some(&NewCar::default()))?,
+            (_, Some(car)) => with_car(terms, Some(&car))?,
+            (_, None) => terms,
+        }
+    };
+    Ok(Json(proposals::act(&app, &[(id, visit)], VisitAction::Change(terms), principal.actor).await?))
+}

@@ -1,0 +1,84 @@
+//! Visits as a file.
+
+use super::list::{self, VisitQuery};
+use super::rights::Rights;
+use super::rows::VisitRow;
+use crate::api::{ApiError, App, propose_to};
+use crate::auth::Principal;
+use crate::table_export::{Format, push_csv, workbook};
+use axum::extract::{Query, State};
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use spalla_shared::engine::{ClientAuditAction, ClientAuditEntry, Command};
+
+type Column = (&'static str, fn(&VisitRow) -> Option<String>);
+
+const COLUMNS: [Column; 20] = [
+    ("Building", |visit| visit.site.clone()),
+    ("Name", |visit| Some(visit.visitor.name.clone())),
+    ("Company", |visit| visit.visitor.company.clone()),
+    ("E-mail", |visit| visit.visitor.email.clone()),
+    ("Phone", |visit| visit.visitor.phone.clone()),
+    ("Host", |visit| visit.host.as_ref().map(|host| host.name.clone().unwrap_or_else(|| host.id.clone()))),
+    ("Room", |visit| visit.room_title.clone()),
+    ("From", |visit| local(visit, &visit.from)),
+    ("Until", |visit| local(visit, &visit.until)),
+    ("Arrived", |visit| local(visit, &visit.arrived_at)),
+    ("Left", |visit| local(visit, &visit.left_at)),
+    ("Time zone", |visit| Some(visit.time_zone.clone())),
+    ("State", |visit| Some(visit.state.into())),
+    ("Reason", |visit| visit.reason.clone()),
+    ("Kind", |visit| Some(visit.journey.as_ref()?.kind.into())),
+    ("Plate", |visit| visit.visitor.plate.clone()),
+    ("Parking space", |visit| visit.journey.as_ref()?.space.clone()),
+    ("ID checked by", |visit| Some(visit.journey.as_ref()?.id_check.as_ref().filter(|check| check.valid)?.by_name.clone())),
+    ("Agreement", |visit| visit.journey.as_ref()?.signature.as_ref().map(|one| format!("{} {} {}", one.title, one.version, one.hash))),
+    ("Id", |visit| Some(visit.id.clone())),
+];
+
+/// The visits that the list would show, all of them, with times as at their buildings. Recorded in the audit trail.
+#[utoipa::path(get, path = "/api/v1/visits/export", params(VisitQuery),
+    responses((status = 200, description = "A CSV, JSON or XLSX file", content_type = "application/octet-stream", body = Vec<u8>)))]
+pub async fn export(State(app): State<App>, principal: Principal, Query(query): Query<VisitQuery>) -> Result<Response, ApiError> {
+    let format = query.format.as_deref().unwrap_or("csv");
+    let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
+    let rights = Rights::of(&app, &principal);
+    let mut keys = list::select(&app, &rights, &query)?.keys;
+    keys.sort_unstable();
+    let entry = ClientAuditEntry {
+        client: principal.actor,
+        action: ClientAuditAction::AuditExported,
+        first_target: format!("{} visits", keys.len()).into(),
+        count: 1,
+    };
+    let record =
+        Command::AuditClients { node: app.config.node, entries: vec![entry], key: format!("{:032x}", rand::random::<u128>()).into() };
+    propose_to(&app.reachable_group(), record).await?;
+    let ids: Vec<_> = keys.into_iter().map(|(_, id)| id).collect();
+    let file = tokio::task::spawn_blocking(move || write(format, &list::rows_of(&app, &rights, &ids))).await;
+    let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
+    let name = format!("attachment; filename=\"visits.{}\"", format.extension());
+    Ok(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file).into_response())
+}
+
+fn write(format: Format, visits: &[VisitRow]) -> Result<Vec<u8>, String> {
+    let (names, cells) = (COLUMNS.map(|(name, _)| name), |visit| COLUMNS.map(|(_, cell)| cell(visit).unwrap_or_default()));
+    match format {
+        Format::Json => serde_json::to_vec(visits).map_err(|error| error.to_string()),
+        Format::Xlsx => {
+            workbook("Visits", &names, names.len(), &visits.iter().map(cells).collect::<Vec<_>>()).map_err(|error| error.to_string())
+        }
+        Format::Csv => {
+            // Without this mark, Excel misreads every name with an accent.
+            let mut text = String::from('\u{feff}');
+            push_csv(&mut text, &names);
+            visits.iter().for_each(|visit| push_csv(&mut text, &cells(visit)));
+            Ok(text.into_bytes())
+        }
+    }
+}
+
+fn local(visit: &VisitRow, at: &Option<String>) -> Option<String> {
+    let at: jiff::Timestamp = at.as_ref()?.parse().ok()?;
+    Some(at.in_tz(&visit.time_zone).ok()?.strftime("%Y-%m-%d %H:%M").to_string())
+}

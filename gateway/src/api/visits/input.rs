@@ -1,0 +1,269 @@
+//! Checks what people enter about a visit. An error names the field and a stable reason in its `details`, so that a page can show it there.
+
+use crate::api::ApiError;
+use crate::visits::Room;
+use serde::Deserialize;
+use serde_json::json;
+use spalla_shared::engine::State;
+use spalla_shared::engine::state::visit::Visitor;
+use spalla_shared::engine::visit::entry::SERIES_LEN_MAX;
+use spalla_shared::engine::visit::hours::DAYS_MAX;
+use spalla_shared::engine::visit::recognition::name_key;
+use spalla_shared::resource::Person;
+use spalla_shared::time::Timestamp;
+use spalla_shared::time_zone::{TimeZoneRules, WallTime};
+use std::sync::Arc;
+
+/// Names, companies, addresses and reasons, characters.
+pub const TEXT_LEN_MAX: usize = 200;
+const NOTE_LEN_MAX: usize = 2_000;
+/// Extensions of a company's own telephone system are shorter, and receive no messages.
+const PHONE_DIGITS_MIN: usize = 5;
+const DAY_MS: i64 = 24 * 60 * 60 * 1000;
+/// Longer daily hours across midnight are no night shift, but a first and a last day with other hours.
+const NIGHT_MAX_MS: i64 = 16 * 60 * 60 * 1000;
+/// A later start is a mistake in the year.
+const AHEAD_MAX_MS: u64 = 2 * DAYS_MAX * DAY_MS.unsigned_abs();
+pub const TODAY: &str = "today";
+
+#[derive(Clone, Default, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewVisitor {
+    pub name: String,
+    pub company: Option<String>,
+    /// Gets the invitation and the pass.
+    pub email: Option<String>,
+    pub phone: Option<String>,
+}
+
+#[derive(Clone, Copy, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Every {
+    Day,
+    /// Monday to Friday.
+    WorkingDay,
+    Week,
+    TwoWeeks,
+}
+
+#[derive(Clone, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Repeat {
+    pub every: Every,
+    /// `2027-03-31`.
+    pub last_day: String,
+}
+
+pub fn refusal(field: &str, reason: &str, message: impl AsRef<str>) -> ApiError {
+    ApiError::invalid(format!("`{field}`: {}", message.as_ref())).with_details(json!({ "field": field, "reason": reason }))
+}
+
+/// One line without the blanks around it. `None`: it is empty.
+pub fn line(field: &str, text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
+    let text = text.unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
+    bounded(field, &text, TEXT_LEN_MAX)
+}
+
+pub fn note(text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
+    bounded("note", &text.unwrap_or_default().trim().replace("\r\n", "\n").replace('\t', " "), NOTE_LEN_MAX)
+}
+
+fn bounded(field: &str, text: &str, len_max: usize) -> Result<Option<Arc<str>>, ApiError> {
+    if text.chars().count() > len_max {
+        return Err(refusal(field, "too-long", format!("longer than {len_max} characters; shorten it")));
+    }
+    // With the marks that reverse the direction of writing, a name could hide the words around it.
+    if text
+        .chars()
+        .any(|letter| letter.is_control() && letter != '\n' || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
+    {
+        return Err(refusal(field, "control", "contains control characters; type it again"));
+    }
+    Ok((!text.is_empty()).then(|| text.into()))
+}
+
+pub fn name(field: &str, text: &str) -> Result<Arc<str>, ApiError> {
+    let name = line(field, Some(text))?.filter(|name| name.contains(char::is_alphabetic) && !name_key(name).is_empty());
+    name.ok_or_else(|| refusal(field, "name", "enter the name"))
+}
+
+pub fn email(text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
+    let Some(text) = line("email", text)? else { return Ok(None) };
+    // Mail programs copy an address with its name.
+    let address =
+        text.parse::<lettre::message::Mailbox>().ok().map(|mailbox| mailbox.email).filter(|address| address.domain().contains('.'));
+    address.map(|address| Some(address.to_string().into())).ok_or_else(|| refusal("email", "email", "this is not an e-mail address"))
+}
+
+pub fn visitor(new: &NewVisitor) -> Result<Visitor, ApiError> {
+    let name = name("name", &new.name)?;
+    let phone = line("phone", new.phone.as_deref())?;
+    let is_number =
+        |phone: &Arc<str>| phone.chars().filter(char::is_ascii_digit).count() >= PHONE_DIGITS_MIN && !phone.contains(char::is_alphabetic);
+    if !phone.as_ref().is_none_or(is_number) {
+        return Err(refusal("phone", "phone", "this is not a phone number; correct it, or leave it out"));
+    }
+    Ok(Visitor { name, company: line("company", new.company.as_deref())?, email: email(new.email.as_deref())?, phone, plate: None })
+}
+
+/// The active person with this id, address or name, or `Name (id)`. A first or a last name is enough if only one person has it.
+pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Result<Arc<str>, ApiError> {
+    let text = line("host", Some(text))?.unwrap_or_default();
+    let id = text.strip_suffix(')').and_then(|text| text.rsplit_once('(')).map_or(&*text, |(_, id)| id);
+    let (key, people) = (name_key(&text), || mesh.people.values().filter(|person| person.is_active() && is_host(person)));
+    let tests: [&dyn Fn(&Person) -> bool; 3] = [
+        &|person| [Some(&person.id), person.contact.get("email")].into_iter().flatten().any(|own| own.eq_ignore_ascii_case(id)),
+        &|person| !key.is_empty() && name_key(&person.name) == key,
+        &|person| !key.is_empty() && name_key(&person.name).split(' ').any(|word| word == key),
+    ];
+    let found = tests.iter().map(|test| people().filter(|person| test(person)).take(2).collect::<Vec<_>>()).find(|found| !found.is_empty());
+    match found.as_deref() {
+        Some([only]) => Ok(only.id.clone()),
+        Some(_) => Err(refusal("host", "host-ambiguous", format!("several people are called `{text}`; use the full name or the address"))),
+        None => Err(refusal("host", "host", format!("no active person is called `{text}`"))),
+    }
+}
+
+/// The room with this name or title.
+pub fn room(rooms: &[Room], text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
+    let Some(wanted) = line("room", text)?.map(|text| text.to_lowercase()) else { return Ok(None) };
+    let found = rooms
+        .iter()
+        .find(|room| room.name.to_lowercase() == wanted)
+        .or_else(|| rooms.iter().find(|room| room.title.to_lowercase() == wanted));
+    found.map(|room| Some(room.name.as_str().into())).ok_or_else(|| {
+        let known: Vec<&str> = rooms.iter().map(|room| &*room.title).take(20).collect();
+        refusal("room", "unknown-room", format!("this building has no such room for visitors; it has: {}", known.join(", ")))
+    })
+}
+
+/// RFC 3339, or a local time of the building.
+pub fn time(field: &str, text: &str, rules: &TimeZoneRules) -> Result<Timestamp, ApiError> {
+    let at = WallTime::parse(text.trim()).map(|wall| rules.first_instant(wall)).or_else(|| Timestamp::parse_rfc3339(text.trim()));
+    at.ok_or_else(|| refusal(field, "time", "write a time such as 2026-12-24T09:00, which is local to the building, or one with an offset"))
+}
+
+/// Start and end of a local day.
+pub fn day(field: &str, text: &str, rules: &TimeZoneRules, now: Timestamp) -> Result<(Timestamp, Timestamp), ApiError> {
+    let wall = if text == TODAY { Some(rules.to_wall(now)) } else { WallTime::parse(&format!("{text}T00:00")) };
+    let WallTime(wall) = wall.ok_or_else(|| refusal(field, "day", "write a day such as 2026-12-24"))?;
+    let midnight = wall - wall.rem_euclid(DAY_MS);
+    Ok((rules.first_instant(WallTime(midnight)), rules.first_instant(WallTime(midnight + DAY_MS))))
+}
+
+/// Whether the visit is one of several days that pauses in between.
+pub fn check_period(
+    from: Timestamp,
+    until: Timestamp,
+    around_the_clock: bool,
+    rules: &TimeZoneRules,
+    now: Timestamp,
+) -> Result<bool, ApiError> {
+    if until <= from {
+        return Err(refusal("until", "until-before-from", "the end must be later than the start"));
+    }
+    if until <= now {
+        return Err(refusal("until", "until-in-the-past", "this time is over"));
+    }
+    if until.since(from) > DAYS_MAX * DAY_MS.unsigned_abs() {
+        return Err(refusal("until", "until-too-long", format!("a visit can last {DAYS_MAX} days at most")));
+    }
+    if from.since(now) > AHEAD_MAX_MS {
+        return Err(refusal("from", "from-too-late", "this is more than two years ahead; check the year"));
+    }
+    let (first, last) = (rules.to_wall(from).0, rules.to_wall(until).0);
+    if around_the_clock || last - first <= DAY_MS {
+        return Ok(false);
+    }
+    let is_across_midnight = last.rem_euclid(DAY_MS) <= first.rem_euclid(DAY_MS);
+    if is_across_midnight && (last - first - 1).rem_euclid(DAY_MS) >= NIGHT_MAX_MS {
+        let message =
+            "on each day, the visit lasts from the time of its start to the time of its end; correct these, or set `around_the_clock`";
+        return Err(refusal("until", "daily-hours", message));
+    }
+    Ok(true)
+}
+
+/// Start and end of the visits after the first one, at the same local times.
+pub fn repeats(from: Timestamp, until: Timestamp, repeat: &Repeat, rules: &TimeZoneRules) -> Result<Vec<(Timestamp, Timestamp)>, ApiError> {
+    let (_, end) = day("last_day", &repeat.last_day, rules, from)?;
+    let step = DAY_MS
+        * match repeat.every {
+            Every::Day | Every::WorkingDay => 1,
+            Every::Week => 7,
+            Every::TwoWeeks => 14,
+        };
+    let (first, last) = (rules.to_wall(from).0, rules.to_wall(until).0);
+    if last - first > step {
+        return Err(refusal("every", "repeat-overlaps", "one visit would last until after the start of the next"));
+    }
+    let is_meant = |shift: &i64| !matches!(repeat.every, Every::WorkingDay) || WallTime(first + shift).weekday() <= 5;
+    let period = |shift: i64| (rules.first_instant(WallTime(first + shift)), rules.first_instant(WallTime(last + shift)));
+    let periods = (1..).map(|number| number * step).filter(is_meant).map(period).take_while(|(from, _)| *from < end);
+    let periods: Vec<_> = periods.take(SERIES_LEN_MAX).collect();
+    match periods.len() {
+        0 => Err(refusal("last_day", "repeat-none", "the visit would not take place again until this day")),
+        SERIES_LEN_MAX => Err(refusal("last_day", "repeat-too-many", format!("an invitation can have {SERIES_LEN_MAX} visits at most"))),
+        _ => Ok(periods),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_shared::id::GroupId;
+
+    fn london() -> TimeZoneRules {
+        spalla_shared::time_zone::resolve("Europe/London", at("2027-01-01T00:00:00Z")).unwrap()
+    }
+
+    fn at(text: &str) -> Timestamp {
+        Timestamp::parse_rfc3339(text).unwrap()
+    }
+
+    #[test]
+    fn a_series_keeps_its_local_time_when_clocks_change() {
+        let series = |every, last_day: &str| {
+            let repeat = Repeat { every, last_day: last_day.into() };
+            let periods = repeats(at("2027-03-26T10:00:00Z"), at("2027-03-26T11:00:00Z"), &repeat, &london());
+            periods.map(|periods| periods.iter().map(|(from, _)| from.to_rfc3339()[5..16].to_owned()).collect::<Vec<_>>()).ok()
+        };
+        assert_eq!(series(Every::Week, "2027-04-09").unwrap(), ["04-02T09:00", "04-09T09:00"]);
+        assert_eq!(series(Every::WorkingDay, "2027-03-30").unwrap(), ["03-29T09:00", "03-30T09:00"]);
+        assert_eq!(series(Every::Day, "2027-03-28").unwrap(), ["03-27T10:00", "03-28T09:00"]);
+        for wrong in ["2027-04-01", "2026-01-01", "2040-01-01", "soon"] {
+            assert_eq!(series(Every::Week, wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_visit_of_several_days_pauses_unless_it_is_around_the_clock() {
+        let check = |from: &str, until: &str, around| {
+            let [from, until] = [from, until].map(|text| time("from", &format!("2027-01-{text}"), &london()).unwrap());
+            check_period(from, until, around, &london(), at("2027-01-02T00:00:00Z")).ok()
+        };
+        assert_eq!(check("04T10:00", "04T17:00", false), Some(false));
+        assert_eq!(check("04T10:00", "06T17:00", false), Some(true));
+        assert_eq!(check("04T22:00", "07T06:00", false), Some(true), "night shifts");
+        assert_eq!(check("04T14:00", "06T12:00", false), None, "nobody means 22 hours each day");
+        assert_eq!(check("04T10:00", "06T10:00", false), None);
+        assert_eq!(check("04T14:00", "06T12:00", true), Some(false));
+        assert_eq!(check("01T10:00", "01T17:00", false), None, "over");
+    }
+
+    #[test]
+    fn a_host_is_found_as_people_write_the_name_and_never_guessed() {
+        let mut mesh = State::new(GroupId::mesh());
+        for (id, name, active) in [("am", "Anna Müller", true), ("ab@example.com", "Anna Berg", true), ("tom", "Tom Gone", false)] {
+            mesh.people.insert(id.into(), Person { id: id.into(), name: name.into(), active: Some(active), ..Person::default() });
+        }
+        let found = |text| host(&mesh, text, |_| true).ok();
+        for text in ["am", " anna  mueller ", "Müller", "Müller, Anna", "Anna Müller (am)"] {
+            assert_eq!(found(text).as_deref(), Some("am"), "{text}");
+        }
+        assert_eq!(found("AB@example.com").as_deref(), Some("ab@example.com"));
+        for text in ["Anna", "Tom Gone", "tom", "", "!", "Ann"] {
+            assert_eq!(found(text), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,247 @@
+//! The list of visits, and one visit with its steps.
+
+use super::input;
+use super::rights::{self, Rights};
+use super::rows::{self, StepRow, VisitRow, recipient_name};
+use crate::api::pagination::{self, Page, TimeKey};
+use crate::api::{ApiError, App};
+use crate::auth::Principal;
+use crate::visits::parse_code;
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use serde::{Deserialize, Serialize};
+use spalla_consensus::Freshness;
+use spalla_shared::engine::state::visit::{Visit, VisitState};
+use spalla_shared::engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::engine::{self, local_time, work_item};
+use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::time::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+const OVERSTAYED: &str = "overstayed";
+
+/// Selects visits. All given conditions must hold.
+#[derive(Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct VisitQuery {
+    site: Option<String>,
+    /// States, separated by commas: expected, waiting, inside, away, gone, refused, cancelled, missed. `overstayed`: inside for longer than
+    /// booked.
+    state: Option<String>,
+    /// Part of the name, company or number plate of the visitor, of the host or of the room; or the code of an invitation.
+    search: Option<String>,
+    /// Visits on this day at their building: `2026-12-24`, or `today`, which includes everybody who is there.
+    day: Option<String>,
+    /// With `day`: the last day of a period.
+    last_day: Option<String>,
+    /// Only those of which the caller is the host.
+    #[serde(default)]
+    mine: bool,
+    /// `journey.visitor_id`: the visits of one visitor.
+    visitor: Option<String>,
+    /// Default 100, at most 1,000.
+    limit: Option<usize>,
+    /// `next` of the previous page.
+    after: Option<String>,
+    /// For an export: `csv` (default), `json` or `xlsx`.
+    pub(super) format: Option<String>,
+}
+
+/// Visits in the order of their booked start. `totals`: the number of visits in each state, and `overstayed`. A host without the permission
+/// `view` gets their own visits. A visit is removed when the retention period of the organisation is over.
+#[utoipa::path(get, path = "/api/v1/visits", params(VisitQuery), responses((status = 200, description = "Visits", body = Page<VisitRow>)))]
+pub async fn list(State(app): State<App>, principal: Principal, Query(query): Query<VisitQuery>) -> Result<Json<Page<VisitRow>>, ApiError> {
+    let rights = Rights::of(&app, &principal);
+    let Selection { keys, totals } = select(&app, &rights, &query)?;
+    let total = keys.len();
+    let (ids, next) = pagination::cut(keys, query.after.as_deref(), pagination::limit(query.limit))?;
+    Ok(Json(Page { totals: Some(totals), ..Page::new(&app, rows_of(&app, &rights, &ids), total, next) }))
+}
+
+pub(super) struct Selection {
+    pub keys: Vec<(TimeKey, InstanceId)>,
+    totals: BTreeMap<&'static str, usize>,
+}
+
+pub(super) fn select(app: &App, rights: &Rights, query: &VisitQuery) -> Result<Selection, ApiError> {
+    let states = query.state.as_deref().map(parse_states).transpose()?;
+    let now = app.group.now();
+    let filter = Filter::new(&app.group.state().read(), query, now)?;
+    let found = app.visits().select(|id, visit| {
+        let is_selected = rights.sees(visit) && (!query.mine || rights.is_host(visit)) && filter.matches(visit);
+        is_selected.then(|| (visit.from.unwrap_or(visit.created_at), id.clone(), visit.state, visit.is_overstayed(now)))
+    });
+    let mut totals: BTreeMap<&'static str, usize> = VisitState::ALL.map(VisitState::as_str).into_iter().map(|state| (state, 0)).collect();
+    totals.insert(OVERSTAYED, 0);
+    let mut keys = Vec::new();
+    for (at, id, state, is_overstayed) in found {
+        *totals.entry(state.as_str()).or_default() += 1;
+        *totals.entry(OVERSTAYED).or_default() += usize::from(is_overstayed);
+        if states.as_ref().is_none_or(|states| states.contains(state.as_str()) || is_overstayed && states.contains(OVERSTAYED)) {
+            keys.push((TimeKey { at, id: id.to_string() }, id));
+        }
+    }
+    Ok(Selection { keys, totals })
+}
+
+pub(super) fn rows_of(app: &App, rights: &Rights, ids: &[InstanceId]) -> Vec<VisitRow> {
+    let (register, now) = (app.visits(), app.group.now());
+    let row = |id| register.find(id).map(|visit| rows::row(&app.group.state().read(), rights, id, &visit, now));
+    ids.iter().filter_map(row).collect()
+}
+
+/// The conditions of a query, with all that they need from the mesh group.
+struct Filter<'a> {
+    query: &'a VisitQuery,
+    /// In lower case.
+    search: Option<String>,
+    code: Option<String>,
+    /// The people whose names contain `search`.
+    hosts: BTreeSet<Arc<str>>,
+    /// Start and end of the days at each building; `None` is for visits at no known one.
+    days: BTreeMap<Option<SiteId>, (Timestamp, Timestamp)>,
+}
+
+impl<'a> Filter<'a> {
+    fn new(mesh: &engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
+        let search = query.search.as_deref().map(|search| search.trim().to_lowercase()).filter(|search| !search.is_empty());
+        let named = search.iter().flat_map(|search| mesh.people.values().filter(move |person| person.name.to_lowercase().contains(search)));
+        let hosts = named.map(|person| person.id.clone()).collect();
+        let mut days = BTreeMap::new();
+        if let Some(day) = &query.day {
+            let of_sites = mesh.sites.values().map(|site| (Some(SiteId::new(&site.name)), site.rules.clone()));
+            for (site, rules) in of_sites.chain([(None, local_time::of_flow(mesh, None).rules)]) {
+                let (start, _) = input::day("day", day, &rules, now)?;
+                let (_, end) = input::day("last_day", query.last_day.as_ref().unwrap_or(day), &rules, now)?;
+                if end <= start {
+                    return Err(input::refusal("last_day", "last-day-before-first", "`last_day` is before `day`"));
+                }
+                days.insert(site, (start, end));
+            }
+        }
+        Ok(Self { query, code: search.as_deref().and_then(parse_code), search, hosts, days })
+    }
+
+    fn matches(&self, visit: &Visit) -> bool {
+        let Self { query, .. } = self;
+        let visitor_id = visit.journey.as_ref().map(|journey| &*journey.visitor_id);
+        let is_on_days = self.days.get(&visit.site).or_else(|| self.days.get(&None)).is_none_or(|(start, end)| {
+            let from = visit.from.unwrap_or(visit.created_at);
+            let is_booked = from < *end && visit.until.unwrap_or(from) > *start;
+            let has_come = visit.arrived_at.is_some_and(|at| (*start..*end).contains(&at));
+            is_booked || has_come || visit.state.is_present() && query.day.as_deref() == Some(input::TODAY)
+        });
+        query.site.as_deref().is_none_or(|site| visit.site.as_ref().is_some_and(|own| own.as_str() == site))
+            && query.visitor.as_deref().is_none_or(|visitor| visitor_id == Some(visitor))
+            && is_on_days
+            && self.search.as_deref().is_none_or(|search| self.is_found(visit, search))
+    }
+
+    fn is_found(&self, visit: &Visit, search: &str) -> bool {
+        let texts = [Some(&visit.visitor.name), visit.visitor.company.as_ref(), visit.host.as_ref(), visit.room.as_ref()];
+        // People write number plates with and without spaces.
+        let compact = |text: &str| text.to_lowercase().replace([' ', '-'], "");
+        texts.into_iter().flatten().any(|text| text.to_lowercase().contains(search))
+            || visit.host.as_ref().is_some_and(|host| self.hosts.contains(host))
+            || visit.visitor.plate.as_ref().is_some_and(|plate| compact(plate).contains(&compact(search)))
+            || self.code.is_some() && visit.journey.as_ref().is_some_and(|journey| journey.code.as_deref() == self.code.as_deref())
+    }
+}
+
+fn parse_states(text: &str) -> Result<BTreeSet<&str>, ApiError> {
+    let states: BTreeSet<&str> = text.split(',').map(str::trim).filter(|state| !state.is_empty()).collect();
+    match states.iter().find(|state| **state != OVERSTAYED && VisitState::parse(state).is_none()) {
+        Some(unknown) => {
+            let known = VisitState::ALL.map(VisitState::as_str).join(", ");
+            Err(ApiError::invalid(format!("invalid `state` `{unknown}`; use {known} or {OVERSTAYED}, separated by commas")))
+        }
+        None => Ok(states),
+    }
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct VisitResponse {
+    data: VisitRow,
+    /// Oldest first.
+    steps: Vec<StepRow>,
+    /// What its flow waits for. A host gets only their own.
+    questions: Vec<Question>,
+    /// Its flow has stopped with an error, and waits for an operator.
+    has_incident: bool,
+    /// Number of other visits of this visitor that the caller can see.
+    other_visits: usize,
+    /// This gateway has no contact with the building, so the visit may be outdated.
+    is_cut_off: bool,
+    /// The caller can change, cancel and check out; and check in.
+    may_change: bool,
+    may_receive: bool,
+    #[schema(value_type = Object)]
+    freshness: Freshness,
+}
+
+/// An open work item of a visit.
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct Question {
+    id: String,
+    title: String,
+    to_name: String,
+    /// Empty for a task.
+    choices: Vec<String>,
+    /// It has data that only its own page shows.
+    has_details: bool,
+    /// The caller can answer it.
+    is_mine: bool,
+    /// No active person can answer it.
+    is_unassigned: bool,
+}
+
+/// One visit.
+#[utoipa::path(get, path = "/api/v1/visits/{id}", params(("id" = String, Path)),
+    responses((status = 200, description = "The visit", body = VisitResponse), (status = 404, description = "No such visit")))]
+pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<VisitResponse>, ApiError> {
+    let (id, rights, register) = (InstanceId::new(id), Rights::of(&app, &principal), app.visits());
+    let visit = rights::visible(&app, &rights, &id)?;
+    let instance = visit.journey.as_ref().map_or(Some(&id), |journey| journey.instance.as_ref());
+    let (mut items, mut has_incident) = (Vec::<WorkItem>::new(), false);
+    for group in app.local_groups() {
+        let state = group.state().read();
+        let Some(running) = instance.and_then(|instance| state.instances.get(instance)) else { continue };
+        has_incident = running.incident.is_some();
+        items.extend(state.work_items.values().filter(|item| item.owner.instance() == instance).cloned());
+    }
+    let visitor_id = |visit: &Visit| visit.journey.as_ref().map(|journey| journey.visitor_id.clone());
+    let own_id = visitor_id(&visit);
+    let others =
+        register.select(|other, of| (own_id.is_some() && *other != id && visitor_id(of) == own_id && rights.sees(of)).then_some(()));
+    let (now, is_cut_off, freshness) = (app.group.now(), register.is_cut_off(visit.site.as_ref()), app.group.freshness());
+    let mesh = app.group.state().read();
+    let questions = items.iter().map(|item| question(&mesh, &principal, item));
+    Ok(Json(VisitResponse {
+        data: rows::row(&mesh, &rights, &id, &visit, now),
+        steps: rows::steps(&mesh, &rights, &visit),
+        questions: questions.filter(|question| question.is_mine || rights.is_staff(&visit)).collect(),
+        has_incident,
+        other_visits: others.len(),
+        is_cut_off,
+        may_change: rights.changes(&visit),
+        may_receive: rights.receives(&visit),
+        freshness,
+    }))
+}
+
+fn question(mesh: &engine::State, principal: &Principal, item: &WorkItem) -> Question {
+    let (title, choices) = match &item.kind {
+        WorkItemKind::Approval { question, choices, .. } => (question, choices.iter().map(ToString::to_string).collect()),
+        WorkItemKind::Task { title, .. } => (title, Vec::new()),
+    };
+    Question {
+        id: item.id.to_string(),
+        title: title.to_string(),
+        to_name: recipient_name(mesh, &item.to),
+        choices,
+        has_details: item.data.get("watchList").is_some(),
+        is_mine: principal.person().is_some_and(|person| work_item::is_assigned(mesh, item, person)),
+        is_unassigned: !mesh.people.values().any(|person| person.is_active() && work_item::is_assigned(mesh, item, &person.id)),
+    }
+}

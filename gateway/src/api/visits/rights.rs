@@ -1,0 +1,93 @@
+//! Who sees and changes which visit. Reception has all visits of its buildings, a host only their own.
+
+use crate::api::{ApiError, App};
+use crate::auth::Principal;
+use crate::visits::Register;
+use spalla_shared::engine::state::visit::Visit;
+use spalla_shared::id::InstanceId;
+use spalla_shared::permission::{Place, Sites};
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+pub struct Rights {
+    person: Option<Arc<str>>,
+    view: Sites,
+    start: Sites,
+    invite: Sites,
+    watch_list: Sites,
+}
+
+impl App {
+    pub(in crate::api) fn visits(&self) -> Register {
+        Register::new(self.group.clone(), self.local_groups(), &self.config.site)
+    }
+}
+
+impl Rights {
+    pub fn of(app: &App, principal: &Principal) -> Self {
+        let state = app.group.state().read();
+        let [view, start, invite, watch_list] =
+            [Verb::View, Verb::Start, Verb::Invite, Verb::Watchlist].map(|verb| principal.sites(&state, verb));
+        Self { person: principal.person().cloned(), view, start, invite, watch_list }
+    }
+
+    /// Of somebody who only answers a question about a visit.
+    pub fn none() -> Self {
+        let none = || Sites::Some(BTreeSet::new());
+        Self { person: None, view: none(), start: none(), invite: none(), watch_list: none() }
+    }
+
+    pub fn is_host(&self, visit: &Visit) -> bool {
+        self.person.is_some() && visit.host == self.person
+    }
+
+    fn hosts(&self, visit: &Visit) -> bool {
+        self.is_host(visit) && self.invite.contains(visit.site.as_ref())
+    }
+
+    pub fn sees(&self, visit: &Visit) -> bool {
+        self.is_staff(visit) || self.hosts(visit)
+    }
+
+    /// Sees the visit whoever its host is.
+    pub fn is_staff(&self, visit: &Visit) -> bool {
+        self.view.contains(visit.site.as_ref())
+    }
+
+    /// Also sees how the visitor can be reached.
+    pub fn changes(&self, visit: &Visit) -> bool {
+        self.receives(visit) || self.hosts(visit)
+    }
+
+    /// Checks the visitor in, and their documents.
+    pub fn receives(&self, visit: &Visit) -> bool {
+        self.is_staff(visit) && self.start.contains(visit.site.as_ref())
+    }
+
+    pub fn sees_screening(&self, visit: &Visit) -> bool {
+        self.watch_list.contains(visit.site.as_ref())
+    }
+}
+
+/// The visit, if the caller sees it.
+pub fn visible(app: &App, rights: &Rights, id: &InstanceId) -> Result<Visit, ApiError> {
+    let found = app.visits().find(id).filter(|visit| rights.sees(visit));
+    found.ok_or_else(|| ApiError::not_found(format!("visit `{id}` does not exist, or it is no longer kept")))
+}
+
+/// The visit, if `may` holds for the caller.
+pub fn permitted(app: &App, principal: &Principal, id: &InstanceId, may: fn(&Rights, &Visit) -> bool) -> Result<Visit, ApiError> {
+    let rights = Rights::of(app, principal);
+    let visit = visible(app, &rights, id)?;
+    if !may(&rights, &visit) {
+        for verb in [Verb::Start, Verb::View] {
+            principal.require(app, verb, &place(&visit))?;
+        }
+    }
+    Ok(visit)
+}
+
+pub fn place(visit: &Visit) -> Place {
+    visit.site.clone().map_or(Place::Everywhere, Place::Site)
+}

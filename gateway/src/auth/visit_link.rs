@@ -1,0 +1,53 @@
+//! Links with which a visitor sees their own visit without a login. Every gateway accepts them, as long as the visit is kept.
+
+use super::signed_claims::{self, Purpose};
+use base64::Engine;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use coset::cwt::{ClaimsSetBuilder, Timestamp as Seconds};
+use ed25519_dalek::SigningKey;
+use spalla_shared::engine::State;
+use spalla_shared::id::InstanceId;
+use spalla_shared::time::Timestamp;
+
+/// Longest token, characters.
+const TOKEN_LEN_MAX: usize = 1_024;
+/// The subject of a link that shows the pass and the code.
+const WITH_PASS: &str = "p";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VisitLink {
+    pub visit: InstanceId,
+    /// False for somebody who has only typed the name of an invited visitor.
+    pub shows_pass: bool,
+    /// For the tablet, whose next user must not go back to it.
+    pub until: Option<Timestamp>,
+}
+
+impl VisitLink {
+    /// For the visitor's own address or phone.
+    pub fn lasting(visit: &InstanceId) -> Self {
+        Self { visit: visit.clone(), shows_pass: true, until: None }
+    }
+
+    /// `None` if the claims cannot be encoded.
+    pub fn token(&self, key: &SigningKey) -> Option<String> {
+        let mut claims = ClaimsSetBuilder::new().cwt_id(self.visit.as_str().as_bytes().to_vec()).build();
+        claims.subject = self.shows_pass.then(|| WITH_PASS.into());
+        claims.expiration_time = self.until.map(|until| Seconds::WholeSeconds(until.millis() / 1_000));
+        Some(BASE64_URL_SAFE_NO_PAD.encode(signed_claims::sign(claims, Purpose::Visit, key)?))
+    }
+
+    /// The content of a token that a gateway of this mesh signed, and that has not expired. `state`: of the mesh group.
+    pub fn verify(token: &str, state: &State, now: Timestamp) -> Option<Self> {
+        let bytes = BASE64_URL_SAFE_NO_PAD.decode(Some(token).filter(|token| token.len() <= TOKEN_LEN_MAX)?).ok()?;
+        let claims =
+            signed_claims::verify(&bytes, Purpose::Visit, |key_id| signed_claims::public_keys(state, Purpose::Visit, key_id)).ok()?;
+        let until = match claims.expiration_time {
+            None => None,
+            Some(Seconds::WholeSeconds(seconds)) => Some(Timestamp(seconds.checked_mul(1_000)?)),
+            Some(Seconds::FractionalSeconds(_)) => return None,
+        };
+        let visit = InstanceId::new(std::str::from_utf8(claims.cwt_id.as_deref()?).ok()?);
+        until.is_none_or(|until| now < until).then_some(Self { visit, shows_pass: claims.subject.as_deref() == Some(WITH_PASS), until })
+    }
+}

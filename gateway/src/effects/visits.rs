@@ -1,0 +1,240 @@
+//! The effects of visits: the comparison with the watch list, and messages. A message is written when it is sent, from the visit as it is then.
+//! It goes by e-mail, otherwise to the webhook of the operator.
+
+use super::context::ExecutorContext;
+use super::mail::{self, Attachment, Letter, Mailer};
+use super::{done, failed};
+use crate::auth::credential_token::{self, Content};
+use crate::auth::visit_link::VisitLink;
+use crate::auth::work_item_link::WorkItemLink;
+use crate::ui::visit_mail::{self, Draft};
+use crate::visits::{GuestView, Method, Reception, calendar_file, matching_entries};
+use lettre::Address;
+use serde_json::json;
+use spalla_consensus::GroupRef;
+use spalla_shared::engine::state::journey::StepKind;
+use spalla_shared::engine::state::visit::Visit;
+use spalla_shared::engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::engine::{Effect, Outcome, Problem};
+use spalla_shared::id::InstanceId;
+use spalla_shared::outside_text::{Texts, unmark};
+use spalla_shared::value::Value;
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// People with one role who get a message.
+const RECIPIENTS_MAX: usize = 200;
+
+/// Returns `{entries}`.
+pub fn screen(context: &ExecutorContext, id: &InstanceId) -> Outcome {
+    let Some(visit) = context.group.state().read().visits.get(id).cloned() else { return failed(not_found(id)) };
+    let mut entries = matching_entries(&mesh(context).state().read(), &visit.visitor);
+    entries.retain(|entry| visit.journey.as_ref().is_none_or(|journey| !journey.cleared.contains(entry)));
+    done([("entries", Value::array(entries.into_iter().map(Value::String).collect()))])
+}
+
+/// Returns `{delivered, via}`, and the `reason` if there is no way to deliver it. `to`: `None` for the visitor.
+pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, about: &str, to: Option<&str>, until: Instant) -> Outcome {
+    let Some(visit) = context.group.state().read().visits.get(id).cloned() else { return failed(not_found(id)) };
+    let message = Message::new(context, id, &visit, about);
+    let recipients = match to {
+        Some(to) => message.to_staff(effect, to),
+        None => message.to_visitor().into_iter().collect(),
+    };
+    let mailer = mail::mailer(context);
+    let (mut via, mut problem) = (None, None);
+    for (number, recipient) in recipients.iter().enumerate() {
+        let key = format!("{}.{number}", effect.key);
+        let result = match mailer.as_ref().zip(recipient.address.clone()) {
+            Some((mailer, address)) => mailer.send_letter(&key, address, &message.letter(recipient, mailer), until).await.map(|_| "mail"),
+            None if context.options.webhook.is_some() => message.post(&key, recipient, until).await.map(|()| "webhook"),
+            None => continue,
+        };
+        match result {
+            Ok(way) => via = Some(way),
+            Err(failure) => problem = Some(failure),
+        }
+    }
+    match (via, problem) {
+        (Some(via), _) => done([("delivered", Value::Bool(true)), ("via", Value::from(via))]),
+        (None, Some(problem)) => failed(problem),
+        (None, None) => {
+            let reason = match () {
+                () if recipients.is_empty() => "no-recipient",
+                () if recipients.iter().all(|recipient| recipient.address.is_none()) => "no-address",
+                () => "no-mail-server",
+            };
+            done([("delivered", Value::Bool(false)), ("reason", Value::from(reason))])
+        }
+    }
+}
+
+struct Message<'a> {
+    context: &'a ExecutorContext,
+    id: &'a InstanceId,
+    visit: &'a Visit,
+    about: &'a str,
+    view: GuestView,
+    language: String,
+    /// Of the pages: those of the building, which work while it is cut off, if this gateway knows them.
+    base_url: String,
+    /// The visits of the series that this message is about; else only this one.
+    series: Vec<(InstanceId, Visit)>,
+}
+
+struct Recipient {
+    /// For the webhook: `user:ID`, a phone number or an address.
+    name: String,
+    address: Option<Address>,
+    link: Option<String>,
+    /// The title of the work item that the link leads to.
+    question: Option<Arc<str>>,
+}
+
+impl<'a> Message<'a> {
+    fn new(context: &'a ExecutorContext, id: &'a InstanceId, visit: &'a Visit, about: &'a str) -> Self {
+        let series = series(context, id, visit, about);
+        let (options, now) = (&context.options, context.group.now());
+        let mesh = mesh(context).state().read();
+        let pass = visit.pass_credential().filter(|pass| about == "pass" && pass.revoked_at.is_none());
+        let token = pass.and_then(|pass| credential_token::sign(&Content::of(&pass, &options.issuer), &options.signing_key.current()).ok());
+        let is_elsewhere = mesh.nodes.get(&options.node).is_some_and(|own| Some(&own.site) != visit.site.as_ref());
+        let of_building =
+            mesh.nodes.values().filter(|node| is_elsewhere && Some(&node.site) == visit.site.as_ref()).find_map(|node| node.api.as_ref());
+        Self {
+            context,
+            id,
+            visit,
+            about,
+            view: GuestView::new(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token),
+            language: Reception::of_visit(&mesh, visit).map_or_else(|| "en".into(), |reception| reception.language().into()),
+            base_url: of_building.map_or_else(|| options.public_url.clone(), ToString::to_string),
+            series,
+        }
+    }
+
+    fn to_visitor(&self) -> Option<Recipient> {
+        let visitor = &self.visit.visitor;
+        let first = self.series.first().map_or(self.id, |(id, _)| id);
+        let token = VisitLink::lasting(first).token(&self.context.options.signing_key.current()).filter(|_| self.about != "cancellation");
+        Some(Recipient {
+            name: visitor.phone.as_ref().or(visitor.email.as_ref())?.to_string(),
+            address: visitor.email.as_ref().and_then(|email| email.parse().ok()),
+            link: token.map(|token| format!("{}/guest/{token}", self.base_url)),
+            question: None,
+        })
+    }
+
+    /// Each person gets a link of their own to the newest question of the flow for `to`.
+    fn to_staff(&self, effect: &Effect, to: &str) -> Vec<Recipient> {
+        let item = {
+            let state = self.context.group.state().read();
+            let asked = state.work_items.values().filter(|item| item.owner.instance() == effect.owner.instance() && *item.to == *to);
+            asked.filter(|_| self.about == "question").max_by_key(|item| item.created_at).cloned()
+        };
+        let mesh = mesh(self.context).state().read();
+        let is_meant = |id: &str, roles: &[Arc<str>]| match to.split_once(':') {
+            Some(("user", person)) => id == person,
+            Some(("role", role)) => roles.iter().any(|own| **own == *role),
+            _ => false,
+        };
+        let recipient = |person: &Arc<str>| {
+            let link = |item: &WorkItem| {
+                WorkItemLink { work_item: item.id.clone(), person: person.clone() }.path(&self.context.options.signing_key.current())
+            };
+            let path = item.as_ref().map_or_else(|| Some(format!("/visits/{}", self.id)), link);
+            let question = item.as_ref().map(|item| match &item.kind {
+                WorkItemKind::Approval { question: title, .. } | WorkItemKind::Task { title, .. } => title.clone(),
+            });
+            let name = format!("user:{person}");
+            Recipient {
+                address: mail::recipients(&mesh, &name).pop(),
+                name,
+                link: path.map(|path| format!("{}{path}", self.base_url)),
+                question,
+            }
+        };
+        let people = mesh.people.values().filter(|person| person.is_active() && is_meant(&person.id, &person.roles));
+        people.take(RECIPIENTS_MAX).map(|person| recipient(&person.id)).collect()
+    }
+
+    fn draft(&self, recipient: &Recipient) -> visit_mail::Mail {
+        let dates = self.series.iter().filter(|_| self.series.len() > 1).filter_map(|(_, visit)| visit.from.map(|from| from.to_rfc3339()));
+        visit_mail::write(&Draft {
+            language: &self.language,
+            about: self.about,
+            visit: &json!(self.view),
+            dates: &dates.collect::<Vec<_>>(),
+            link: recipient.link.as_deref(),
+            question: recipient.question.as_deref(),
+        })
+    }
+
+    fn letter(&self, recipient: &Recipient, mailer: &Mailer) -> Letter {
+        let mail = self.draft(recipient);
+        let method = match self.about {
+            "cancellation" => Some(Method::Cancel),
+            "invitation" | "change" => Some(if self.series.len() > 1 { Method::Publish } else { Method::Request }),
+            _ => None,
+        };
+        let calendar = method.map(|method| {
+            let texts = (&*mail.calendar_summary, &*mail.calendar_description);
+            let organizer = mailer.from().map(|from| from.email.to_string()).unwrap_or_default();
+            let file = calendar_file(method, &self.series, texts, &self.view.building, &organizer);
+            let media_type = format!("text/calendar; method={}; charset=utf-8", method.as_str());
+            Attachment { name: "visit.ics".into(), media_type, bytes: file.into_bytes() }
+        });
+        let picture = mail.picture.map(|bytes| Attachment { name: visit_mail::PICTURE.into(), media_type: "image/png".into(), bytes });
+        let (images, attachments) = (picture.into_iter().collect(), calendar.into_iter().collect());
+        Letter { subject: mail.subject, text: mail.text, html: Some(mail.html), images, attachments }
+    }
+
+    async fn post(&self, key: &str, recipient: &Recipient, until: Instant) -> Result<(), Problem> {
+        let (mail, view) = (self.draft(recipient), &self.view);
+        let template = match self.about {
+            "pass" => "visit-ready".to_owned(),
+            "question" => "visitor-waiting".to_owned(),
+            about => format!("visit-{about}"),
+        };
+        let reference = self.visit.journey.as_ref().and_then(|journey| journey.reference.as_deref()).unwrap_or(self.id.as_str());
+        let mut data =
+            json!({ "visit": reference, "visitor": view.name, "subject": mail.subject, "text": mail.text, "link": recipient.link });
+        if let Some(token) = view.pass.as_ref().and_then(|pass| pass.token.as_ref()) {
+            (data["qr"], data["credentialId"]) = (json!(token), json!(self.visit.credential));
+            (data["spot"], data["room"]) = (json!(view.space), json!(self.visit.room));
+        }
+        let (http, webhook) = (&self.context.deps.http, self.context.options.webhook.as_ref());
+        let mut data = Value::from(&data);
+        data.edit_texts(&unmark);
+        match http.notify(webhook, key, &recipient.name, &template, &data, until).await {
+            Outcome::Failed { problem } => Err(problem),
+            Outcome::Done { .. } | Outcome::Unknown { .. } => Ok(()),
+        }
+    }
+}
+
+/// The visits that were invited or cancelled together with this one, by their start.
+fn series(context: &ExecutorContext, id: &InstanceId, visit: &Visit, about: &str) -> Vec<(InstanceId, Visit)> {
+    let kind = if about == "cancellation" { StepKind::Cancelled } else { StepKind::Invited };
+    let key = |visit: &Visit| {
+        let journey = visit.journey.as_ref()?;
+        let last = journey.steps.iter().rfind(|step| step.kind == kind || step.kind == StepKind::Reminded);
+        Some((journey.series.clone()?, last.filter(|step| step.kind == kind)?.at))
+    };
+    let Some(own) = key(visit).filter(|_| matches!(about, "invitation" | "cancellation")) else { return vec![(id.clone(), visit.clone())] };
+    let state = context.group.state().read();
+    let is_meant = |other: &Visit| key(other).as_ref() == Some(&own) && (kind == StepKind::Cancelled || !other.state.has_ended());
+    let mut visits: Vec<_> =
+        state.visits.iter().filter(|(_, other)| is_meant(other)).map(|(id, visit)| (id.clone(), visit.clone())).collect();
+    visits.sort_by_key(|(_, visit)| visit.from);
+    visits
+}
+
+/// The mesh group, which has the people, the settings and the watch list.
+fn mesh(context: &ExecutorContext) -> &GroupRef {
+    context.other_group.as_ref().filter(|_| context.group.id().site().is_some()).unwrap_or(&context.group)
+}
+
+fn not_found(id: &InstanceId) -> Problem {
+    Problem::spalla("not-found", 404, format!("there is no visit `{id}`"))
+}

@@ -1,0 +1,129 @@
+//! How a building receives visitors: its flows with the tag `form: visit`, and those of their settings that pages and messages depend on.
+
+use serde::Serialize;
+use spalla_shared::engine::State;
+use spalla_shared::engine::state::journey::{Journey, VisitKind};
+use spalla_shared::engine::state::visit::Visit;
+use spalla_shared::engine::visit::register::agreement_hash;
+use spalla_shared::flow::plan::{Call, Plan, TaskKind};
+use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// Areas with this beginning are the rooms of a building that has not chosen any.
+const ROOM_PREFIX: &str = "room/";
+
+pub struct Reception {
+    pub plan: Arc<Plan>,
+    site: SiteId,
+    settings: Value,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, utoipa::ToSchema)]
+pub struct Room {
+    /// The value of `room` in a visit.
+    pub name: String,
+    pub title: String,
+}
+
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct AgreementText {
+    pub title: String,
+    pub version: String,
+    pub text: String,
+    /// SHA-256 of the text.
+    pub hash: String,
+}
+
+impl Reception {
+    /// The flows that take visits at this building. The first one is the default: one that names the building, if there is one.
+    pub fn all_at(mesh: &State, site: &SiteId) -> Vec<Self> {
+        let flows = mesh.flows_with_form("visit");
+        let current = flows.iter().filter(|key| mesh.current_flows.contains(*key) && mesh.is_switched_on(key, Some(site)));
+        let plans = current.filter_map(|key| mesh.plans.get(key)).filter(|plan| plan.runs_at(site));
+        let mut all: Vec<Self> = plans.map(|plan| Self::new(mesh, plan, site)).collect();
+        all.sort_by_key(|reception| reception.plan.sites.is_empty());
+        all
+    }
+
+    /// That of a visit with a journey.
+    pub fn of_visit(mesh: &State, visit: &Visit) -> Option<Self> {
+        let (namespace, name) = visit.journey.as_ref()?.flow.split_once('/')?;
+        let is_named = |plan: &&Arc<Plan>| &*plan.key.namespace == namespace && &*plan.key.name == name;
+        let plan = mesh.plans.values().filter(is_named).max_by_key(|plan| mesh.current_flows.contains(&plan.key))?;
+        Some(Self::new(mesh, plan, visit.site.as_ref()?))
+    }
+
+    fn new(mesh: &State, plan: &Arc<Plan>, site: &SiteId) -> Self {
+        Self { plan: plan.clone(), site: site.clone(), settings: mesh.flow_settings(&plan.key, Some(site)) }
+    }
+
+    /// `namespace/name`.
+    pub fn flow(&self) -> String {
+        format!("{}/{}", self.plan.key.namespace, self.plan.key.name)
+    }
+
+    /// Whether the register manages its visits. Otherwise the flow gets a visit as its input, and keeps it by itself.
+    pub fn has_journeys(&self) -> bool {
+        self.plan
+            .tasks
+            .iter()
+            .any(|task| matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == "visit.open"))
+    }
+
+    fn text(&self, name: &str) -> Option<&str> {
+        self.settings.get(name).and_then(Value::as_str).filter(|text| !text.trim().is_empty())
+    }
+
+    /// `none`, `reception` or `scanner`.
+    pub fn id_check(&self) -> &str {
+        self.text("id_check").unwrap_or("none")
+    }
+
+    /// Of the messages to visitors.
+    pub fn language(&self) -> &str {
+        self.text("language").unwrap_or("en")
+    }
+
+    pub fn agreement(&self) -> Option<AgreementText> {
+        let text = self.text("agreement_text")?;
+        let own = |name: &str| self.text(name).unwrap_or_default().to_owned();
+        Some(AgreementText {
+            title: own("agreement_title"),
+            version: own("agreement_version"),
+            hash: agreement_hash(text),
+            text: text.into(),
+        })
+    }
+
+    /// The agreement, if the visitor has to sign it before they are admitted.
+    pub fn unsigned_agreement(&self, journey: &Journey) -> Option<AgreementText> {
+        let is_signed = |agreement: &AgreementText| journey.signature.as_ref().is_some_and(|signature| *signature.hash == agreement.hash);
+        self.agreement().filter(|agreement| journey.kind != VisitKind::Delivery && !journey.is_admitted && !is_signed(agreement))
+    }
+
+    /// The rooms that hosts can choose.
+    pub fn rooms(&self, mesh: &State) -> Vec<Room> {
+        let chosen = self.settings.get("rooms").and_then(Value::as_array).unwrap_or_default();
+        let is_here = |doors: &[DeviceId]| doors.iter().any(|door| door.site() == self.site);
+        let names: Vec<&str> = if chosen.is_empty() {
+            mesh.areas.values().filter(|area| is_here(&area.doors)).filter_map(|area| area.name.strip_prefix(ROOM_PREFIX)).collect()
+        } else {
+            let is_place_here = |name: &&str| match mesh.areas.get(*name) {
+                Some(area) => is_here(&area.doors),
+                None => is_here(&[DeviceId::new(name)]),
+            };
+            chosen.iter().filter_map(Value::as_str).filter(is_place_here).collect()
+        };
+        names.into_iter().map(|name| Room { name: name.into(), title: place_title(mesh, name) }).collect()
+    }
+}
+
+/// A door or an area as people call it.
+pub fn place_title(mesh: &State, place: &str) -> String {
+    match mesh.devices.get(&DeviceId::new(place)).map(|known| &known.device) {
+        Some(device) if device.title.is_empty() => device.id.name().into(),
+        Some(device) => device.title.to_string(),
+        None => place.strip_prefix(ROOM_PREFIX).unwrap_or(place).into(),
+    }
+}

@@ -1,0 +1,87 @@
+//! Finds visits in the groups of this gateway. A visit is in the group of its building and, as a copy, in the mesh group; this chooses the one
+//! that is more current.
+
+use spalla_consensus::GroupRef;
+use spalla_shared::engine::State;
+use spalla_shared::engine::state::visit::Visit;
+use spalla_shared::id::{GroupId, InstanceId, SiteId};
+use std::collections::BTreeMap;
+
+pub struct Register {
+    mesh: GroupRef,
+    /// The site groups with a replica on this gateway.
+    sites: Vec<GroupRef>,
+    own_site: GroupId,
+}
+
+impl Register {
+    pub fn new(mesh: GroupRef, mut groups: Vec<GroupRef>, own_site: &SiteId) -> Self {
+        groups.retain(|group| group.id().site().is_some());
+        Self { mesh, sites: groups, own_site: GroupId::of_site(own_site) }
+    }
+
+    pub fn find(&self, id: &InstanceId) -> Option<Visit> {
+        let copy = self.mesh.state().read().visits.get(id).cloned();
+        let own = self.sites.iter().find_map(|group| Some((group, group.state().read().visits.get(id).cloned()?)));
+        match (own, copy) {
+            (Some((group, own)), Some(copy)) => Some(if self.prefers(group, confirmed(&own), &copy) { own } else { copy }),
+            (own, copy) => own.map(|(_, own)| own).or(copy),
+        }
+    }
+
+    /// The first result of `find` in a site group, else in the mesh group, as [`Self::find`] returns that visit.
+    pub fn find_by(&self, find: impl Fn(&State) -> Option<&InstanceId>) -> Option<(InstanceId, Visit)> {
+        let id = self.sites.iter().chain([&self.mesh]).find_map(|group| find(&group.state().read()).cloned())?;
+        self.find(&id).map(|visit| (id, visit))
+    }
+
+    /// What `select` returns for each visit. It runs while one group is locked, so it must not lock another one.
+    pub fn select<T>(&self, mut select: impl FnMut(&InstanceId, &Visit) -> Option<T>) -> Vec<T> {
+        let mut own = BTreeMap::new();
+        for group in &self.sites {
+            let state = group.state().read();
+            own.extend(state.visits.iter().map(|(id, visit)| (id.clone(), (group, confirmed(visit), select(id, visit)))));
+        }
+        let is_current: BTreeMap<&GroupId, bool> = self.sites.iter().map(|group| (group.id(), self.is_current(group))).collect();
+        let mut selected = Vec::new();
+        for (id, copy) in &self.mesh.state().read().visits {
+            match own.remove(id) {
+                Some((group, confirmed, own)) if self.prefers_with(group, is_current[group.id()], confirmed, copy) => selected.extend(own),
+                _ => selected.extend(select(id, copy)),
+            }
+        }
+        selected.extend(own.into_values().filter_map(|(.., own)| own));
+        selected
+    }
+
+    /// The group of the building, if this gateway has a replica and contact with it.
+    pub fn building(&self, site: Option<&SiteId>) -> Option<&GroupRef> {
+        self.replica(site).filter(|group| self.is_current(group))
+    }
+
+    /// Whether this gateway has lost contact with the building, and may not know what happens there.
+    pub fn is_cut_off(&self, site: Option<&SiteId>) -> bool {
+        self.replica(site).is_some_and(|group| !self.is_current(group))
+    }
+
+    fn replica(&self, site: Option<&SiteId>) -> Option<&GroupRef> {
+        self.sites.iter().find(|group| site.is_some() && group.id().site().as_ref() == site)
+    }
+
+    fn is_current(&self, group: &GroupRef) -> bool {
+        *group.id() == self.own_site || !group.freshness().stale
+    }
+
+    fn prefers(&self, group: &GroupRef, confirmed: u32, copy: &Visit) -> bool {
+        self.prefers_with(group, self.is_current(group), confirmed, copy)
+    }
+
+    /// At its building, a visit is what the doors there act on. Elsewhere, the copy also shows the changes that wait for the building.
+    fn prefers_with(&self, group: &GroupRef, is_current: bool, confirmed: u32, copy: &Visit) -> bool {
+        *group.id() == self.own_site || is_current && copy.journey.as_ref().is_none_or(|journey| journey.requested <= confirmed)
+    }
+}
+
+fn confirmed(visit: &Visit) -> u32 {
+    visit.journey.as_ref().map_or(0, |journey| journey.confirmed)
+}

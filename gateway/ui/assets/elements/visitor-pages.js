@@ -1,0 +1,70 @@
+// Pages for visitors and their forms.
+
+const REFRESH_INTERVAL = 2000;
+
+// A part of a page without a login that follows the visit. It pauses while it has a form, and ends when nothing more will change.
+class VisitStatus extends HTMLElement {
+  connectedCallback() {
+    this.timer = setInterval(() => this.read(), REFRESH_INTERVAL);
+  }
+
+  disconnectedCallback() {
+    clearInterval(this.timer);
+  }
+
+  async read() {
+    if (this.reading || document.hidden || !("follows" in this.dataset)) return;
+    this.reading = true;
+    try {
+      const response = await fetch(location.href, { headers: { accept: "text/html" } });
+      const current = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("visit-status");
+      if (!current || current.innerHTML === this.innerHTML) return;
+      this.replaceWith(document.adoptNode(current));
+    } catch {
+      // The next attempt follows.
+    } finally {
+      this.reading = false;
+    }
+  }
+}
+
+// Returns the tablet to its first page when nobody has used it for `data-seconds`, so that the next visitor sees nothing of the last one.
+class KioskReset extends HTMLElement {
+  connectedCallback() {
+    this.listening = new AbortController();
+    const restart = () => {
+      clearTimeout(this.timer);
+      this.timer = setTimeout(() => location.replace("/kiosk"), this.dataset.seconds * 1000);
+    };
+    for (const kind of ["pointerdown", "keydown", "scroll"]) document.addEventListener(kind, restart, { capture: true, signal: this.listening.signal });
+    restart();
+  }
+
+  disconnectedCallback() {
+    this.listening.abort();
+    clearTimeout(this.timer);
+  }
+}
+
+customElements.define("visit-status", VisitStatus);
+customElements.define("kiosk-reset", KioskReset);
+
+document.addEventListener("change", ({ target }) => {
+  // Another building has other rooms and another time zone.
+  if (target.matches("[data-refreshes]")) target.form.requestSubmit(target.form.querySelector('[name="refresh"]'));
+  // Whoever moves the start means to move the visit.
+  if (target.name === "from" && target.form?.until) keepLength(target, target.form.until);
+});
+
+function keepLength(from, until) {
+  const time = (text) => Date.parse(`${text}Z`);
+  const before = from.dataset.before ?? from.defaultValue;
+  const moved = time(until.value) + time(from.value) - time(before);
+  if (Number.isNaN(moved)) return;
+  from.dataset.before = from.value;
+  if (!("edited" in until.dataset)) until.value = new Date(moved).toISOString().slice(0, 16);
+}
+
+document.addEventListener("input", ({ target }) => {
+  if (target.name === "until") target.dataset.edited = "";
+});
