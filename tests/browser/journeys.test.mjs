@@ -34,7 +34,12 @@ async function pressWithoutLeader(page, button, done, spared) {
 async function fillVisit(page, name) {
   await page.fill("#name", name);
   await page.fill("#phone", "+49 170 1234567");
-  await page.fill("#room", "orion");
+  await page.selectOption("#room", "orion");
+}
+
+async function isListedOnce(page, name) {
+  await page.open("/visits?state=all");
+  await until("the visit is listed", async () => (await page.locator("a.item", { hasText: name }).count()) === 1);
 }
 
 test("a receptionist registers a visit, also while the leader is killed", async () => {
@@ -56,7 +61,7 @@ test("a receptionist registers a visit, also while the leader is killed", async 
   await page.fill("#host", "Anna Host (anna@example.com)");
   await page.dblclick("form.card button.primary");
   await page.waitForURL(/done=visit-created/);
-  await until("the visit is listed", async () => (await page.locator("a.item", { hasText: "Vera Visitor" }).count()) === 1);
+  await isListedOnce(page, "Vera Visitor");
 
   await demo.killLeader();
   await until("the page reaches another gateway", async () => (await page.open("/visits/new")).ok());
@@ -64,9 +69,9 @@ test("a receptionist registers a visit, also while the leader is killed", async 
     await fillVisit(page, "Walter Visitor");
     await page.fill("#host", "anna@example.com");
     await page.click("form.card button.primary");
-    return page.url().includes("done=visit-created");
+    return /done=visit-(created|unconfirmed)/.test(page.url());
   });
-  await until("the visit is listed", async () => (await page.locator("a.item", { hasText: "Walter Visitor" }).count()) === 1);
+  await isListedOnce(page, "Walter Visitor");
 });
 
 test("reception imports visits, and corrects only the refused rows", async () => {
@@ -90,7 +95,7 @@ test("a host answers once, and others see it", async () => {
   await item.click();
   const title = await page.textContent("h1");
   assert.match(await page.textContent("dl.facts"), /Room/, "the host sees more than a name");
-  await pressWithoutLeader(page, "button[value=approve]", "done=work-completed");
+  await pressWithoutLeader(page, "button[value=approve]", "done=work-completed", "hq");
   assert.equal(await page.locator("a.item", { hasText: title }).count(), 0);
 });
 
@@ -185,12 +190,10 @@ test("reception records a visitor who left through an open gate", async () => {
   const page = await as("rita");
   const visit = await until("somebody is inside", async () => (await demo.api("/visits?state=inside")).data[0], 90_000);
   await page.open(`/visits/${visit.id}`);
-  const form = page.locator("details", { has: page.locator("form[action$='/left']") });
-  await form.locator("summary").click();
-  await form.locator("button").click();
-  await page.waitForURL(/done=visit-left/);
-  await until("the flow has ended the visit", async () => (await demo.api(`/visits/${visit.id}`)).data.state === "gone");
-  assert.ok((await demo.api(`/instances/${visit.id}`)).data.ended_at);
+  await page.getByRole("button", { name: "Check out" }).click();
+  await page.waitForURL(/done=visit-check-out/);
+  assert.equal((await demo.api(`/visits/${visit.id}`)).data.state, "gone");
+  await until("its flow has ended", async () => (await demo.api(`/instances/${visit.instance}`)).data.ended_at);
 });
 
 test("reception checks a pass by its code", async () => {
@@ -315,7 +318,7 @@ test("an operator invites a person, who can log in", async () => {
   await context.close();
 });
 
-test("a visitor registers at a tablet that can do nothing else", async () => {
+test("a visitor registers at a tablet whose role can only start flows", async () => {
   const operator = await as("olga");
   await operator.open("/settings");
   await operator.fill("#text", "kind: role\nname: tablet\nallows: [ start ]\n---\nkind: person\nid: tablet\nname: Entrance\nroles: [ tablet ]\n");
@@ -326,13 +329,13 @@ test("a visitor registers at a tablet that can do nothing else", async () => {
   const page = await context.newPage();
   await page.goto(`${demo.interface}/login?code=${code}&person=tablet&next=/kiosk`);
   await page.click("main button.big");
+  await page.getByRole("link", { name: "I have no code" }).click();
   await page.fill("#name", "Kim Kiosk");
-  await page.fill("#phone", "+49 170 7654321");
   await page.fill("#host", "Nobody Known");
   await page.click("button.big");
   assert.match(await page.textContent("#host-hint"), /matches no one/);
   await page.fill("#host", "anna host");
-  await pressWithoutLeader(page, "button.big", "welcome");
+  await pressWithoutLeader(page, "button.big", "welcome", "hq");
   assert.equal((await page.goto(`${demo.interface}/visits`)).status(), 403);
   await context.close();
 });

@@ -17,8 +17,8 @@ const VIEWS = {
   german: { locale: "de-DE" },
 };
 const PATHS = [
-  "/buildings", "/visits", "/visits/new", "/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/floors/hq", "/scan", "/muster", "/my-work?all=yes", "/devices", "/devices/hq/temperature-1", "/devices/new", "/flows", "/flows/edit",
-  "/flows/edit?flow=spalla%2Fvisitor%3A1.0.0", "/flows/instances", "/audit", "/people", "/people/anna%40example.com", "/connections", "/connections/new", "/connections/new?connector=roundup", "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings?edit=site%2Fhq", "/visits/import", "/kiosk", "/account", "/machine", "/login", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
+  "/buildings", "/visits", "/visits/new", "/visits/new?here=yes", "/watch-list", "/kiosk?step=register", "/kiosk?step=out", "/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/floors/hq", "/scan", "/muster", "/my-work?all=yes", "/devices", "/devices/hq/temperature-1", "/devices/new", "/flows", "/flows/edit",
+  "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/instances", "/audit", "/people", "/people/anna%40example.com", "/connections", "/connections/new", "/connections/new?connector=roundup", "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings?edit=site%2Fhq", "/visits/import", "/kiosk", "/account", "/machine", "/login", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
 ];
 
 let demo;
@@ -57,16 +57,15 @@ for (const [view, options] of Object.entries(VIEWS)) {
     const devtools = await page.context().newCDPSession(page);
     await devtools.send("Network.enable");
     await devtools.send("Network.setCacheDisabled", { cacheDisabled: true });
-    await until("a visit", async () => (await demo.api("/visits")).data.length > 0, 60_000);
+    const visit = await until("a visitor", async () => (await demo.api("/visits")).data.findLast((visit) => visit.arrived_at), 60_000);
     await demo.forceDoor();
-    const visit = (await demo.api("/visits")).data[0];
     const violations = [];
     const sizes = [];
-    for (const path of [...PATHS, `/visits/${visit.id}`, `/flows/instances/${visit.id}`]) {
-      const name = `${path.slice(1).replace(visit.id, "one").replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}-${view}`;
+    for (const path of [...PATHS, `/visits/${visit.id}`, `/visits/${visit.id}/change`, `/visits/${visit.id}/pass`, `/flows/instances/${visit.instance}`]) {
+      const name = `${path.slice(1).replace(/[0-9a-f]{16}/, "one").replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}-${view}`;
       const result = await check(page, path, name);
       violations.push(...result.violations);
-      const hasPicture = path.includes("edit") || path.includes(visit.id);
+      const hasPicture = path.includes("edit") || path.includes(visit.instance);
       if (!hasPicture) sizes.push({ size: result.size, text: `${path} loads ${result.size} bytes` });
     }
     sizes.sort((one, other) => other.size - one.size);

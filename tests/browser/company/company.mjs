@@ -1,0 +1,254 @@
+// A company that has nothing but the program: `spalla init` and `spalla run` in an empty folder, and people who use the pages.
+// `SPALLA` names another program than that of the last build.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Demo, PROGRAM, until } from "../demo.mjs";
+import { Device } from "./devices.mjs";
+import { Link } from "./link.mjs";
+import { Mailbox } from "./mailbox.mjs";
+
+export const SPALLA = process.env.SPALLA ?? PROGRAM;
+const SCREENSHOTS = new URL("../../../target/screenshots/", import.meta.url).pathname;
+const PASSWORD = "a long password for the tests";
+export const PHONE = { viewport: { width: 390, height: 844 } };
+export const TABLET = { viewport: { width: 820, height: 1100 } };
+
+export class Company {
+  sites = {};
+  links = [];
+  devices = {};
+  // Errors of scripts, violations of the content policy, and pages with an error of the server.
+  problems = [];
+  effort = { clicks: 0, fields: 0 };
+
+  // `distant`: a site, and the time of a round trip to it in milliseconds.
+  static async start(name, sites, distant = {}) {
+    const company = Object.assign(new Company(), { name, folder: mkdtempSync(join(tmpdir(), "spalla-company-")) });
+    try {
+      await company.#start(sites, distant);
+    } catch (error) {
+      await company.stop();
+      throw error;
+    }
+    return company;
+  }
+
+  async #start(sites, distant) {
+    const first = await freePorts(3 * sites.length);
+    const ports = [0, 1, 2].map((kind) => first + kind * sites.length);
+    const args = ["init", "mesh", "--organisation", this.name, "--ports", ports.join(), ...sites.flatMap((site) => ["--site", site])];
+    const setupLink = execFileSync(SPALLA, args, { cwd: this.folder, encoding: "utf8" }).match(/http\S+login\?code=\S+/)[0];
+    for (const [index, site] of sites.entries()) {
+      const config = join(this.folder, "mesh", site, "spalla.toml");
+      let text = readFileSync(config, "utf8");
+      for (const [other, to] of [...sites.entries()].filter(([other]) => other !== index)) {
+        const link = await Link.open(ports[1] + other, (distant[site] ?? distant[to] ?? 0) / 2);
+        this.links.push(Object.assign(link, { ends: [site, to] }));
+        text = text.replace(`address = "127.0.0.1:${ports[1] + other}"`, `address = "127.0.0.1:${link.port}"`);
+      }
+      writeFileSync(config, text);
+      const log = openSync(join(this.folder, `${site}.log`), "a");
+      const process = spawn(SPALLA, ["run", "--config", config], { cwd: this.folder, stdio: ["ignore", log, log] });
+      this.sites[site] = { process, config, mqtt: ports[0] + index, url: `http://127.0.0.1:${ports[2] + index}` };
+    }
+    this.mailbox = await Mailbox.start();
+    this.browser = await Demo.launch();
+    for (const { url } of Object.values(this.sites)) await until("the gateway is ready", async () => (await fetch(`${url}/readyz`)).ok, 60_000);
+    this.operator = await this.#logIn(setupLink, "olive@operator.example", sites[0]);
+    await this.operator.exposeFunction("count", (kind) => this.effort[kind]++);
+    await this.operator.addInitScript(() => {
+      addEventListener("click", () => count("clicks"), true);
+      const counted = new WeakSet();
+      addEventListener("input", ({ target }) => !target.matches("[type=checkbox], [type=radio]") && !counted.has(target) && (counted.add(target), count("fields")), true);
+    });
+    await this.operator.reload();
+  }
+
+  async stop() {
+    await this.browser?.close();
+    await Promise.all(Object.values(this.devices).map((device) => device.stop()));
+    const running = Object.values(this.sites).filter(({ process }) => process.exitCode === null);
+    await Promise.all(running.map(({ process }) => (process.kill("SIGKILL"), once(process, "exit"))));
+    for (const link of this.links) link.stop();
+    await this.mailbox?.stop();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  // A browser of its own, without a login. `page.open` uses the gateway of `site`.
+  async page(site, options = {}) {
+    const context = await this.browser.newContext({ viewport: { width: 1280, height: 860 }, locale: "en-GB", ...options });
+    const page = await context.newPage();
+    page.on("pageerror", (error) => this.problems.push(error.message));
+    page.on("console", (message) => message.text().includes("Content Security Policy") && this.problems.push(message.text()));
+    page.on("response", (response) => response.status() === 500 && this.problems.push(`500: ${response.url()}`));
+    page.open = (path) => page.goto(this.sites[site].url + path);
+    page.press = (name, within = page) => within.getByRole("button", { name }).first().click();
+    page.follow = (name, within = page) => within.getByRole("link", { name }).first().click();
+    // Reloads, because live updates wait while a page is being used.
+    page.shows = (text, time) =>
+      until(`the page shows ${text}`, async () => (await page.locator("main").getByText(text).first().isVisible()) || void (await page.reload()), time).catch(async (error) => {
+        throw new Error(`${error.message}\n${await page.innerText("body")}`);
+      });
+    page.save = (name) => (mkdirSync(SCREENSHOTS, { recursive: true }), page.screenshot({ path: `${SCREENSHOTS}${this.name}-${name}.png`, fullPage: true }));
+    return page;
+  }
+
+  async #logIn(link, person, site, options) {
+    const page = await this.page(site, options);
+    await page.goto(this.sites[site].url + link.replace(/^https?:\/\/[^/]+/, ""));
+    if (await page.isVisible("#person")) await page.fill("#person", person);
+    await page.fill("#password", PASSWORD);
+    await page.press("Log in");
+    await page.waitForURL((url) => url.pathname !== "/login");
+    return page;
+  }
+
+  async #settings(link) {
+    await this.operator.follow("Settings", this.operator.locator("nav"));
+    await this.operator.locator(`main a[href='${link}']`).first().click();
+  }
+
+  async #save(name = "Save") {
+    await this.operator.press(name);
+    await this.operator.locator(".banner.good").first().waitFor();
+  }
+
+  async describe(site, { title, zone, address }) {
+    await this.#settings(`/settings/buildings/${site}`);
+    await this.operator.fill("#title", title);
+    await this.operator.selectOption("#time_zone", zone);
+    await this.operator.fill("#address", address);
+    await this.#save();
+  }
+
+  async nameAndMail(title, sender) {
+    const page = this.operator;
+    await this.#settings("/settings/organisation");
+    await page.fill("#title", title);
+    await this.#save();
+    await this.#settings("/settings/mail");
+    await page.fill("#host", "127.0.0.1");
+    await page.selectOption("#encryption", "none");
+    await page.fill("#port", String(this.mailbox.port));
+    await page.fill("#sender", sender);
+    await this.#save();
+  }
+
+  // Adds a person, and returns their browser after the first login at the gateway of `site`.
+  async hire(site, name, id, role, options) {
+    const page = this.operator;
+    await page.follow("People", page.locator("nav"));
+    await page.follow("New person");
+    for (const [field, value] of Object.entries({ name, id, roles: role, ...(id.includes("@") && { email: id }) })) await page.fill(`#${field}`, value);
+    await page.press("Save");
+    const link = page.locator("copy-text input");
+    await page.waitForURL((url) => url.pathname !== "/people/new");
+    if (!(await link.isVisible())) await page.press("Create a login link");
+    return this.#logIn(await link.inputValue(), id, site, options);
+  }
+
+  async addDevice(id, title, profile, opens) {
+    const [page, [site, name]] = [this.operator, id.split("/")];
+    await page.follow("Devices", page.locator("nav"));
+    await page.follow("New device");
+    if (Object.keys(this.sites).length > 1) await page.selectOption("#site", site);
+    await page.fill("#name", name);
+    await page.fill("#title", title);
+    await page.selectOption("#profile", profile);
+    if (opens) await page.fill("#opens", opens);
+    await page.press("Add the device");
+    const password = await page.locator("dl.facts code").nth(1).textContent();
+    this.devices[id] = await until(`${id} connects`, () => Device.connect({ id, profile, password, port: this.sites[site].mqtt }));
+  }
+
+  async addDoor(id, title, profile) {
+    await this.addDevice(id, title, profile);
+    await this.addDevice(`${id}-reader`, `Reader at ${title}`, "qr-reader", id);
+  }
+
+  // Fills in the settings of the flow `visitor` for a building. An array ticks boxes.
+  async receiveAt(site, values) {
+    const page = this.operator;
+    await page.follow("Flows", page.locator("nav"));
+    await page.follow("Ready flows");
+    await page.locator("a[href^='/flows/settings/spalla/visitor']").first().click();
+    const tab = page.locator(`.tabs a[href$='site=${site}']`);
+    if (await tab.isVisible()) await tab.click();
+    for (const [name, value] of Object.entries(values)) {
+      const field = page.locator(`[name='value.${name}']`);
+      if (Array.isArray(value) || typeof value === "boolean") for (const one of [value].flat()) await field.and(page.locator(`[value='${one}']`)).check();
+      else if (await field.evaluate((element) => element.tagName === "SELECT")) await field.selectOption(value);
+      else await field.fill(value);
+    }
+    await page.save(`settings-${site}`);
+    await this.#save();
+  }
+
+  cut(site, isCut = true) {
+    for (const link of this.links.filter(({ ends }) => ends.includes(site))) link.cut(isCut);
+  }
+
+  // How often each door has opened; only those that have.
+  get openings() {
+    return Object.fromEntries(Object.values(this.devices).filter((door) => door.openings).map((door) => [door.id, door.openings]));
+  }
+
+  async opens(door, token, reader = `${door}-reader`) {
+    const expected = { ...this.openings, [door]: this.devices[door].openings + 1 };
+    await this.devices[reader].show(token);
+    await until(`${door} opens`, async () => this.devices[door].openings >= expected[door]);
+    assert.deepEqual(this.openings, expected);
+  }
+
+  // `page` shows the visit, and with it the refusal; by then, an opening would have arrived.
+  async staysClosed(door, token, page, reader = `${door}-reader`) {
+    const refusals = () => page.locator(".timeline li", { hasText: "Pass refused" }).count();
+    await page.reload();
+    const [before, openings] = [await refusals(), this.openings];
+    await this.devices[reader].show(token);
+    await until(`${door} refuses the pass`, async () => (await page.reload(), (await refusals()) > before));
+    assert.deepEqual(this.openings, openings);
+  }
+}
+
+// The names on the roll call of a building.
+export async function rollCall(page, site) {
+  await page.open(`/muster/${site}`);
+  return (await page.locator("li.person .known strong").allTextContents()).sort();
+}
+
+// Fills in a form by the ids of its fields, opening the parts that are folded.
+export async function fill(page, values) {
+  for (const [name, value] of Object.entries(values)) {
+    const field = page.locator(`form.card [name='${name}']`);
+    if (!(await field.isVisible())) await page.locator("details", { has: page.locator(`[name='${name}']`) }).locator("summary").click();
+    if (value === true) await field.check();
+    else if (name === "site") await Promise.all([page.waitForEvent("load"), field.selectOption(value)]);
+    else if (await field.evaluate((element) => element.tagName === "SELECT")) await field.selectOption(value);
+    else await field.fill(value);
+  }
+}
+
+// The local date and time in some minutes, as a form takes it.
+export function localTime(zone, minutes = 0) {
+  return new Date(Date.now() + minutes * 60_000).toLocaleString("sv-SE", { timeZone: zone }).replace(" ", "T").slice(0, 16);
+}
+
+// The first of `count` consecutive ports that are free, below those that the system hands out.
+async function freePorts(count) {
+  const isFree = (port) =>
+    new Promise((resolve) => {
+      const server = createServer().on("error", () => resolve(false));
+      server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
+    });
+  for (;;) {
+    const first = 10_000 + Math.floor(Math.random() * 9_000);
+    if ((await Promise.all(Array.from({ length: count }, (_, at) => isFree(first + at)))).every(Boolean)) return first;
+  }
+}

@@ -1,0 +1,129 @@
+// An office with one gateway and two doors: no reception, no turnstile, no scanner and no reader for the way out, but a tablet.
+
+import assert from "node:assert/strict";
+import { after, afterEach, before, test } from "node:test";
+import { Company, PHONE, TABLET, fill, rollCall } from "./company/company.mjs";
+import { readQrCode } from "./company/mailbox.mjs";
+
+const NINA = "nina@fable.example";
+const OMAR = "omar@fable.example";
+let office, nina, omar, tablet;
+
+before(async () => {
+  office = await Company.start("fable", ["soho"]);
+  await office.describe("soho", { title: "SoHo studio", zone: "America/New_York", address: "120 Wooster St\nNew York, NY 10012" });
+  await office.nameAndMail("Fable & Co.", "Front door <door@fable.example>");
+  await office.addDoor("soho/front", "Front door", "shelly-strike");
+  await office.addDoor("soho/loft", "The Loft", "shelly-strike");
+  nina = await office.hire("soho", "Nina Park", NINA, "host", PHONE);
+  omar = await office.hire("soho", "Omar Haddad", OMAR, "host");
+  tablet = await office.hire("soho", "Tablet", "tablet", "kiosk", TABLET);
+  await office.receiveAt("soho", { entrances: ["soho/front"], rooms: ["soho/loft"], reception: "host", host_minutes: "1", agreement_text: "No photos.\nWear your pass." });
+  console.log(`set-up of the office: ${office.effort.clicks} clicks, ${office.effort.fields} fields`);
+});
+after(() => office?.stop());
+afterEach(() => assert.deepEqual(office.problems.splice(0), []));
+
+async function sign(name) {
+  await tablet.getByLabel("I have read this").check();
+  await tablet.fill("#name", name);
+  await tablet.save("agreement");
+  await tablet.press("Sign");
+}
+
+test("an invited guest checks in at the tablet, signs, is admitted from a phone, opens the room and signs out", async () => {
+  const guest = "zoe@client.example";
+  await nina.open("/");
+  await nina.follow("Invite a visitor");
+  await fill(nina, { name: "Zoë O'Neill", company: "Client <Inc>", email: guest, room: "soho/loft", note: "Second floor, ring twice." });
+  await nina.save("invite");
+  await nina.press("Invite");
+  const invitation = await office.mailbox.read(guest, /^Invitation to Fable & Co\.$/);
+  for (const fact of ["Nina Park", "120 Wooster St", "The Loft", "America/New_York", "ring twice"]) assert.ok(invitation.text.includes(fact), fact);
+  assert.match(invitation.calendar, /METHOD:REQUEST[^]*LOCATION:SoHo studio\\, 120 Wooster St/);
+  await omar.open("/visits?state=all");
+  assert.equal(await omar.getByText("O'Neill").count(), 0, "a host sees only their own guests");
+  assert.equal((await omar.goto(nina.url())).status(), 404);
+  assert.deepEqual(await rollCall(office.operator, "soho"), []);
+
+  // The code of the invitation is no pass.
+  await office.devices["soho/front-reader"].show(invitation.qrCode);
+  await tablet.open("/");
+  await tablet.save("tablet");
+  await tablet.fill("#code", invitation.qrCode);
+  await tablet.keyboard.press("Enter");
+  await tablet.getByText("No photos.").waitFor();
+  assert.deepEqual(office.mailbox.all(NINA), [], "the host is asked after the signature");
+  await sign("Zoë O'Neill");
+  await tablet.getByText("We have sent Nina Park a message").waitFor();
+  await tablet.save("waiting");
+  assert.deepEqual(await rollCall(office.operator, "soho"), ["Zoë O'Neill"]);
+
+  const phone = await office.page("soho", PHONE);
+  await phone.goto((await office.mailbox.read(NINA, /^Admit Zoë O'Neill\?$/)).link);
+  await phone.fill("#comment", "I am on my way down");
+  await phone.keyboard.press("Enter");
+  await phone.save("question");
+  assert.ok(await phone.getByRole("button", { name: "Approve" }).isVisible(), "Enter decides nothing");
+  await phone.press("Approve");
+  await tablet.getByText("you are admitted").waitFor();
+  await tablet.save("admitted");
+  const pass = await office.mailbox.read(guest, /^Your pass/);
+  await phone.goto(pass.link);
+  await phone.save("pass");
+  assert.equal(readQrCode(await phone.locator(".pass svg").first().screenshot()), pass.qrCode);
+  await phone.goto("about:blank");
+  await phone.setContent(pass.html.replace("cid:code.png", `data:image/png;base64,${pass.attachments[0].content.toString("base64")}`));
+  await phone.save("pass-mail");
+  assert.deepEqual(office.openings, {}, "no door opens without somebody at it");
+  await office.opens("soho/loft", pass.qrCode);
+
+  await tablet.follow("Done");
+  await tablet.follow("Sign out");
+  await tablet.fill("#code", "zoe oneill");
+  await tablet.press("Check out");
+  await tablet.getByText("Goodbye").waitFor();
+  assert.deepEqual(await rollCall(office.operator, "soho"), []);
+  await office.staysClosed("soho/front", pass.qrCode, nina);
+  await nina.shows(/House rules, version 1, signed/);
+  await nina.shows("I am on my way down");
+  await nina.save("visit");
+});
+
+test("a courier gets an answer, and no pass", async () => {
+  await tablet.open("/kiosk");
+  await tablet.follow("Delivery");
+  await tablet.fill("#name", "Speedy Parcels");
+  await tablet.fill("#host", "omar");
+  await tablet.keyboard.press("Enter");
+  const phone = await office.page("soho", PHONE);
+  await phone.goto((await office.mailbox.read(OMAR, /Speedy Parcels has a delivery/)).link);
+  await phone.press("Leave it at the entrance");
+  await tablet.getByText("Please leave it at the entrance").waitFor();
+  assert.equal(await tablet.locator(".pass").count(), 0);
+  assert.deepEqual(await rollCall(office.operator, "soho"), []);
+});
+
+test("the host of a walk-in does not answer, and a colleague says no", async () => {
+  const openings = office.openings;
+  await tablet.open("/kiosk");
+  await tablet.follow("I have no code");
+  await tablet.fill("#name", "Walt {{ 7*7 }} spalla-link-0123456789abcdef");
+  await tablet.fill("#host", "Nobody Here");
+  await tablet.keyboard.press("Enter");
+  await tablet.locator("#host[aria-invalid]").waitFor();
+  await tablet.fill("#host", "Nina Park");
+  await tablet.keyboard.press("Enter");
+  await sign("Walt");
+  await office.mailbox.read(NINA, /^Admit Walt \{\{ 7\*7 \}\} spalla-link-0123456789abcdef\?$/);
+  assert.deepEqual(office.mailbox.all(OMAR, /Walt/), []);
+  const question = await office.mailbox.read(OMAR, /^Admit Walt/, 120_000);
+  await tablet.getByText("Nina Park has not answered").waitFor();
+  await omar.goto(question.link);
+  await omar.press("Reject");
+  await tablet.getByText("This visit cannot take place").waitFor();
+  assert.deepEqual([office.openings, await rollCall(office.operator, "soho")], [openings, []]);
+  await office.operator.open("/buildings");
+  await office.operator.save("buildings");
+  assert.doesNotMatch(await office.operator.innerText("main"), /incident|stopped with an error/i, "a no is a normal end");
+});
