@@ -145,6 +145,10 @@ use:
         - askSecurity:
             if: .entries != []
             do:
+              - suspendPass:
+                  if: $context.credentialId != null
+                  call: visit.pass
+                  output: { as: $input }
               - decide:
                   fork:
                     branches:

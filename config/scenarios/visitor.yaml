@@ -103,7 +103,7 @@ expect:
   workItems: [ { to: 'user:anna@example.com' }, { to: 'role:reception' } ]
   running: 1
 ---
-scenario: 'A visitor comes a day early: the host is asked, and the pass opens nothing before its hours'
+scenario: 'A visitor comes a day early: the host is asked, and the pass opens nothing until reception lets it, for the booked length'
 given:
   resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
   site: hq
@@ -115,9 +115,12 @@ when:
   - person: { who: anna@example.com, choose: approve }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
   - expect: { deviceCommands: [] }
-  - visit: { action: change, from: '${ .now }', until: '2026-11-23T11:00:00Z' }
+  - visit: { action: open-early }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - wait: PT2H
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
 expect:
+  visit: { from: '2026-11-24T09:00:00.000Z' }
   deviceCommands: [ hq/turnstile-1 open ]
 ---
 scenario: 'A visitor comes after the booked end: no timer has refused them'
@@ -416,3 +419,18 @@ expect:
   output: { visit: v1, outcome: gone }
   emitted: [ { type: spalla.visit.arrived, subject: v1 }, { type: spalla.visit.closed, subject: v1 } ]
   released: true
+---
+scenario: A changed number plate is on the watch list, and the pass for the car park waits for security
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { car_park: [ car-park ], barrier_before_check_in: true } }
+  responses: [ { function: visit.screen, response: { entries: [] }, times: 1 }, { function: visit.screen, response: { entries: [ entry-1 ] } } ]
+when:
+  - visit: { action: invite, name: Vera, host: anna@example.com, car: plain }
+  - visit: { action: change, car: electric }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-parking, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [] }
+  - person: { who: gus@example.com, choose: approve }
+expect:
+  visit: { opens: [ hq/parking-barrier ] }

@@ -113,7 +113,7 @@ test("an approval link answers without a login, and only by a click", async () =
   assert.equal((await demo.api(`/work-items/${item.id}`)).data.votes.length, 0);
   await page.click("button[value=approve]");
   await page.goto(demo.interface + path);
-  assert.match(await page.textContent("h1"), /answered/);
+  assert.match(await page.textContent("h1"), /recorded/);
   await context.close();
   await operator.open("/");
 });

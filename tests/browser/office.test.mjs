@@ -79,6 +79,9 @@ test("an invited guest checks in at the tablet, signs, is admitted from a phone,
   await office.opens("soho/loft", pass.qrCode);
 
   await tablet.follow("Done");
+  await tablet.goBack();
+  await tablet.locator("#code").waitFor();
+  assert.equal(await tablet.locator(".pass").count(), 0, "Back does not show the pass to the next visitor");
   await tablet.follow("Sign out");
   await tablet.fill("#code", "zoe oneill");
   await tablet.press("Check out");

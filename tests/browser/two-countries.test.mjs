@@ -60,7 +60,7 @@ async function approve(host, name, comment = "") {
   await phone.goto((await company.mailbox.read(host, new RegExp(`^Admit ${name}`))).link);
   await phone.fill("#comment", comment);
   await phone.press("Approve");
-  await phone.getByText("answered").waitFor();
+  await phone.getByText("Your answer is recorded").waitFor();
   await phone.context().close();
 }
 

@@ -24,7 +24,8 @@ async fn invalid_requests_are_explained_and_change_nothing() {
         let has = |action: &str, subject: &str| {
             trail.data().as_array().into_iter().flatten().any(|record| record["action"] == action && record["subject"] == subject)
         };
-        (has("semantics.enabled", &(VERSION + 1).to_string()) && has("signing-key.added", "node:1")).then_some(())
+        let has_default_flows = trail.text.contains("flow spalla/");
+        (has("semantics.enabled", &(VERSION + 1).to_string()) && has("signing-key.added", "node:1") && has_default_flows).then_some(())
     })
     .await;
     let before = node.api.get("/state/digest").await.data()["audit_seq"].clone();

@@ -41,6 +41,9 @@ pub struct NewDevice {
     /// For a door: how people leave while no gateway works, tested on site: `mechanical`, `wired` or `none`.
     #[schema(value_type = Option<String>)]
     egress: Option<Egress>,
+    /// For a reader or a door that does not report it: whether people come `in` or go `out` there.
+    #[schema(value_type = Option<String>)]
+    direction: Option<spalla_shared::resource::Direction>,
 }
 
 /// Adds a device. For an existing one, updates it and sets a new password.
@@ -94,6 +97,7 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
         device.opens = opens.clone().or(device.opens);
         device.bridge = bridge.clone();
         device.egress = new.egress.or(device.egress);
+        device.direction = new.direction.or(device.direction);
         device.parameters = match &new.parameters {
             Some(parameters) => parameters.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect(),
             None => device.parameters,

@@ -82,6 +82,7 @@ use utoipa::OpenApi;
         super::visits::actions::cancel,
         super::visits::actions::remind,
         super::visits::actions::check_in,
+        super::visits::actions::open_early,
         super::visits::actions::check_id,
         super::visits::actions::sign,
         super::visits::actions::check_out,

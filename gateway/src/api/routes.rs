@@ -118,6 +118,7 @@ pub const ROUTES: &[(Method, &str, Access)] = &[
     (Method::POST, "/visits/{id}/cancel", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
     (Method::POST, "/visits/{id}/remind", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
     (Method::POST, "/visits/{id}/check-out", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
+    (Method::POST, "/visits/{id}/open-early", NeedsEither(Verb::Start, Verb::Invite, Scope::Any)),
     (Method::POST, "/visits/{id}/check-in", Needs(Verb::Start, Scope::Any)),
     (Method::POST, "/visits/{id}/id-check", Needs(Verb::Start, Scope::Any)),
     (Method::POST, "/visits/{id}/signature", Needs(Verb::Start, Scope::Any)),

@@ -65,6 +65,7 @@ pub enum LoginError {
 impl Authenticator {
     /// `address`: where the request comes from. Wrong passwords delay further attempts for this person and address.
     pub async fn log_in(&self, person: &str, password: &str, address: IpAddr) -> Result<Login, LoginError> {
+        let person = &*account_id(&self.group.state().read(), person);
         let origin = LoginOrigin::new(Some(person), "", network_of(address));
         let Some(attempt) = LoginAttempt::start(&self.throttle, &origin) else { return Err(LoginError::Delayed) };
         let account = self.group.state().read().identity.accounts.get(person).cloned().unwrap_or_default();
@@ -196,4 +197,10 @@ impl Authenticator {
 async fn hash_new(password: &str) -> Result<Arc<str>, LoginError> {
     passwords::check_length(password).map_err(LoginError::InvalidPassword)?;
     passwords::hash_in_background(password).await.map_err(LoginError::Internal)
+}
+
+/// Phones begin a name with a capital letter. Of two accounts that differ only in case, each needs its exact id.
+fn account_id(state: &State, typed: &str) -> Arc<str> {
+    let similar: Vec<&Arc<str>> = state.identity.accounts.keys().filter(|id| id.eq_ignore_ascii_case(typed)).collect();
+    if let [only] = similar[..] { only.clone() } else { typed.into() }
 }

@@ -30,6 +30,8 @@ pub struct GuestView {
     pub note: Option<String>,
     pub by_car: bool,
     pub space: Option<String>,
+    /// The visitor comes by car, and all spaces are taken.
+    pub no_space: bool,
     /// For the check-in. Null at the tablet.
     pub code: Option<String>,
     /// The building checks a document at the arrival.
@@ -117,6 +119,7 @@ impl GuestView {
             note: text(&journey.note),
             by_car: journey.car.is_some(),
             space: text(&journey.space),
+            no_space: journey.lacks_space(),
             code: journey.code.as_deref().map(format_code),
             needs_id,
             agreement,

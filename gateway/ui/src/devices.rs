@@ -80,6 +80,8 @@ struct NewDevice {
     profile: String,
     zone: String,
     opens: String,
+    /// Not empty: a reader for the way out.
+    is_exit: String,
 }
 
 async fn new_page(client: &Client, form: &NewDevice, problem: Option<Value>) -> Result<Response, PageError> {
@@ -97,7 +99,7 @@ async fn add(client: Client, Form(form): Form<NewDevice>) -> Result<Response, Pa
     let (site, name) = (form.site.trim(), form.name.trim());
     let body = json!({
         "id": format!("{site}/{name}"), "profile": optional(&form.profile), "title": optional(&form.title), "zone": optional(&form.zone),
-        "opens": optional(&form.opens),
+        "opens": optional(&form.opens), "direction": optional(&form.is_exit).map(|_| "out"),
     });
     if name.is_empty() || name.contains(|letter: char| letter.is_whitespace() || "/+#$".contains(letter)) {
         let problem = format!("“{name}” cannot be a short name; use no spaces and none of the characters / + # $");

@@ -30,20 +30,21 @@ pub(super) async fn page(client: &Client, token: &str, is_kiosk: bool, refused: 
 }
 
 #[derive(Deserialize)]
-struct SignatureForm {
+pub(super) struct SignatureForm {
     name: String,
     hash: String,
-    /// Not empty: at the tablet.
-    #[serde(default)]
-    kiosk: String,
 }
 
 async fn sign(client: Client, Path(token): Path<String>, Form(form): Form<SignatureForm>) -> Result<Response, PageError> {
-    let (is_kiosk, encoded) = (!form.kiosk.is_empty(), segment(&token));
-    let next = if is_kiosk { format!("/kiosk/welcome?visit={encoded}") } else { format!("/guest/{encoded}?done=signed") };
+    sign_at(&client, &token, &form, false).await
+}
+
+pub(super) async fn sign_at(client: &Client, token: &str, form: &SignatureForm, is_kiosk: bool) -> Result<Response, PageError> {
+    let encoded = segment(token);
+    let next = if is_kiosk { "/kiosk/welcome".into() } else { format!("/guest/{encoded}?done=signed") };
     match client.post(&format!("/guests/{encoded}/signature"), &json!({ "name": form.name, "hash": form.hash })).await {
         Ok(_) => Ok(Redirect::to(&next).into_response()),
-        Err(refusal) => page(&client, &token, is_kiosk, Some(VisitRefusal::of(refusal)?)).await,
+        Err(refusal) => page(client, token, is_kiosk, Some(VisitRefusal::of(refusal)?)).await,
     }
 }
 

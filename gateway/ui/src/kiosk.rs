@@ -1,18 +1,24 @@
 //! The tablet at the entrance, where visitors check in and out by themselves. It needs a login of its own, with the role `kiosk`.
 
 use super::client::Client;
-use super::session::language_cookie;
+use super::guest::SignatureForm;
+use super::session::{SetCookie, language_cookie, set_cookie};
 use super::visit_form::{VisitForm, VisitRefusal};
-use super::{PageError, Ui, guest, segment};
+use super::{PageError, Ui, cookie, guest};
+use ::cookie::{Cookie, SameSite};
 use axum::Router;
 use axum::extract::{Form, Query};
+use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+/// The token of the visitor at the tablet. Not in the address: “Back” would show the pass to the next visitor.
+const VISIT_COOKIE: &str = "spalla_visit";
+
 pub fn routes() -> Router<Ui> {
-    Router::new().route("/kiosk", get(show).post(submit)).route("/kiosk/welcome", get(welcome))
+    Router::new().route("/kiosk", get(show).post(submit)).route("/kiosk/welcome", get(welcome).post(sign))
 }
 
 #[derive(Default, Deserialize, Serialize)]
@@ -35,7 +41,11 @@ struct KioskQuery {
 }
 
 async fn show(client: Client, Query(KioskQuery { step }): Query<KioskQuery>) -> Result<Response, PageError> {
-    page(&client, &KioskForm { step, ..KioskForm::default() }, None).await
+    Ok((visit_cookie(""), page(&client, &KioskForm { step, ..KioskForm::default() }, None).await?).into_response())
+}
+
+fn visit_cookie(token: &str) -> SetCookie {
+    set_cookie(Cookie::build((VISIT_COOKIE, token)).path("/kiosk").http_only(true).same_site(SameSite::Strict).build())
 }
 
 async fn page(client: &Client, form: &KioskForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
@@ -63,30 +73,41 @@ async fn submit(mut client: Client, Form(mut form): Form<KioskForm>) -> Result<R
             json!({ "visitor": form.visit.visitor(), "host": form.visit.host, "delivery": step == "delivery", "key": form.visit.key }),
         ),
     };
-    let next = match client.post(&format!("/kiosk/{path}"), &body).await {
-        Ok(left) if form.step == "out" => format!("/kiosk?step={}", if left["data"]["can_return"] == true { "away" } else { "gone" }),
-        Ok(arrival) => format!("/kiosk/welcome?visit={}", segment(arrival["data"]["token"].as_str().unwrap_or_default())),
+    match client.post(&format!("/kiosk/{path}"), &body).await {
+        Ok(left) if form.step == "out" => {
+            Ok(Redirect::to(if left["data"]["can_return"] == true { "/kiosk?step=away" } else { "/kiosk?step=gone" }).into_response())
+        }
+        Ok(arrival) => Ok(match arrival["data"]["token"].as_str() {
+            Some(token) => (visit_cookie(token), Redirect::to("/kiosk/welcome")).into_response(),
+            // The flow keeps its visits by itself.
+            None => Redirect::to("/kiosk/welcome?step=registered").into_response(),
+        }),
         Err(refusal) => {
             // A scanner types behind what is in the field.
             form.code.clear();
-            return page(&client, &form, Some(VisitRefusal::of(refusal)?)).await;
+            page(&client, &form, Some(VisitRefusal::of(refusal)?)).await
         }
-    };
-    Ok(Redirect::to(&next).into_response())
-}
-
-#[derive(Deserialize)]
-struct WelcomeQuery {
-    /// The token of the visit. Empty for a flow that keeps its visits by itself.
-    #[serde(default)]
-    visit: String,
-}
-
-async fn welcome(client: Client, Query(WelcomeQuery { visit }): Query<WelcomeQuery>) -> Result<Response, PageError> {
-    if visit.is_empty() {
-        return page(&client, &KioskForm { step: "registered".into(), ..KioskForm::default() }, None).await;
     }
-    match guest::page(&client, &visit, true, None).await {
+}
+
+async fn welcome(client: Client, headers: HeaderMap, Query(query): Query<KioskQuery>) -> Result<Response, PageError> {
+    match cookie(&headers, VISIT_COOKIE).filter(|token| !token.is_empty() && query.step.is_empty()) {
+        Some(token) => or_first_page(guest::page(&client, &token, true, None).await),
+        None if query.step.is_empty() => Ok(Redirect::to("/kiosk").into_response()),
+        None => show(client, Query(query)).await,
+    }
+}
+
+async fn sign(client: Client, headers: HeaderMap, Form(form): Form<SignatureForm>) -> Result<Response, PageError> {
+    let Some(token) = cookie(&headers, VISIT_COOKIE).filter(|token| !token.is_empty()) else {
+        return Ok(Redirect::to("/kiosk").into_response());
+    };
+    or_first_page(guest::sign_at(&client, &token, &form, true).await)
+}
+
+/// The token ends after half an hour.
+fn or_first_page(page: Result<Response, PageError>) -> Result<Response, PageError> {
+    match page {
         Err(PageError::Api(refusal)) if refusal.status == 404 => Ok(Redirect::to("/kiosk").into_response()),
         page => page,
     }

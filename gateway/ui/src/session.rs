@@ -217,7 +217,7 @@ fn expired(name: &'static str) -> Cookie<'static> {
     Cookie::build((name, "")).path("/").max_age(cookie::time::Duration::ZERO).build()
 }
 
-fn set_cookie(cookie: Cookie<'_>) -> SetCookie {
+pub fn set_cookie(cookie: Cookie<'_>) -> SetCookie {
     AppendHeaders([(header::SET_COOKIE, cookie.to_string())])
 }
 

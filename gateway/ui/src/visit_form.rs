@@ -49,6 +49,10 @@ pub(super) struct VisitForm {
     pub id_checked: String,
     /// Another building or flow was chosen: the form is shown again with its rooms.
     pub refresh: String,
+    /// The times that the form has proposed, which follow the building until somebody changes them.
+    pub proposed: String,
+    /// Of the visit that the form changes.
+    pub revision: String,
     /// Makes a double click enter one visit.
     pub key: String,
 }
@@ -128,10 +132,11 @@ async fn show_new(client: Client, Query(query): Query<VisitForm>) -> Result<Resp
 async fn new_page(client: &Client, mut form: VisitForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
     let (all, building, flow) = buildings(client, &form.site, &form.flow).await?;
     let zone = building["building"]["time_zone"].as_str().unwrap_or_default();
-    if form.key.is_empty() {
+    if form.key.is_empty() || !form.refresh.is_empty() && form.proposed == format!("{} {}", form.from, form.until) {
         let after =
             |hours: i64| times::form_time(&(jiff::Timestamp::now() + jiff::SignedDuration::from_hours(hours)).to_string().into(), zone);
         (form.from, form.until, form.key) = (after(0), after(2), format!("{:032x}", rand::random::<u128>()));
+        form.proposed = format!("{} {}", form.from, form.until);
     }
     let mut values = VisitRefusal::values(refused);
     if building["may_receive"] == true {
@@ -192,6 +197,7 @@ async fn change_page(client: &Client, id: &str, form: Option<VisitForm>, refused
             from: time("from"),
             until: time("until"),
             confirmed_until: time("until"),
+            revision: journey["revision"].to_string(),
             around_the_clock: checked(journey["around_the_clock"] == true),
             room: text(&visit["room"]),
             by_car: checked(journey["by_car"] == true),
@@ -211,13 +217,16 @@ async fn change(client: Client, Path(id): Path<String>, Form(form): Form<VisitFo
     }
     let body = json!({
         "from": form.from, "until": form.until, "around_the_clock": !form.around_the_clock.is_empty(), "room": form.room,
-        "by_car": form.car().is_some(), "car": form.car(),
+        "by_car": form.car().is_some(), "car": form.car(), "revision": form.revision.parse::<u32>().ok(),
     });
     match client.post(&format!("/visits/{}/change", segment(&id)), &body).await {
         Ok(changed) => {
             let done = if changed["data"]["confirmed"] == false { "unconfirmed" } else { "changed" };
             Ok(Redirect::to(&format!("/visits/{}?done=visit-{done}", segment(&id))).into_response())
         }
-        Err(refusal) => change_page(&client, &id, Some(form), Some(VisitRefusal::of(refusal)?)).await,
+        Err(refusal) => {
+            let refused = VisitRefusal::of(refusal)?;
+            change_page(&client, &id, Some(form).filter(|_| refused.field != "revision"), Some(refused)).await
+        }
     }
 }

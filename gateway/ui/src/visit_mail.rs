@@ -96,7 +96,12 @@ fn facts(Draft { language, about, visit, dates, .. }: &Draft) -> Vec<(String, St
         ("visit-dates", Some(days)),
         ("visit-building", Some(place)),
         ("visit-room", text(&visit["room"]).filter(|_| has_details)),
-        ("visit-space", text(&visit["space"]).filter(|_| has_details)),
+        (
+            "visit-space",
+            text(&visit["space"])
+                .or_else(|| (visit["no_space"] == true).then(|| words(language, "guest-no-space", &[])))
+                .filter(|_| has_details),
+        ),
         ("pass-opens", Some(opens).filter(|_| *about == "pass")),
     ];
     let given = all.into_iter().filter_map(|(label, value)| Some((label, value.filter(|value| !value.is_empty())?)));

@@ -1,13 +1,13 @@
 //! Reception and hosts: the visits of a day, one visit with its steps and what can be done with it, and the pass.
 
 use super::client::Client;
-use super::{PageError, Ui, qr, segment, times};
+use super::{PageError, Ui, qr, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// Visits on one page.
 const PAGE_LEN: usize = 100;
@@ -47,6 +47,8 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
         state => state,
     };
     let last_day = if day.is_empty() { "" } else { &query.last_day };
+    // Dates sort as texts.
+    let (day, last_day) = if !last_day.is_empty() && last_day < day && day != "today" { (last_day, day) } else { (day, last_day) };
     let filters = [("search", &*query.search), ("site", &query.site), ("day", day), ("last_day", last_day), ("visitor", &query.visitor)];
     let given = filters.into_iter().filter(|(_, value)| !value.trim().is_empty());
     let filter: String = given.map(|(name, value)| format!("&{name}={}", segment(value))).collect();
@@ -95,9 +97,8 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
         "cancel" => (format!("{visit}/cancel"), json!({ "reason": form.reason, "series": is_set(&form.series) })),
         "check-in" => (format!("{visit}/check-in"), json!({ "id_checked": is_set(&form.id_checked) })),
         "check-out" | "left" => (format!("{visit}/check-out"), json!({ "returns": is_set(&form.returns) })),
-        "remind" => (format!("{visit}/remind"), json!({})),
+        "remind" | "open-early" => (format!("{visit}/{action}"), json!({})),
         "signature" => (format!("{visit}/signature"), json!({ "name": form.name })),
-        "start-now" => (format!("{visit}/change"), start_now(&client.get(&visit).await?["data"])),
         "answer" => {
             let comment = Some(form.comment.trim()).filter(|comment| !comment.is_empty());
             (format!("/work-items/{}/complete", segment(&form.question)), json!({ "choice": form.choice, "comment": comment }))
@@ -109,14 +110,6 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
     let page = if is_set(&form.list) { client.address.clone() } else { visit };
     let page = super::session::local_path(&page);
     Ok(Redirect::to(&format!("{page}{}done=visit-{done}", if page.contains('?') { '&' } else { '?' })).into_response())
-}
-
-/// For a visitor who is early. A visit for another day keeps its length, so that its pass does not work through the nights until then.
-fn start_now(visit: &Value) -> Value {
-    let time = |name: &str| visit[name].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
-    let length = time("from").zip(time("until")).map(|(from, until)| until.duration_since(from));
-    let until = length.filter(|_| visit["journey"]["is_today"] == false).and_then(|length| jiff::Timestamp::now().checked_add(length).ok());
-    json!({ "from": "now", "until": until.map(|until| times::iso(&until.to_string().into())) })
 }
 
 /// For a printer. Showing the code is recorded in the audit trail.

@@ -112,6 +112,7 @@ impl Texts for VisitCommand {
                 VisitAction::Remind
                 | VisitAction::CheckIn { .. }
                 | VisitAction::CheckId { .. }
+                | VisitAction::OpenEarly
                 | VisitAction::Sign(_)
                 | VisitAction::CheckOut { .. }
                 | VisitAction::Note { .. } => {}

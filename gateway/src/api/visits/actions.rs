@@ -79,6 +79,13 @@ pub async fn check_in(State(app): State<App>, principal: Principal, Path(id): Pa
     act(&app, principal, id, Rights::receives, VisitAction::CheckIn { proof: Proof::Staff, is_id_checked: request.id_checked }).await
 }
 
+/// Lets the pass of an admitted visitor open before the booked time: until then if that is today, else for the booked length, at most four hours.
+#[utoipa::path(post, path = "/api/v1/visits/{id}/open-early", params(("id" = String, Path)),
+    responses((status = 200, description = "The pass opens from now on", body = ChangeResponse), (status = 409, description = "The visitor is not admitted")))]
+pub async fn open_early(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Response {
+    act(&app, principal, id, Rights::changes, VisitAction::OpenEarly).await
+}
+
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DocumentCheck {

@@ -232,6 +232,8 @@ pub(super) async fn start_flow(
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VisitChange {
+    /// `journey.revision` of the visit that the caller has seen. The change is refused if somebody has changed the visit since.
+    revision: Option<u32>,
     /// As for a new visit, or `now`.
     from: Option<String>,
     until: Option<String>,
@@ -255,6 +257,9 @@ pub async fn change(
 ) -> Result<Json<ChangeResponse>, ApiError> {
     let id = InstanceId::new(id);
     let visit = rights::permitted(&app, &principal, &id, Rights::changes)?;
+    if change.revision.zip(visit.journey.as_ref()).is_some_and(|(seen, journey)| seen != journey.revision) {
+        return Err(refusal("revision", "changed-meanwhile", "somebody has changed this visit meanwhile; read it again"));
+    }
     let now = app.group.now();
     let terms = {
         let mesh = app.group.state().read();

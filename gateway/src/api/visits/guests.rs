@@ -74,5 +74,13 @@ pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), Api
     let now = app.group.now();
     let link = VisitLink::verify(token, &app.group.state().read(), now);
     let found = link.and_then(|link| app.visits().find(&link.visit).map(|visit| (link, visit)));
-    found.ok_or_else(|| ApiError::not_found("this link is not valid: it is incomplete, or too old; ask your host"))
+    let (link, visit) = found.ok_or_else(|| ApiError::not_found("this link is not valid: it is incomplete, or too old; ask your host"))?;
+    // A series has one invitation, whose link leads to the next of its visits.
+    let series =
+        visit.journey.as_ref().and_then(|journey| journey.series.clone()).filter(|_| visit.state.has_ended() && link.until.is_none());
+    let Some(series) = series else { return Ok((link, visit)) };
+    let is_open =
+        |other: &Visit| !other.state.has_ended() && other.journey.as_ref().is_some_and(|journey| journey.series.as_ref() == Some(&series));
+    let open = app.visits().select(|id, other| is_open(other).then(|| (VisitLink::lasting(id), other.clone())));
+    Ok(open.into_iter().min_by_key(|(_, other)| other.from).unwrap_or((link, visit)))
 }

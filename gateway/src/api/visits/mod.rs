@@ -27,6 +27,7 @@ pub fn routes() -> Router<App> {
         .route("/visits/{id}/cancel", post(actions::cancel))
         .route("/visits/{id}/remind", post(actions::remind))
         .route("/visits/{id}/check-in", post(actions::check_in))
+        .route("/visits/{id}/open-early", post(actions::open_early))
         .route("/visits/{id}/id-check", post(actions::check_id))
         .route("/visits/{id}/signature", post(actions::sign))
         .route("/visits/{id}/check-out", post(actions::check_out))

@@ -83,6 +83,10 @@ pub struct JourneyRow {
     pub by_car: bool,
     pub charging: bool,
     pub space: Option<String>,
+    /// The visitor comes by car, and all spaces are taken.
+    pub no_space: bool,
+    /// Number of changes so far.
+    pub revision: u32,
     pub note: Option<String>,
     /// How the visitor was recognised at the check-in: code, name, staff or scanner.
     pub proof: Option<&'static str>,
@@ -191,6 +195,8 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         by_car: journey.car.is_some(),
         charging: journey.car.is_some_and(|car| car.needs_charging),
         space: text(&journey.space),
+        no_space: journey.lacks_space(),
+        revision: journey.revision,
         note: text(&journey.note),
         proof: journey.proof.map(|proof| proof.as_str()),
         id_check_by: reception.as_ref().map_or("none", Reception::id_check).into(),

@@ -68,3 +68,10 @@ function keepLength(from, until) {
 document.addEventListener("input", ({ target }) => {
   if (target.name === "until") target.dataset.edited = "";
 });
+
+// A page that the browser has kept for “Back” may be that of the previous visitor.
+addEventListener("pageshow", ({ persisted }) => {
+  if (!persisted || !document.querySelector(".kiosk")) return;
+  document.body.replaceChildren();
+  location.replace("/kiosk");
+});

@@ -147,11 +147,17 @@ impl Visit {
             owner: Owner::Detached,
             holder: journey.visitor_id.clone(),
             kind: "qr".into(),
-            valid_from: Timestamp(self.from?.millis().saturating_sub_unsigned(journey.pass.as_ref()?.early_ms)),
+            valid_from: self.pass_start(journey.pass.as_ref()?.early_ms)?,
             valid_until: self.until?,
             claims: Value::Null,
             revoked_at: self.state.has_ended().then_some(self.changed_at),
         })
+    }
+
+    /// When the pass opens for the first time.
+    pub fn pass_start(&self, early_ms: u64) -> Option<Timestamp> {
+        let booked = Timestamp(self.from?.millis().saturating_sub_unsigned(early_ms));
+        Some(self.journey.as_ref().and_then(|journey| journey.early_period).map_or(booked, |(start, _)| start.min(booked)))
     }
 
     pub fn terms_with(&self, journey: &Journey) -> Terms {

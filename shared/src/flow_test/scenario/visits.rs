@@ -33,6 +33,7 @@ pub fn command(world: &World, step: &Value, number: u64) -> Result<Command, Stri
     let (id, visit) = find(world, text("id").as_deref()).ok_or("there is no such visit; enter one with `invite` or `walk-in` first")?;
     let action = match &*name {
         "check-in" => VisitAction::CheckIn { proof, is_id_checked },
+        "open-early" => VisitAction::OpenEarly,
         "sign" => {
             let hash = register::agreement_hash(&text("text").unwrap_or_default()).into();
             VisitAction::Sign(Signature {
