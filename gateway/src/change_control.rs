@@ -8,17 +8,17 @@
 
 use crate::deploy::{DeployError, Deployed, propose};
 use spalla_consensus::GroupRef;
-use spalla_shared::change_control::required_approvals;
-use spalla_shared::engine::command::{ChangeCommand, Checked, FlowAction, WorkItemAction};
-use spalla_shared::engine::state::pending_change::Change;
-use spalla_shared::engine::{Command, Rejection, State};
+use spalla_engine::command::{ChangeCommand, Checked, FlowAction, WorkItemAction};
+use spalla_engine::declare::change_control::required_approvals;
+use spalla_engine::declare::references;
+use spalla_engine::declare::validation::{self, Deployment};
+use spalla_engine::state::pending_change::Change;
+use spalla_engine::{Command, Rejection, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, WorkItemId};
-use spalla_shared::references;
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{Resource, ResourceKey};
 use spalla_shared::semantics::BASELINE;
-use spalla_shared::validation::{self, Deployment};
 use std::sync::Arc;
 
 /// Why a change is made, and whether it can wait.
@@ -116,14 +116,14 @@ pub async fn vote(
         let mut checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
         if let Change::Resources(resources) = &change.change
             && !change.is_in_effect
-            && **choice == *spalla_shared::engine::pending_change::APPROVE
+            && **choice == *spalla_engine::declare::pending_change::APPROVE
             && let Command::Deploy { checked: again, .. } = validation::deploy(state, resources.clone(), by.clone())?
         {
             checked = again;
         }
         if let Change::Deletion(resource) = &change.change
             && !change.is_in_effect
-            && **choice == *spalla_shared::engine::pending_change::APPROVE
+            && **choice == *spalla_engine::declare::pending_change::APPROVE
         {
             references::check_unused(state, resource)?;
             checked.semantics = references::semantics_of_deletion(resource);

@@ -7,9 +7,9 @@
 
 use crate::effects::Connections;
 use spalla_consensus::{GroupRef, ProposeError};
+use spalla_engine::state::feed::{FeedState, feed_key};
+use spalla_engine::{Accepted, Command, FeedChange, FeedCommand, State};
 use spalla_shared::connector::{CompiledConnector, CompiledFeed, Connection, FeedPage, FeedRecord, PAGES_MAX, PageContext, is_greater};
-use spalla_shared::engine::state::feed::{FeedState, feed_key};
-use spalla_shared::engine::{Accepted, Command, FeedChange, FeedCommand, State};
 use spalla_shared::id::Actor;
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use spalla_shared::value::Value;

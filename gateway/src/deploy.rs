@@ -3,10 +3,12 @@
 
 use crate::supported_semantics;
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_shared::engine::{Accepted, Command, Rejection, State, deploy::STALE, semantics};
+use spalla_engine::declare::deploy::STALE;
+use spalla_engine::declare::validation;
+use spalla_engine::mesh::semantics;
+use spalla_engine::{Accepted, Command, Rejection, State};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Resource;
-use spalla_shared::validation;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;

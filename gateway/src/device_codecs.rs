@@ -5,9 +5,9 @@
 //! cannot be derived from the state, and decides nothing.
 
 use parking_lot::Mutex;
+use spalla_engine::State;
 use spalla_shared::device::Profile;
 use spalla_shared::device::convention::{Codec, CompiledConvention};
-use spalla_shared::engine::State;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::Device;
 use std::collections::BTreeMap;
@@ -114,8 +114,8 @@ impl DeviceCodecs {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use spalla_engine::state::DeviceState;
     use spalla_shared::device::convention::RawMessage;
-    use spalla_shared::engine::state::DeviceState;
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::{Resource, read};
     use spalla_shared::time::Timestamp;

@@ -6,10 +6,10 @@
 //! ```
 
 use spalla_consensus::{GroupRef, Member};
+use spalla_engine::mesh::connectivity::OUTAGES_MAX;
+use spalla_engine::state::DeviceState;
+use spalla_engine::{Command, State};
 use spalla_shared::device::Profile;
-use spalla_shared::engine::connectivity::OUTAGES_MAX;
-use spalla_shared::engine::state::DeviceState;
-use spalla_shared::engine::{Command, State};
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,8 +133,8 @@ impl OutageWatch {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use spalla_engine::{Entry, apply};
     use spalla_shared::device::{Capability, CapabilityKind};
-    use spalla_shared::engine::{Entry, apply};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Device;
     use std::sync::Arc;

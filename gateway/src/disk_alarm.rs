@@ -4,7 +4,7 @@
 use crate::disk::{DiskSpace, disk_space, format_size};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::Command;
+use spalla_engine::Command;
 use spalla_shared::event::Event;
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::value::Value;

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
-use spalla_shared::engine::Problem;
+use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
 

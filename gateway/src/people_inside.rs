@@ -1,8 +1,8 @@
 //! Who is at a site, as doors and reception know it. Both the mesh group and the group of the site see people pass.
 
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::presence::LastSeen;
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::State;
+use spalla_engine::state::presence::LastSeen;
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{CredentialId, SiteId};
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Messages between a mesh and the cloud: batches of numbered events, and one summary per site.
 
-use crate::engine::state::outbox::OutboxItem;
+use crate::event::Event;
 use crate::id::{NodeId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -156,4 +156,34 @@ pub struct Aggregate {
     pub max: f64,
     pub mean: f64,
     pub last: f64,
+}
+
+/// An event with its number in the outbox of its group.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OutboxItem {
+    pub seq: u64,
+    pub class: OutboxClass,
+    pub event: Event,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OutboxClass {
+    Audit,
+    Alarm,
+    State,
+}
+
+impl OutboxItem {
+    /// Approximate size in a request to the cloud, bytes.
+    pub fn size(&self) -> usize {
+        let event = &self.event;
+        let extensions: usize = event.extensions.iter().map(|(name, value)| name.len() + value.size()).sum();
+        96 + event.id.len()
+            + event.source.len()
+            + event.kind.len()
+            + event.subject.as_ref().map_or(0, |text| text.len())
+            + event.data.size()
+            + extensions
+    }
 }

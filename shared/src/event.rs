@@ -11,6 +11,10 @@ pub const DATA_SIZE_MAX: usize = 64 * 1024;
 
 /// Beginning of the type of an event of a device, followed by its name in the profile.
 pub const DEVICE_EVENTS: &str = "spalla.device.";
+/// A device has been disconnected for too long.
+pub const LOST: &str = "spalla.connection.lost";
+/// A lost device is connected again.
+pub const RESTORED: &str = "spalla.connection.restored";
 /// Decisions of access control.
 pub const GRANTED_EVENT: &str = "spalla.access.granted";
 pub const DENIED_EVENT: &str = "spalla.access.denied";

@@ -1,25 +1,20 @@
-//! The domain model and the deterministic core of Spalla. It performs no I/O: nothing here opens a file or a socket, waits, reads a
-//! clock or uses a random source. The one exception is `time_zone::resolve`, which reads the time zone database and is not part of `apply`.
+//! The domain model of Spalla: ids, values, expressions, flows, profiles, connectors, resources and the messages to the cloud.
 //!
-//! The state of a group is a pure function of its log: `engine::apply` takes the next entry, changes the state and returns the effects.
+//! It performs no I/O: nothing here opens a file or a socket, waits, reads a clock or uses a random source. The one exception is the time
+//! zone database, which is read by `time_zone::resolve` and for calendar files, never while a log entry is applied.
 
-pub mod change_control;
 pub mod cloud_messages;
 pub mod connector;
 pub mod device;
-pub mod engine;
 pub mod envelope;
 pub mod erasure;
 pub mod event;
 pub mod expression;
 pub mod flow;
-pub mod flow_test;
 pub mod id;
-mod json_pointer;
+pub mod json_pointer;
 pub mod outside_text;
-pub mod permission;
-pub mod policy_impact;
-pub mod references;
+pub mod problem;
 pub mod resource;
 pub mod schema;
 pub mod semantics;
@@ -29,7 +24,6 @@ pub mod time;
 pub mod time_zone;
 pub mod topic;
 pub mod uri_template;
-pub mod validation;
 pub mod value;
 pub mod verb;
 pub mod webhook;

@@ -28,7 +28,7 @@ pub use key::{ResourceKey, ResourceKind};
 pub use organisation::{LOGO_SIZE_MAX, MailEncryption, MailServer, Organisation, SettingError, VISITS_KEPT_DAYS_DEFAULT};
 pub use picture::Picture;
 pub use policy::Policy;
-pub(crate) use read::violation_to_diagnostic;
+pub use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
 pub use settings::FlowSettings;
 

@@ -4,6 +4,10 @@
 //! pattern, format (date-time, duration, email, uri, local-date-time), minimum, maximum, exclusiveMinimum, exclusiveMaximum, allOf, anyOf, oneOf, not.
 //! Annotations (title, description, default, examples, $comment, $schema) are ignored. [`check`] rejects any other keyword.
 
+mod example;
+
+pub use example::example_input;
+
 mod keywords;
 
 use crate::json_pointer::join;

@@ -2,7 +2,7 @@
 //!
 //! Every replica must reach the same state from the same log, whatever build it runs. A change to what `apply` does with a command
 //! that may already be in a log therefore gets a new version here. Both behaviours stay in the code, chosen by
-//! [`State::semantics`](crate::engine::State::semantics) and never by the build that applies the entry.
+//! `State::semantics` and never by the build that applies the entry.
 //!
 //! | version | what changed |
 //! |---|---|
@@ -63,7 +63,7 @@ pub const MESH_SECRETS: u32 = 3;
 /// Where: `function` for a catalog function or its argument (`device.command.ack.mode`), `builtin` for an expression builtin (`name/arity`),
 /// `flow` for a key of a flow, and the kind for a key of any other resource (`device`). `key=value` is a new value of a key that has a list of
 /// values. `*` at the end stands for all names with this beginning. A new key needs a name that is not a key elsewhere in the same kind.
-/// Commands have their versions in [`Command::since`](crate::engine::Command::since).
+/// Commands have their versions in `Command::since`.
 const INTRODUCED: &[(&str, &str, u32)] = &[
     ("connection", "*", 2),
     ("connector", "*", 2),

@@ -5,7 +5,7 @@ use crate::environment::SimEnvironment;
 use crate::history::Acknowledged;
 use crate::simulator::{InjectedBug, SimDisk, SimGateway, SimGroup};
 use spalla_consensus::{Engine, PROPOSE_TIMEOUT};
-use spalla_shared::engine::{Accepted, Command, Reply};
+use spalla_engine::{Accepted, Command, Reply};
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;

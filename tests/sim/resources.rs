@@ -1,7 +1,7 @@
 //! Resources and events of the load: each visit allocates a parking spot, opens a door, and waits for a moment.
 
+use spalla_engine::{Command, State};
 use spalla_shared::device::{AckSpec, Bound, Capability, CapabilityKind, CommandClass, CommandSpec, FailMode, Profile};
-use spalla_shared::engine::{Command, State};
 use spalla_shared::event::Event;
 use spalla_shared::flow;
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId, SiteId};
@@ -37,7 +37,7 @@ pub fn deploy(nodes: &[NodeId]) -> Command {
         Resource::Pool(Pool { name: "spots".into(), units }),
     ];
     resources.extend(nodes.iter().map(|node| Resource::Device(Device { profile: "door".into(), ..Device::new(device(*node)) })));
-    spalla_shared::validation::deploy(&State::new(GroupId::mesh()), resources, Actor::system()).expect("valid resources")
+    spalla_engine::declare::validation::deploy(&State::new(GroupId::mesh()), resources, Actor::system()).expect("valid resources")
 }
 
 fn door() -> Profile {

@@ -2,8 +2,8 @@
 
 use crate::mesh::SimMesh;
 use crate::resources;
-use spalla_shared::engine::state::effect::{EffectClass, Executor};
-use spalla_shared::engine::{Accepted, Command, Outcome, Reply};
+use spalla_engine::state::effect::{EffectClass, Executor};
+use spalla_engine::{Accepted, Command, Outcome, Reply};
 use spalla_shared::id::{EffectId, NodeId};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;

@@ -8,11 +8,11 @@ use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, Snapsh
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
-use spalla_shared::engine::command::SkippedEntry;
-use spalla_shared::engine::skipped_entry::find_suspect;
-use spalla_shared::engine::state::audit::AuditChain;
-use spalla_shared::engine::state::incarnation::SwitchPoint;
-use spalla_shared::engine::{ApplyOutput, Command, Entry, Record, State};
+use spalla_engine::command::SkippedEntry;
+use spalla_engine::mesh::skipped_entry::find_suspect;
+use spalla_engine::state::audit::AuditChain;
+use spalla_engine::state::incarnation::SwitchPoint;
+use spalla_engine::{ApplyOutput, Command, Entry, Record, State};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ const SPANS_MAX: usize = 4_096;
 /// How this build applies entries.
 #[derive(Clone, Copy)]
 pub struct Engine {
-    /// [`spalla_shared::engine::apply`], or a test's replacement.
+    /// [`spalla_engine::apply`], or a test's replacement.
     pub apply: fn(&mut State, &Entry) -> ApplyOutput,
     /// The newest [semantics version](spalla_shared::semantics) that this build supports. The gateway stops at an entry that requires a
     /// newer one.
@@ -42,7 +42,7 @@ pub struct Engine {
 
 impl Engine {
     pub fn new(supported_semantics: u32) -> Self {
-        Self { apply: spalla_shared::engine::apply, supported_semantics }
+        Self { apply: spalla_engine::apply, supported_semantics }
     }
 }
 

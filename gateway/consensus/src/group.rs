@@ -5,7 +5,7 @@ use crate::span::SpanContext;
 use async_trait::async_trait;
 use parking_lot::RwLock;
 use spalla_broker::clock::wall_now;
-use spalla_shared::engine::{Command, Reply, State};
+use spalla_engine::{Command, Reply, State};
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;

@@ -6,7 +6,7 @@ use crate::mesh::Mesh;
 use crate::state_machine::{ApplyPause, on_deep_stack};
 use crate::types::{SnapshotMeta, encode_snapshot, index_of};
 use bytes::Bytes;
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::GroupId;
 
 /// The state of one group at log index `applied`.

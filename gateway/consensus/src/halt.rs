@@ -10,7 +10,7 @@ use crate::log_store::LogStore;
 use crate::storage::{EncodedSnapshot, SnapshotStore};
 use crate::types::RaftEntry;
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::state::suspect::Suspect;
+use spalla_engine::state::suspect::Suspect;
 use std::any::Any;
 
 /// Bytes of log entries that are read at once.

@@ -1,5 +1,5 @@
 //! Consensus: one Raft group per [`GroupId`](spalla_shared::id::GroupId), and the storage of its log and snapshots. The only crate that
-//! uses openraft and raft-engine. What a command means is defined by [`spalla_shared::engine`] alone.
+//! uses openraft and raft-engine. What a command means is defined by [`spalla_engine`] alone.
 //!
 //! ```text
 //! Group::propose -> propose -> openraft -> log_store -> storage (disk)

@@ -8,7 +8,7 @@ use crate::types::Types;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::{BasicNode, ChangeMembers, ServerState};
 use spalla_broker::rpc::TlsError;
-use spalla_shared::engine::state::roster::Roster;
+use spalla_engine::state::roster::Roster;
 use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -15,8 +15,8 @@ use crate::types::{
 use bytes::Bytes;
 use openraft::storage::RaftStateMachine;
 use openraft::{BasicNode, EntryPayload, Membership, RaftSnapshotBuilder};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::incarnation::INDEX_GAP;
+use spalla_engine::Command;
+use spalla_engine::mesh::incarnation::INDEX_GAP;
 use spalla_shared::id::{Actor, GroupId, NodeId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,7 +9,7 @@ use crate::wire::REMOVED;
 use bytes::Bytes;
 use parking_lot::RwLock;
 use spalla_broker::rpc::{Peer, RpcError, Tls, TlsError};
-use spalla_shared::engine::state::roster::Roster;
+use spalla_engine::state::roster::Roster;
 use spalla_shared::id::{NodeId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -12,7 +12,7 @@ use crate::types::{LogId, Membership, RaftEntry, Snapshot, SnapshotMeta, Types, 
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{OptionalSend, RaftSnapshotBuilder};
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::{Actor, GroupId};
 use std::io;
 use std::sync::Arc;

@@ -16,7 +16,7 @@ use openraft::StorageError;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use openraft::testing::log::{StoreBuilder, Suite};
 use spalla_broker::rpc::RpcError;
-use spalla_shared::engine::Command;
+use spalla_engine::Command;
 use spalla_shared::id::{GroupId, NodeId};
 use std::path::Path;
 use std::sync::Arc;

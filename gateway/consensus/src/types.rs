@@ -6,7 +6,7 @@ use bytes::Bytes;
 use openraft::impls::{BasicNode, Vote, leader_id_std};
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use spalla_shared::engine::Reply;
+use spalla_engine::Reply;
 use spalla_shared::envelope;
 use spalla_shared::time::Timestamp;
 use std::fmt;
@@ -39,7 +39,7 @@ pub const NO_NODE: u64 = 0;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Proposal {
     pub at: Timestamp,
-    /// Envelope of a [`spalla_shared::engine::Command`].
+    /// Envelope of a [`spalla_engine::Command`].
     pub command: RawBytes,
     /// The span that proposed it, if it is part of a trace. No part of the state: older builds ignore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -39,7 +39,7 @@ pub struct Addressed<T> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StateDigest {
     pub applied: u64,
-    /// [`spalla_shared::engine::State::digest`].
+    /// [`spalla_engine::State::digest`].
     pub digest: String,
 }
 

@@ -3,7 +3,7 @@
 
 use super::{HistoryError, schema};
 use rusqlite::{Connection, Transaction, params};
-use spalla_shared::engine::state::incarnation::SwitchPoint;
+use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_shared::id::GroupId;
 use std::path::Path;
 

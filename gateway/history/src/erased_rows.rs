@@ -7,7 +7,7 @@ use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
 use super::schema::signed;
 use super::trace_lines;
 use rusqlite::{Connection, Transaction, params};
-use spalla_shared::engine::erasure::ERASED;
+use spalla_engine::people::erasure::ERASED;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::value::Value;

@@ -189,10 +189,10 @@ mod tests {
     use super::*;
     use crate::{Verification, verify_audit};
     use spalla_consensus::RecordSink;
-    use spalla_shared::engine::Record;
-    use spalla_shared::engine::erasure::ERASED;
-    use spalla_shared::engine::record::{InstanceStatus, RecordBody, TaskRecord};
-    use spalla_shared::engine::state::audit::AuditChain;
+    use spalla_engine::Record;
+    use spalla_engine::people::erasure::ERASED;
+    use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
+    use spalla_engine::state::audit::AuditChain;
     use spalla_shared::flow::plan::FlowKey;
     use spalla_shared::id::{Actor, GroupId};
     use spalla_shared::value::Value;

@@ -6,7 +6,7 @@ use super::retention::Kind;
 use super::schema::{signed, unsigned};
 use rusqlite::{Connection, Transaction, params};
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::state::audit::AuditChain;
+use spalla_engine::state::audit::AuditChain;
 use spalla_shared::id::GroupId;
 
 /// Gaps returned at once, oldest first. Usually there is none.

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::types::Value as Sql;
 use rusqlite::{Connection, params_from_iter};
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::{GroupId, InstanceId};
 use spalla_shared::resource::Policy;
 use spalla_shared::time::Timestamp;

@@ -3,7 +3,7 @@
 use super::*;
 use crate::disk::DiskSpace;
 use crate::tests::{mesh, open, records};
-use spalla_shared::engine::record::RecordBody;
+use spalla_engine::record::RecordBody;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
 use std::sync::atomic::{AtomicU64, Ordering};

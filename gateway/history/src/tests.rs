@@ -1,6 +1,6 @@
 use super::*;
-use spalla_shared::engine::record::{InstanceStatus, RecordBody, TaskRecord};
-use spalla_shared::engine::state::audit::AuditChain;
+use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
+use spalla_engine::state::audit::AuditChain;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::time::Timestamp;

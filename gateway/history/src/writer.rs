@@ -7,19 +7,18 @@
 mod job;
 
 use super::archive::archive_audit_records;
-use super::deleted;
 use super::pruner::Pruner;
 use super::reader::SnapshotReader;
 use super::schema::signed;
 use super::sizes::AddedSizes;
 use super::write_error::WriteError;
-use super::{OnFailure, erased_rows, gap, gap_transfer, trace_lines};
+use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, trace_lines};
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
-use spalla_shared::engine::Record;
-use spalla_shared::engine::record::{InstanceStatus, RecordBody};
-use spalla_shared::engine::state::audit::AuditChain;
+use spalla_engine::Record;
+use spalla_engine::record::{InstanceStatus, RecordBody};
+use spalla_engine::state::audit::AuditChain;
 use spalla_shared::id::GroupId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! What a gateway deploys from the library without being asked for it by name.
 
 use crate::item::{Item, Kind, sub_flows};
-use spalla_shared::engine::{Rejection, State};
+use spalla_engine::{Rejection, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{FlowSettings, Resource};
 use std::collections::BTreeSet;

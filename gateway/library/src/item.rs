@@ -1,9 +1,9 @@
 //! The files of the library. Each has one resource and its name, and is parsed when it is first used.
 
 use rust_embed::RustEmbed;
+use spalla_engine::{State, version_order};
 use spalla_shared::connector::Connector;
 use spalla_shared::device::Profile;
-use spalla_shared::engine::{State, version_order};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{self, FlowDocument, Resource, ResourceKey, ResourceKind};
 use spalla_shared::suggest;

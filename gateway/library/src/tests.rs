@@ -1,13 +1,13 @@
 use super::*;
+use spalla_engine::command::FlowAction;
+use spalla_engine::declare::validation;
+use spalla_engine::flow_test::World;
+use spalla_engine::{Command, State};
 use spalla_shared::connector::{CompiledConnector, run_examples};
-use spalla_shared::engine::command::FlowAction;
-use spalla_shared::engine::{Command, State};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::flow_test::World;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{self, Resource};
 use spalla_shared::time::Timestamp;
-use spalla_shared::validation;
 use spalla_shared::value::Value;
 
 fn apply(world: &mut World, text: &str) {

@@ -1,9 +1,8 @@
 //! The audit trail as stored on this gateway: search, verification and export.
 
-use super::audit_file;
 use super::group_selection::GroupQuery;
 use super::pagination::Page;
-use super::{ApiError, App, propose, with_freshness_of};
+use super::{ApiError, App, audit_file, propose, with_freshness_of};
 use crate::auth::{Principal, is_checkpoint_signed};
 use crate::history::{AuditFilter, AuditRow, HistoryError, Verification, is_archived};
 use crate::table_export::Format;
@@ -15,9 +14,9 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::{ClientAuditAction, ClientAuditEntry, Command};
+use spalla_engine::people::permission::Place;
+use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::GroupId;
-use spalla_shared::permission::Place;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 

@@ -8,8 +8,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
-use spalla_shared::engine::{self, ClientAuditAction};
-use spalla_shared::permission::Place;
+use spalla_engine::ClientAuditAction;
+use spalla_engine::people::permission::Place;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ impl Principal {
     }
 
     /// As [`Self::require`], for callers that have locked the state of the mesh group.
-    pub fn require_in(&self, app: &App, state: &engine::State, verb: Verb, place: &Place) -> Result<(), ApiError> {
+    pub fn require_in(&self, app: &App, state: &spalla_engine::State, verb: Verb, place: &Place) -> Result<(), ApiError> {
         self.decide(state, verb, place).map(drop).map_err(|reason| {
             app.denials.record(self.actor.clone(), ClientAuditAction::RequestDenied, &format!("{verb} {place}"));
             ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason)

@@ -9,9 +9,9 @@ use axum::response::sse::{Event, Sse};
 use futures::Stream;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_shared::engine::state::changes::Topic;
+use spalla_engine::people::permission::Sites;
+use spalla_engine::state::changes::Topic;
 use spalla_shared::id::{GroupId, SiteId};
-use spalla_shared::permission::Sites;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
@@ -93,7 +93,7 @@ impl View {
         // People without this permission see only the work items that are assigned to them, and their own visitors.
         let sees_nothing = matches!(&sites, Sites::Some(sites) if sites.is_empty());
         let mut topics = if sees_nothing { BTreeSet::from([Topic::WorkItems]) } else { Topic::ALL.into() };
-        if principal.decide(&app.group.state().read(), Verb::Invite, &spalla_shared::permission::Place::Anywhere).is_ok() {
+        if principal.decide(&app.group.state().read(), Verb::Invite, &spalla_engine::people::permission::Place::Anywhere).is_ok() {
             topics.insert(Topic::Visits);
         }
         Self { sites, topics }

@@ -9,7 +9,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::{self, interlock::CONTACT_PROPERTY};
+use spalla_engine::access::interlock::CONTACT_PROPERTY;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::{Device, Egress, Resource};
 
@@ -49,7 +49,7 @@ pub async fn record(
     Json(result): Json<TestResult>,
 ) -> Result<Json<Value>, ApiError> {
     let id = parse_device_id(&format!("{site}/{name}"))?;
-    let declare = |state: &engine::State| {
+    let declare = |state: &spalla_engine::State| {
         let known = state
             .devices
             .get(&id)

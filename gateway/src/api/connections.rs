@@ -7,10 +7,9 @@ use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_engine::state::feed::feed_key;
+use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector};
-use spalla_shared::engine;
-use spalla_shared::engine::state::feed::feed_key;
-use spalla_shared::engine::{Command, FeedCommand, Request};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,9 +53,10 @@ fn unknown(name: &str) -> ApiError {
     ApiError::not_found(format!("there is no connection `{name}`; declare one with `kind: connection`"))
 }
 
-fn summary(state: &engine::State, connection: &Connection, activity: Option<&Activity>) -> Value {
+fn summary(state: &spalla_engine::State, connection: &Connection, activity: Option<&Activity>) -> Value {
     let connector = state.connector(&connection.connector);
-    let is_call = |effect: &&engine::Effect| matches!(&effect.request, Request::Connection(call) if call.connection() == &*connection.name);
+    let is_call =
+        |effect: &&spalla_engine::Effect| matches!(&effect.request, Request::Connection(call) if call.connection() == &*connection.name);
     json!({
         "name": connection.name, "title": connection.title, "connector": connection.connector,
         "version": connector.map(|connector| connector.version), "product": connector.map(|connector| &connector.title),
@@ -68,7 +68,7 @@ fn summary(state: &engine::State, connection: &Connection, activity: Option<&Act
     })
 }
 
-fn feed(state: &engine::State, connection: &Connection, connector: Option<&Arc<Connector>>, name: &Arc<str>) -> Value {
+fn feed(state: &spalla_engine::State, connection: &Connection, connector: Option<&Arc<Connector>>, name: &Arc<str>) -> Value {
     let declared = connector.and_then(|connector| connector.feeds.get(name));
     let known = state.feeds.get(&feed_key(&connection.name, name)).cloned().unwrap_or_default();
     json!({

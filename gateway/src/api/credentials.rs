@@ -8,12 +8,12 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_shared::engine::state::credential::Credential;
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::visit::hours::Hours;
-use spalla_shared::engine::{self, ClientAuditAction, ClientAuditEntry, Command};
+use spalla_engine::access::visit::hours::Hours;
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::credential::Credential;
+use spalla_engine::state::visit::Visit;
+use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::{CredentialId, InstanceId};
-use spalla_shared::permission::Place;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 
@@ -73,7 +73,7 @@ fn find(app: &App, id: &CredentialId) -> Option<Credential> {
 }
 
 fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
-    fn without_journey<'a>(state: &'a engine::State, id: &CredentialId) -> Option<(&'a InstanceId, &'a Visit)> {
+    fn without_journey<'a>(state: &'a spalla_engine::State, id: &CredentialId) -> Option<(&'a InstanceId, &'a Visit)> {
         state.visits.iter().find(|(_, visit)| visit.credential.as_deref() == Some(id.as_str()))
     }
     app.visits().find_by(|state| state.visit_of_pass(id).or_else(|| without_journey(state, id)).map(|(id, _)| id))

@@ -14,10 +14,9 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::response::IntoResponse;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
-use spalla_shared::engine;
+use spalla_engine::people::permission::Place;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::outside_text::{Texts, mark};
-use spalla_shared::permission::Place;
 use spalla_shared::resource::{FlowDocument, Resource, ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
 
@@ -69,7 +68,7 @@ impl Precondition {
     }
 
     /// Fails with 412 unless each of `resources` has a required version. Several versions are separated by commas.
-    pub fn check(&self, state: &engine::State, resources: &[Resource]) -> Result<(), ApiError> {
+    pub fn check(&self, state: &spalla_engine::State, resources: &[Resource]) -> Result<(), ApiError> {
         for resource in resources {
             let (kind, name) = resource.kind_and_name();
             let version = document(state, kind, &name).map(|declared| etag(&declared));
@@ -95,7 +94,7 @@ fn etag(document: &Value) -> String {
 }
 
 /// Titles of the resources that an `apply` would change.
-pub(super) fn differing(state: &engine::State, resources: &[Resource]) -> Vec<String> {
+pub(super) fn differing(state: &spalla_engine::State, resources: &[Resource]) -> Vec<String> {
     let mut differing = Vec::new();
     for resource in resources {
         let mut stored = resource.clone();
@@ -120,7 +119,7 @@ pub(super) fn differing(state: &engine::State, resources: &[Resource]) -> Vec<St
     differing
 }
 
-pub(super) fn document(state: &engine::State, kind: &str, name: &str) -> Option<Value> {
+pub(super) fn document(state: &spalla_engine::State, kind: &str, name: &str) -> Option<Value> {
     let resource = if kind == "flow" {
         let (_, flow) = state.flows.iter().find(|(key, _)| key.to_string() == name)?;
         Resource::Flow(FlowDocument { document: flow.document.clone() })

@@ -9,11 +9,11 @@ use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::command::FlowAction;
-use spalla_shared::engine::deletion::{in_use, running_users};
+use spalla_engine::command::FlowAction;
+use spalla_engine::declare::deletion::{in_use, running_users};
+use spalla_engine::people::permission::Place;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{DeviceId, GroupId};
-use spalla_shared::permission::Place;
 use spalla_shared::resource::{ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
 
@@ -73,7 +73,7 @@ pub async fn delete(
     }
     let reason = Reason { is_emergency: query.emergency.is_some(), text: query.emergency.unwrap_or(query.reason).into() };
     let precondition = Precondition::of(&headers)?;
-    let check = |state: &spalla_shared::engine::State| match (&precondition, state.declared(&resource)) {
+    let check = |state: &spalla_engine::State| match (&precondition, state.declared(&resource)) {
         (Some(required), Some(declared)) => required.check(state, &[declared]),
         _ => Ok(()),
     };

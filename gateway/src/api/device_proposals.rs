@@ -11,7 +11,6 @@ use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_shared::device::FailMode;
-use spalla_shared::engine;
 use spalla_shared::resource::Resource;
 
 /// Discovered devices of all gateways that are not declared. `unreachable`: gateways that did not answer.
@@ -91,7 +90,7 @@ pub async fn admit(
         pulse_ms: request.pulse_ms,
         password_hash,
     };
-    let resources = |state: &engine::State| {
+    let resources = |state: &spalla_engine::State| {
         let derived = resources_to_deploy(state, &proposed, overrides.clone()).map_err(|error| match error {
             AdmissionError::Conflict(message) => ApiError::new(StatusCode::CONFLICT, "conflict", message),
             AdmissionError::Invalid(message) => ApiError::invalid(message),

@@ -10,10 +10,9 @@ use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
+use spalla_engine::people::permission::Place;
 use spalla_shared::device::convention::{Codec, CompiledConvention};
-use spalla_shared::engine;
 use spalla_shared::id::{DeviceId, NodeId};
-use spalla_shared::permission::Place;
 use spalla_shared::resource::{Device, Egress, Resource};
 use spalla_shared::topic::{DeviceTopic, device_publish_filters, is_level};
 use spalla_shared::verb::Verb;
@@ -74,7 +73,7 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
         (None, None) => Some(passwords::generate()?),
     };
     let (password, hash) = login.unzip();
-    let declare = |state: &engine::State| {
+    let declare = |state: &spalla_engine::State| {
         let existing = state.devices.get(&id).map(|entry| entry.device.clone());
         if bridge_of(existing.as_ref()) != bridge {
             let message = format!("another request has just changed how device `{id}` is connected; try again");
@@ -173,7 +172,7 @@ pub async fn operate(
 ) -> Result<Json<Value>, ApiError> {
     let by = principal.actor.clone();
     let id = parse_device_id(&format!("{site}/{name}"))?;
-    let device_with_login = |state: &engine::State| {
+    let device_with_login = |state: &spalla_engine::State| {
         let entry = state
             .devices
             .get(&id)
@@ -187,7 +186,7 @@ pub async fn operate(
     };
     device_with_login(&app.group.state().read())?;
     let (password, hash) = passwords::change(&action, "a device")?;
-    let change = |state: &engine::State| {
+    let change = |state: &spalla_engine::State| {
         let device = Device { password_hash: Some(hash.clone()), ..device_with_login(state)? };
         Ok::<_, ApiError>((vec![Resource::Device(device)], ()))
     };

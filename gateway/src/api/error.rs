@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use serde_json::json;
 use spalla_consensus::ProposeError;
-use spalla_shared::engine::Rejection;
+use spalla_engine::Rejection;
 use std::time::Duration;
 
 #[derive(Debug)]

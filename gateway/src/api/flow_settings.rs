@@ -8,15 +8,14 @@ use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use spalla_engine::declare::validation::settings::{SettingError, SettingsCheck};
+use spalla_engine::people::permission::Place;
 use spalla_library::{self as library, Kind};
-use spalla_shared::engine;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::flow::settings::{Reference, Setting, SettingKind};
 use spalla_shared::id::SiteId;
-use spalla_shared::permission::Place;
 use spalla_shared::resource::{FlowSettings, Resource};
 use spalla_shared::suggest;
-use spalla_shared::validation::settings::{SettingError, SettingsCheck};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -194,7 +193,7 @@ pub async fn change(
         refuse(&SettingsCheck { state: &state, resources: &resources }.errors(&settings))?;
         (before, resources)
     };
-    let is_unchanged = |state: &engine::State| match state.settings.get(&*title) == before.as_ref() {
+    let is_unchanged = |state: &spalla_engine::State| match state.settings.get(&*title) == before.as_ref() {
         true => Ok(()),
         false => Err(ApiError::new(StatusCode::CONFLICT, "conflict", format!("another request has just changed {title}; try again"))),
     };
@@ -231,7 +230,7 @@ fn refuse(errors: &[SettingError]) -> Result<(), ApiError> {
 }
 
 /// The version of the mesh, or else that of the library.
-fn plan_of(state: &engine::State, flow: &str, site: Option<&SiteId>) -> Result<Arc<Plan>, ApiError> {
+fn plan_of(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>) -> Result<Arc<Plan>, ApiError> {
     if let Some(site) = site.filter(|site| !state.has_site(site)) {
         let names = state.site_names();
         let hint = suggest::hint(site.as_str(), names.iter().map(SiteId::as_str)).unwrap_or_else(|| "see `spalla site list`".into());
@@ -246,7 +245,7 @@ fn plan_of(state: &engine::State, flow: &str, site: Option<&SiteId>) -> Result<A
     })
 }
 
-fn view(state: &engine::State, flow: &str, site: Option<&SiteId>, setting: &Setting) -> SettingView {
+fn view(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>, setting: &Setting) -> SettingView {
     let declared = |site| state.settings.get(&*FlowSettings::name_of(flow, site))?.values.get(&setting.name);
     let (own, for_all) = (site.and_then(|site| declared(Some(site))), declared(None));
     let (value, source) = match (own, for_all) {
@@ -270,7 +269,7 @@ fn view(state: &engine::State, flow: &str, site: Option<&SiteId>, setting: &Sett
     }
 }
 
-fn choices(state: &engine::State, site: Option<&SiteId>, setting: &Setting) -> Option<Vec<SettingChoice>> {
+fn choices(state: &spalla_engine::State, site: Option<&SiteId>, setting: &Setting) -> Option<Vec<SettingChoice>> {
     if !setting.choices.is_empty() {
         return Some(
             setting.choices.iter().map(|(value, title)| SettingChoice { value: value.clone(), title: title.to_string() }).collect(),

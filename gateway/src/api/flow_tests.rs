@@ -6,9 +6,8 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine;
-use spalla_shared::flow_test::fault_injection::{Workload, inject_faults};
-use spalla_shared::flow_test::{World, scenario, setup};
+use spalla_engine::flow_test::fault_injection::{Workload, inject_faults};
+use spalla_engine::flow_test::{World, scenario, setup};
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::{self, Resource};
 use std::time::{Duration, Instant};
@@ -60,7 +59,7 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
     })?;
     let settings = app.group.state().read().settings.clone();
     let mut resources = with_drafts(declared(&app.group.state().read()), drafts);
-    spalla_library::add_missing(&engine::State::new(GroupId::mesh()), &mut resources)?;
+    spalla_library::add_missing(&spalla_engine::State::new(GroupId::mesh()), &mut resources)?;
     let play = move || -> Result<Value, String> {
         let mut results = Vec::new();
         for scenario in scenarios {
@@ -113,7 +112,7 @@ fn with_faults(workload: &Workload, world: &World) -> Value {
 }
 
 /// What a flow can refer to. Flows are left out: another version of the draft would start as well.
-fn declared(state: &engine::State) -> Vec<Resource> {
+fn declared(state: &spalla_engine::State) -> Vec<Resource> {
     let profiles = state.profiles.values().map(|profile| Resource::Profile((**profile).clone()));
     let sites = state.sites.values().map(|site| Resource::Site((**site).clone()));
     let devices = state.devices.values().map(|entry| Resource::Device(entry.device.clone()));

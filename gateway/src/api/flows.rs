@@ -2,13 +2,12 @@
 
 use super::{ApiError, App, with_freshness};
 use crate::auth::Principal;
-use crate::change_control;
-use crate::diagram;
+use crate::{change_control, diagram};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::command::FlowAction;
+use spalla_engine::command::FlowAction;
 use spalla_shared::flow;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;
@@ -77,7 +76,7 @@ pub async fn check(State(app): State<App>, Query(query): Query<CheckQuery>, text
         let connections = state.connections.values();
         connections.map(|connection| (connection.name.clone(), state.connector(&connection.connector).cloned())).collect()
     };
-    let names = flow::DeclaredNames::new(&app.group.state().read(), &[]);
+    let names = spalla_engine::declare::missing_names::DeclaredNames::new(&app.group.state().read(), &[]);
     let check = move || match flow::check(&text) {
         Ok(checked) => {
             let calls = flow::check_connection_calls(&checked.document, &checked.plan, &connections);

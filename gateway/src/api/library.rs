@@ -10,7 +10,6 @@ use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use spalla_library::{self as library, Item, Kind};
-use spalla_shared::engine;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::Resource;
 use utoipa::ToSchema;
@@ -162,7 +161,7 @@ pub async fn deploy(
 }
 
 /// A finding for a flow that is meant to run, but starts nowhere because required settings have no values.
-pub(super) fn not_set_up(state: &engine::State, flow: &FlowKey) -> Option<String> {
+pub(super) fn not_set_up(state: &spalla_engine::State, flow: &FlowKey) -> Option<String> {
     let sites = state.site_names();
     let mut enabled = sites.iter().map(Some).chain([None]).filter(|site| state.is_enabled_at(flow, *site));
     if enabled.clone().any(|site| state.is_switched_on(flow, site)) {
@@ -174,7 +173,7 @@ pub(super) fn not_set_up(state: &engine::State, flow: &FlowKey) -> Option<String
 }
 
 /// A flow is tested with the versions of its sub-flows that the library has, so they are updated together.
-fn newer_sub_flows(state: &engine::State, item: &Item) -> Vec<Resource> {
+fn newer_sub_flows(state: &spalla_engine::State, item: &Item) -> Vec<Resource> {
     item.sub_flows().into_iter().filter(|other| other.is_newer(state)).filter_map(|other| other.resource().cloned()).collect()
 }
 
@@ -193,7 +192,7 @@ fn find(name: &str) -> Result<(&'static Item, &'static Resource), ApiError> {
     })
 }
 
-fn describe(state: &engine::State, item: &Item) -> LibraryItem {
+fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
     let plan = state.current_flow(&item.name).and_then(|key| state.plans.get(key));
     let sites = plan
         .into_iter()

@@ -15,7 +15,7 @@ use futures::stream::FuturesUnordered;
 use serde::Serialize;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::state::changes::Changes;
+use spalla_engine::state::changes::Changes;
 use spalla_shared::id::{DeviceId, GroupId, NodeId, SiteId};
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -8,9 +8,9 @@ use crate::ui;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::IdentityCommand;
-use spalla_shared::permission;
+use spalla_engine::Command;
+use spalla_engine::command::IdentityCommand;
+use spalla_engine::people::permission;
 use utoipa::ToSchema;
 
 /// Time for an invited person to read their mail.

@@ -11,10 +11,10 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::command::SecretCommand;
-use spalla_shared::engine::{self, Command};
+use spalla_engine::Command;
+use spalla_engine::command::SecretCommand;
+use spalla_engine::declare::validation;
 use spalla_shared::resource::{MailEncryption, MailServer, Organisation, Resource};
-use spalla_shared::validation;
 use std::time::Duration;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -180,7 +180,7 @@ fn parse_address(text: &str) -> Result<lettre::Address, ApiError> {
 /// Adds the password to the deploy of `server`. Without a new one, the stored one must be for this server.
 fn with_password(
     app: &App,
-    state: &engine::State,
+    state: &spalla_engine::State,
     deploy: Command,
     server: &MailServer,
     password: Option<&str>,

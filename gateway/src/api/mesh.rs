@@ -11,7 +11,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::state::roster::VotingPolicy;
+use spalla_engine::state::roster::VotingPolicy;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -94,7 +94,7 @@ use axum::routing::{delete, get, post, put};
 use axum::{Json, Router, middleware};
 use serde_json::{Value, json};
 use spalla_consensus::{Freshness, GroupRef, Receipt};
-use spalla_shared::engine::{Accepted, Command};
+use spalla_engine::{Accepted, Command};
 use std::sync::Arc;
 use std::time::Instant;
 

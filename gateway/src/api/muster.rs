@@ -14,13 +14,14 @@ use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_consensus::{Freshness, GroupRef};
-use spalla_shared::engine::command::{MusterCommand, NewMark};
-use spalla_shared::engine::state::muster::{Mark, MarkState, RollCall};
-use spalla_shared::engine::state::presence::LastSeen;
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::{self, Accepted, Command, muster};
+use spalla_engine::access::muster;
+use spalla_engine::command::{MusterCommand, NewMark};
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::muster::{Mark, MarkState, RollCall};
+use spalla_engine::state::presence::LastSeen;
+use spalla_engine::state::visit::Visit;
+use spalla_engine::{Accepted, Command};
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
-use spalla_shared::permission::Place;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -120,12 +121,12 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(site): Path
 }
 
 /// Everybody who may be at the site, by name.
-pub(super) fn people_at(mesh: &engine::State, site: &SiteId) -> Vec<MusterPerson> {
+pub(super) fn people_at(mesh: &spalla_engine::State, site: &SiteId) -> Vec<MusterPerson> {
     list(mesh, site, &RollCall::default(), Known::of(mesh, site)).0
 }
 
 /// The rows, sorted by name, and the totals.
-fn list(mesh: &engine::State, site: &SiteId, roll_call: &RollCall, known: Known) -> (Vec<MusterPerson>, MusterTotals) {
+fn list(mesh: &spalla_engine::State, site: &SiteId, roll_call: &RollCall, known: Known) -> (Vec<MusterPerson>, MusterTotals) {
     let marked = roll_call.marks.iter().filter(|(_, mark)| mark.state.is_some()).map(|(person, _)| person);
     let all: BTreeSet<&Arc<str>> = known.people_at(site).chain(marked).collect();
     let mut totals = MusterTotals { people: all.len(), ..MusterTotals::default() };
@@ -151,7 +152,7 @@ fn list(mesh: &engine::State, site: &SiteId, roll_call: &RollCall, known: Known)
 
 /// `newest` may be outdated; `mark` is what counts.
 fn row(
-    mesh: &engine::State,
+    mesh: &spalla_engine::State,
     person: &Arc<str>,
     seen: Option<&LastSeen>,
     visit: Option<&Visit>,
@@ -185,7 +186,7 @@ fn row(
     }
 }
 
-fn mark_author(mesh: &engine::State, by: &Actor) -> String {
+fn mark_author(mesh: &spalla_engine::State, by: &Actor) -> String {
     match by.as_str().split_once(':') {
         Some(("user", person)) => person_name(mesh, person),
         Some(("device", device)) => door(mesh, &DeviceId::new(device)).title,
@@ -194,7 +195,7 @@ fn mark_author(mesh: &engine::State, by: &Actor) -> String {
 }
 
 /// The door that a reader opens, or the device itself.
-fn door(mesh: &engine::State, device: &DeviceId) -> MusterDoor {
+fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
     let opens = mesh.devices.get(device).and_then(|reader| reader.device.opens.as_ref()).unwrap_or(device);
     let title = mesh.devices.get(opens).map(|door| &*door.device.title).filter(|title| !title.is_empty());
     MusterDoor { id: opens.to_string(), title: title.unwrap_or(opens.as_str()).to_owned() }
@@ -307,7 +308,7 @@ mod tests {
     }
 
     fn names(known: Known, roll_call: &RollCall) -> Vec<String> {
-        let mesh = engine::State::new(GroupId::mesh());
+        let mesh = spalla_engine::State::new(GroupId::mesh());
         let (people, totals) = list(&mesh, &SITE.into(), roll_call, known);
         assert_eq!(totals.people, totals.open + totals.safe + totals.needs_help + totals.missing);
         people.iter().map(|person| format!("{} {}", person.name, person.mark.as_ref().map_or("open", |mark| mark.state))).collect()

@@ -8,7 +8,6 @@ use axum::body::Bytes;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine;
 use spalla_shared::resource::{Organisation, Picture, Resource};
 use utoipa::ToSchema;
 
@@ -45,7 +44,7 @@ pub struct LogoQuery {
 }
 
 impl Brand {
-    pub(super) fn of(state: &engine::State) -> Self {
+    pub(super) fn of(state: &spalla_engine::State) -> Self {
         let logo = state.organisation.as_ref().and_then(|organisation| organisation.logo.as_deref());
         let logo = logo.map(|logo| format!("/api/v1/organisation/logo?version={}", pictures::version(logo)));
         Self { title: state.organisation_title().map(str::to_owned), logo }
@@ -112,7 +111,7 @@ pub async fn remove_logo(State(app): State<App>, principal: Principal) -> Result
 
 /// Changes the current settings; what others change at the same time is kept.
 pub(super) async fn update(app: &App, principal: &Principal, change: impl Fn(&mut Organisation)) -> Result<(), ApiError> {
-    let changed = |state: &engine::State| {
+    let changed = |state: &spalla_engine::State| {
         let mut organisation = state.organisation.as_deref().cloned().unwrap_or_default();
         change(&mut organisation);
         organisation.check().map_err(|error| ApiError::invalid(error.to_string()))?;

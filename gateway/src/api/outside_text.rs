@@ -5,7 +5,7 @@ use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use spalla_shared::engine::state::instance::Instance;
+use spalla_engine::state::instance::Instance;
 use spalla_shared::outside_text::{Texts, mark, unmark};
 use spalla_shared::value::Value;
 use std::cell::RefCell;

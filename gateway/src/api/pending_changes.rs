@@ -5,9 +5,8 @@ use super::{App, with_freshness};
 use axum::Json;
 use axum::extract::State;
 use serde_json::{Value, json};
-use spalla_shared::engine;
-use spalla_shared::engine::pending_change::title;
-use spalla_shared::engine::state::pending_change::{Change, PendingChange};
+use spalla_engine::declare::pending_change::title;
+use spalla_engine::state::pending_change::{Change, PendingChange};
 use std::sync::Arc;
 
 /// All changes that wait for someone, oldest first, with each resource as it is now and as it will be.
@@ -23,7 +22,7 @@ pub async fn list(State(app): State<App>) -> Json<Value> {
     with_freshness(&app, data)
 }
 
-fn to_json(state: &engine::State, id: &str, pending: &PendingChange) -> Value {
+fn to_json(state: &spalla_engine::State, id: &str, pending: &PendingChange) -> Value {
     let resources: Vec<Value> = match &pending.change {
         Change::Flow { .. } => Vec::new(),
         Change::Deletion(resource) => {
@@ -49,7 +48,7 @@ fn to_json(state: &engine::State, id: &str, pending: &PendingChange) -> Value {
 }
 
 /// The resource as it is now. A new version of a flow replaces its current version.
-fn replaced(state: &engine::State, kind: &str, name: &str) -> Option<Value> {
+fn replaced(state: &spalla_engine::State, kind: &str, name: &str) -> Option<Value> {
     document(state, kind, name).or_else(|| {
         let (flow, _) = name.rsplit_once(':').filter(|_| kind == "flow")?;
         let current =

@@ -6,7 +6,7 @@ use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
-use spalla_shared::permission::Place;
+use spalla_engine::people::permission::Place;
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;

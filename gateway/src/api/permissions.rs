@@ -2,15 +2,14 @@
 
 use super::{ApiError, App};
 use crate::auth::Principal;
-use spalla_shared::engine;
+use spalla_engine::people::permission::{self, Place};
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::permission::{self, Place};
 use spalla_shared::resource::{Resource, Role};
 use spalla_shared::verb::Verb;
 
 impl Principal {
     /// Rejects the declaration with 403 if a permission is missing. `state`: what is declared now.
-    pub fn require_declaration(&self, app: &App, state: &engine::State, resource: &Resource) -> Result<(), ApiError> {
+    pub fn require_declaration(&self, app: &App, state: &spalla_engine::State, resource: &Resource) -> Result<(), ApiError> {
         let everywhere = |verb| self.require_in(app, state, verb, &Place::Everywhere);
         match resource {
             // A device can send and receive for those that it refers to.
@@ -52,7 +51,7 @@ impl Principal {
     }
 
     /// Puts what `resources` refer to in the library in front of them. Whoever may declare a device may use any profile of the library.
-    pub fn add_from_library(&self, app: &App, state: &engine::State, resources: &mut Vec<Resource>) -> Result<(), ApiError> {
+    pub fn add_from_library(&self, app: &App, state: &spalla_engine::State, resources: &mut Vec<Resource>) -> Result<(), ApiError> {
         let added = spalla_library::missing(state, resources)?;
         for resource in added.iter().filter(|resource| !matches!(resource, Resource::Profile(_))) {
             self.require_declaration(app, state, resource)?;
@@ -62,7 +61,7 @@ impl Principal {
     }
 
     /// Requires everything that the role allows: otherwise, whoever manages people could give themselves any permission.
-    pub fn require_role(&self, app: &App, state: &engine::State, role: &Role) -> Result<(), ApiError> {
+    pub fn require_role(&self, app: &App, state: &spalla_engine::State, role: &Role) -> Result<(), ApiError> {
         let sites = role.sites.iter().map(|site| Place::Site(SiteId::new(site)));
         let places: Vec<Place> = if role.sites.is_empty() { vec![Place::Everywhere] } else { sites.collect() };
         // Everybody who is declared can complete work items, and be a host.

@@ -12,14 +12,13 @@ use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_consensus::GroupRef;
-use spalla_shared::change_control::required_approvals;
-use spalla_shared::engine;
-use spalla_shared::engine::Command;
-use spalla_shared::engine::state::pending_change::Change;
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::Command;
+use spalla_engine::declare::change_control::required_approvals;
+use spalla_engine::declare::references::check_unused;
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::pending_change::Change;
+use spalla_engine::state::visit::Visit;
 use spalla_shared::erasure::{Erasure, IDENTIFIERS_MAX};
-use spalla_shared::permission::Place;
-use spalla_shared::references::check_unused;
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
@@ -151,7 +150,7 @@ fn identify(app: &App, person: &str, also: &str) -> Result<Erasure, ApiError> {
 }
 
 /// What a deletion requires holds here, too. Approvals are not awaited: the change that waits would name the person.
-fn check_declared(state: &engine::State, person: &str) -> Result<(), ApiError> {
+fn check_declared(state: &spalla_engine::State, person: &str) -> Result<(), ApiError> {
     let resource = ResourceKey::new(ResourceKind::Person, person);
     if state.declared(&resource).is_none() {
         return Ok(());
@@ -196,7 +195,7 @@ fn names_visit(identity: &Erasure, visit: &Visit) -> bool {
 }
 
 /// Running instances whose data names the person: id and flow.
-fn running_instances(state: &engine::State, identity: &Erasure) -> Vec<(String, String)> {
+fn running_instances(state: &spalla_engine::State, identity: &Erasure) -> Vec<(String, String)> {
     let names = |text: String| identity.erase_text(&text).is_some();
     let found = state.instances.values().filter(|instance| names(format!("{instance:?}")));
     found.map(|instance| (instance.id.to_string(), instance.flow.to_string())).collect()

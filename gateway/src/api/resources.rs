@@ -14,18 +14,18 @@ use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::change_control::required_approvals;
-use spalla_shared::engine::state::pending_change::Change;
-use spalla_shared::engine::{self, local_time, version_order};
-use spalla_shared::flow::DeclaredNames;
+use spalla_engine::declare::change_control::required_approvals;
+use spalla_engine::declare::missing_names::DeclaredNames;
+use spalla_engine::declare::policy_impact;
+use spalla_engine::declare::validation::Deployment;
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::pending_change::Change;
+use spalla_engine::{local_time, version_order};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::permission::Place;
-use spalla_shared::policy_impact;
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, MailServer, Person, Resource};
 use spalla_shared::time::Timestamp;
-use spalla_shared::validation::Deployment;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 
@@ -62,8 +62,9 @@ pub async fn apply(
     text: String,
 ) -> Result<Json<Value>, ApiError> {
     let (by, precondition) = (principal.actor.clone(), Precondition::of(&headers)?);
-    let check =
-        |state: &engine::State, resources: &[Resource]| precondition.as_ref().map_or(Ok(()), |required| required.check(state, resources));
+    let check = |state: &spalla_engine::State, resources: &[Resource]| {
+        precondition.as_ref().map_or(Ok(()), |required| required.check(state, resources))
+    };
     let mut resources = resource::read(&text).map_err(|diagnostics| {
         let first = diagnostics.first().map(|diagnostic| diagnostic.to_string()).unwrap_or_default();
         let more = diagnostics.len().saturating_sub(1);
@@ -138,7 +139,7 @@ pub async fn apply(
 
 /// Adds the current settings that a declared organisation leaves out: people set them in the browser. Returns a finding if the mail server
 /// will have no password.
-fn complete_organisation(state: &engine::State, resources: &mut [Resource]) -> Result<Option<String>, ApiError> {
+fn complete_organisation(state: &spalla_engine::State, resources: &mut [Resource]) -> Result<Option<String>, ApiError> {
     let found = resources.iter_mut().find_map(|resource| if let Resource::Organisation(one) = resource { Some(one) } else { None });
     let Some(organisation) = found else { return Ok(None) };
     *organisation = organisation.clone().or(&state.organisation.clone().unwrap_or_default());
@@ -164,7 +165,7 @@ fn missing_names(app: &App, resources: &[Resource]) -> Vec<String> {
 }
 
 /// New versions that will not be used, because the mesh has a higher one: for example the one that it got from the library.
-fn outranked(state: &engine::State, resources: &[Resource]) -> Vec<String> {
+fn outranked(state: &spalla_engine::State, resources: &[Resource]) -> Vec<String> {
     let keys = resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { FlowKey::of(&flow.document) } else { None });
     let finding = |key: FlowKey| {
         let current =
@@ -175,7 +176,7 @@ fn outranked(state: &engine::State, resources: &[Resource]) -> Vec<String> {
 }
 
 /// Flows that policies block, and the approvals that policies in the mode `monitor` would require for this deploy.
-fn policy_findings(state: &engine::State, resources: &[Resource]) -> Vec<String> {
+fn policy_findings(state: &spalla_engine::State, resources: &[Resource]) -> Vec<String> {
     let needed = required_approvals(state, &Change::Resources(resources.to_vec()), PolicyMode::Monitor);
     let monitored =
         needed.iter().map(|approval| format!("policy {}: it would require an approval by {} for this", approval.policy, approval.to));
@@ -228,7 +229,7 @@ pub async fn list(State(app): State<App>, principal: Principal) -> Json<Value> {
 }
 
 /// The declared sites, and those with gateways. `time_zone` and `local_time` are null for a site that is not declared.
-fn sites(state: &engine::State, now: Timestamp) -> Vec<Value> {
+fn sites(state: &spalla_engine::State, now: Timestamp) -> Vec<Value> {
     let to_json = |name: &str| match state.sites.get(name) {
         Some(site) => json!({
             "name": name, "title": site.title, "time_zone": site.time_zone, "local_time": site.rules.to_wall(now).to_iso8601(),

@@ -2,8 +2,8 @@
 //! operators.
 
 use axum::http::Method;
+use spalla_engine::people::permission::Place;
 use spalla_shared::id::SiteId;
-use spalla_shared::permission::Place;
 use spalla_shared::verb::Verb;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

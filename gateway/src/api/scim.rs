@@ -22,9 +22,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine;
+use spalla_engine::people::permission::{self, Place};
 use spalla_shared::id::Actor;
-use spalla_shared::permission::{self, Place};
 use spalla_shared::resource::{Person, Resource, ResourceKey, ResourceKind, Role};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -179,7 +178,7 @@ fn list_answer(all: Vec<Value>, start: usize, count: usize) -> Response {
     answer(StatusCode::OK, &body)
 }
 
-fn find(state: &engine::State, id: &str) -> Result<Person, Refusal> {
+fn find(state: &spalla_engine::State, id: &str) -> Result<Person, Refusal> {
     state.people.get(id).cloned().ok_or_else(|| missing("user", id))
 }
 
@@ -267,20 +266,20 @@ async fn show_group(State(app): State<App>, Path(id): Path<String>, Query(search
 }
 
 /// Declared roles, default roles, and other roles of people.
-fn role_names(state: &engine::State) -> BTreeSet<Arc<str>> {
+fn role_names(state: &spalla_engine::State) -> BTreeSet<Arc<str>> {
     let used = state.people.values().flat_map(|person| person.roles.iter().cloned());
     permission::roles(state).into_iter().map(|role| role.name).chain(used).collect()
 }
 
-fn require_group(state: &engine::State, id: &str) -> Result<(), Refusal> {
+fn require_group(state: &spalla_engine::State, id: &str) -> Result<(), Refusal> {
     if role_names(state).contains(id) { Ok(()) } else { Err(missing("group", id)) }
 }
 
-fn members(state: &engine::State, role: &str) -> BTreeSet<Arc<str>> {
+fn members(state: &spalla_engine::State, role: &str) -> BTreeSet<Arc<str>> {
     state.people.values().filter(|person| person.roles.iter().any(|own| **own == *role)).map(|person| person.id.clone()).collect()
 }
 
-fn group_json(state: &engine::State, name: &str, search: &Search) -> Value {
+fn group_json(state: &spalla_engine::State, name: &str, search: &Search) -> Value {
     // Looking for the members of each role takes time, and providers often do not need them.
     let members = if search.wants("members") { members(state, name) } else { BTreeSet::new() };
     let members: Vec<Value> = members.iter().map(|id| json!({ "value": id, "$ref": user::location(id) })).collect();

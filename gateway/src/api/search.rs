@@ -7,7 +7,7 @@ use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_shared::engine::state::DeviceState;
+use spalla_engine::state::DeviceState;
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;

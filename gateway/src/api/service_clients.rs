@@ -8,7 +8,6 @@ use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Client, Resource};
 use std::sync::Arc;
@@ -60,7 +59,7 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
         Some(new) => new.iter().map(|rule| rule.as_str().into()).collect(),
         None => old,
     };
-    let declare = |state: &engine::State| {
+    let declare = |state: &spalla_engine::State| {
         let existing = state.clients.get(&*new.name).cloned();
         let client = existing.unwrap_or_else(|| Client { name: new.name.as_str().into(), ..Client::default() });
         Ok(Client {
@@ -89,7 +88,7 @@ pub async fn operate(
     let by = principal.actor;
     find_client(&app.group.state().read(), &name)?;
     let (password, hash) = passwords::change(&action, "a client")?;
-    let declare = |state: &engine::State| Ok(Client { password_hash: Some(hash.clone()), ..find_client(state, &name)? });
+    let declare = |state: &spalla_engine::State| Ok(Client { password_hash: Some(hash.clone()), ..find_client(state, &name)? });
     change(&app, &by, declare, password).await
 }
 
@@ -97,10 +96,10 @@ pub async fn operate(
 async fn change(
     app: &App,
     by: &Actor,
-    declare: impl Fn(&engine::State) -> Result<Client, ApiError>,
+    declare: impl Fn(&spalla_engine::State) -> Result<Client, ApiError>,
     password: Option<String>,
 ) -> Result<Json<Value>, ApiError> {
-    let resources = |state: &engine::State| declare(state).map(|client| (vec![Resource::Client(client.clone())], client));
+    let resources = |state: &spalla_engine::State| declare(state).map(|client| (vec![Resource::Client(client.clone())], client));
     let (deployed, client) = update(&app.group, by, resources).await?;
     let mut data = client_json(&client);
     data["index"] = json!(deployed.index);
@@ -123,7 +122,7 @@ fn client_json(client: &Client) -> Value {
     })
 }
 
-fn find_client(state: &engine::State, name: &str) -> Result<Client, ApiError> {
+fn find_client(state: &spalla_engine::State, name: &str) -> Result<Client, ApiError> {
     let client = state.clients.get(name).cloned();
     client.ok_or_else(|| ApiError::not_found(format!("service client `{name}` does not exist; add it with `spalla client add`")))
 }

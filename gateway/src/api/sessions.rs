@@ -8,11 +8,11 @@ use axum::{Extension, Json};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::command::IdentityCommand;
-use spalla_shared::engine::state::work_item::WorkItem;
-use spalla_shared::engine::{self, Command};
+use spalla_engine::Command;
+use spalla_engine::command::IdentityCommand;
+use spalla_engine::people::permission::{self, Place};
+use spalla_engine::state::work_item::WorkItem;
 use spalla_shared::id::SiteId;
-use spalla_shared::permission::{self, Place};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -117,7 +117,7 @@ pub async fn whoami(State(app): State<App>, principal: Principal) -> Json<Value>
 
 /// The declared sites, and those of gateways without a declaration: `{name, title, time_zone, is_local, gateway}`. `is_local`: this gateway has a
 /// replica of the site's group, with its alarms and lockdowns. `gateway`: base URL of a gateway there, if it accepts remote connections.
-fn sites(state: &engine::State, local: &BTreeSet<SiteId>) -> Vec<Value> {
+fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>) -> Vec<Value> {
     let of_gateways = state.nodes.values().map(|node| node.site.to_string());
     let names: BTreeSet<String> = state.sites.keys().map(ToString::to_string).chain(of_gateways).collect();
     let site = |name: &String| {

@@ -6,7 +6,6 @@ use crate::deploy;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine;
 use spalla_shared::resource::{Resource, Site};
 use std::collections::BTreeSet;
 use utoipa::ToSchema;
@@ -38,7 +37,7 @@ pub struct BuildingChange {
 }
 
 /// The declared sites, and those that only have a gateway.
-pub(super) fn names(state: &engine::State) -> BTreeSet<&str> {
+pub(super) fn names(state: &spalla_engine::State) -> BTreeSet<&str> {
     let of_members = state.roster.members.values().map(|member| member.site.as_str());
     state.sites.keys().map(|name| &**name).chain(state.nodes.values().map(|node| node.site.as_str())).chain(of_members).collect()
 }
@@ -60,12 +59,12 @@ pub async fn change(
     Path(name): Path<String>,
     Json(change): Json<BuildingChange>,
 ) -> Result<Json<Changed<Building>>, ApiError> {
-    let changed = |state: &engine::State| Ok::<_, ApiError>((vec![Resource::Site(changed(state, &name, &change)?)], ()));
+    let changed = |state: &spalla_engine::State| Ok::<_, ApiError>((vec![Resource::Site(changed(state, &name, &change)?)], ()));
     deploy::update(&app.group, &principal.actor, changed).await?;
     Ok(Changed::json(building(&app.group.state().read(), &name)?))
 }
 
-fn building(state: &engine::State, name: &str) -> Result<Building, ApiError> {
+fn building(state: &spalla_engine::State, name: &str) -> Result<Building, ApiError> {
     if !names(state).contains(name) {
         return Err(ApiError::not_found(format!("there is no site `{name}`; `spalla site list` shows all")));
     }
@@ -78,7 +77,7 @@ fn building(state: &engine::State, name: &str) -> Result<Building, ApiError> {
     })
 }
 
-fn changed(state: &engine::State, name: &str, change: &BuildingChange) -> Result<Site, ApiError> {
+fn changed(state: &spalla_engine::State, name: &str, change: &BuildingChange) -> Result<Site, ApiError> {
     let time_zone = change.time_zone.as_deref().map(str::trim);
     let mut site = match (state.sites.get(name), time_zone) {
         // A declaration without floors keeps them.

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use serde_json::{Value, json};
-use spalla_shared::engine::record::InstanceStatus;
+use spalla_engine::record::InstanceStatus;
 
 /// Status of this gateway: leader, sites, instances, devices, work items, uplink.
 #[utoipa::path(get, path = "/api/v1/status", responses((status = 200, description = "The status, with freshness", body = serde_json::Value)))]
@@ -92,7 +92,7 @@ pub async fn metrics(State(app): State<App>) -> String {
 }
 
 /// The same at all gateways that have applied the same entries.
-fn metrics_of_mesh(state: &spalla_shared::engine::State) -> [Metric; 12] {
+fn metrics_of_mesh(state: &spalla_engine::State) -> [Metric; 12] {
     let counters = &state.counters;
     [
         Metric::new("applied_index", state.applied, "Newest entry of the mesh's log that this gateway has applied."),

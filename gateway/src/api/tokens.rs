@@ -6,10 +6,10 @@ use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::IdentityCommand;
-use spalla_shared::engine::state::identity::ApiToken;
-use spalla_shared::permission::Place;
+use spalla_engine::Command;
+use spalla_engine::command::IdentityCommand;
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::identity::ApiToken;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::verb::Verb;
 

@@ -6,11 +6,10 @@
 //! POST /links/TOKEN {choice}          -> the answer of the person
 //! ```
 
-use super::sessions;
 use super::visits::rows::{self as visits, VisitRow};
 use super::watch_list::{self, WatchRow};
 use super::work_items::{self, Completion, WorkItemRow};
-use super::{ApiError, App};
+use super::{ApiError, App, sessions};
 use crate::auth::Principal;
 use crate::auth::work_item_link::WorkItemLink;
 use crate::history::AuditFilter;
@@ -20,10 +19,10 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_consensus::{Freshness, GroupRef};
-use spalla_shared::engine::state::work_item::WorkItem;
-use spalla_shared::engine::work_item;
+use spalla_engine::flows::work_item;
+use spalla_engine::people::permission;
+use spalla_engine::state::work_item::WorkItem;
 use spalla_shared::id::{Actor, WorkItemId};
-use spalla_shared::permission;
 
 #[derive(Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -128,7 +127,7 @@ pub async fn show(State(app): State<App>, Path(token): Path<String>) -> Result<J
     };
     let person = LinkPerson { id: link.person.to_string(), name: name_of(&link.person) };
     let named = |by: &str, choice: Value, at: String| json!({ "by": by, "name": by.strip_prefix("user:").and_then(name_of), "choice": choice, "at": at });
-    let own_zone = spalla_shared::engine::local_time::of_site(&app.group.state().read(), &app.config.site).name.to_string();
+    let own_zone = spalla_engine::local_time::of_site(&app.group.state().read(), &app.config.site).name.to_string();
     let data = match find(&app, &link.work_item) {
         Some((group, item)) => {
             let own = item.votes.iter().find(|vote| vote.by == Actor::user(&link.person));

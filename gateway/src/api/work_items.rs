@@ -1,11 +1,10 @@
 //! Work items: approvals and checklists that flows assign to people.
 
-use super::flows;
 use super::group_selection::GroupQuery;
 use super::pagination::{self, Page, TimeKey};
 use super::visits::rows::{self as visits, VisitRow, recipient_name};
 use super::watch_list::{self, WatchRow};
-use super::{ApiError, App, propose_to};
+use super::{ApiError, App, flows, propose_to};
 use crate::auth::Principal;
 use crate::change_control;
 use axum::Json;
@@ -13,12 +12,12 @@ use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as JsonValue, json};
 use spalla_consensus::Freshness;
-use spalla_shared::engine::command::WorkItemAction;
-use spalla_shared::engine::local_time;
-use spalla_shared::engine::state::work_item::{Vote, WorkItem, WorkItemKind};
-use spalla_shared::engine::{self, Accepted, Command, work_item};
+use spalla_engine::command::WorkItemAction;
+use spalla_engine::flows::work_item;
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::work_item::{Vote, WorkItem, WorkItemKind};
+use spalla_engine::{Accepted, Command, local_time};
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
-use spalla_shared::permission::Place;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
@@ -196,7 +195,7 @@ fn state_of(item: &WorkItem) -> &'static str {
 }
 
 /// The site of the group, of the visit, or the only site of the flow.
-pub(super) fn site_of(state: &engine::State, item: &WorkItem) -> Option<SiteId> {
+pub(super) fn site_of(state: &spalla_engine::State, item: &WorkItem) -> Option<SiteId> {
     let instance = item.owner.instance();
     let of_visit = || state.visits.get(instance?)?.site.clone();
     let of_flow = || match state.plans.get(&state.instances.get(instance?)?.flow)?.sites.as_slice() {
@@ -207,7 +206,7 @@ pub(super) fn site_of(state: &engine::State, item: &WorkItem) -> Option<SiteId> 
 }
 
 /// `mesh` has the names of people and roles.
-pub(super) fn row(mesh: &engine::State, group: &GroupId, site: Option<SiteId>, item: WorkItem) -> WorkItemRow {
+pub(super) fn row(mesh: &spalla_engine::State, group: &GroupId, site: Option<SiteId>, item: WorkItem) -> WorkItemRow {
     let texts = |texts: &[Arc<str>]| Some(texts.iter().map(ToString::to_string).collect());
     let (kind, choices, quorum, checklist, form) = match &item.kind {
         WorkItemKind::Approval { choices, quorum, .. } => ("approval", texts(choices), Some(*quorum), None, None),

@@ -5,7 +5,7 @@ use super::GatewayKey;
 use super::signed_claims::{self, Purpose};
 use crate::history::{Checkpoint, Signer, checkpoint_text};
 use coset::cwt::ClaimsSetBuilder;
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::GroupId;
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub fn is_checkpoint_signed(state: &State, group: &GroupId, checkpoint: &Checkpo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::state::identity::SigningKey as PublicKey;
+    use spalla_engine::state::identity::SigningKey as PublicKey;
     use spalla_shared::id::NodeId;
     use spalla_shared::time::Timestamp;
 

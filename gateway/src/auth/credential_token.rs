@@ -7,7 +7,7 @@ use super::signed_claims::{self, Purpose, VerifyError};
 use coset::cbor::value::Value as Cbor;
 use coset::cwt::{ClaimName, ClaimsSet, ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::{SigningKey, VerifyingKey};
-use spalla_shared::engine::state::credential::Credential;
+use spalla_engine::state::credential::Credential;
 use spalla_shared::id::CredentialId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;

@@ -1,8 +1,8 @@
 //! Publishes the public key of this gateway through the log, so that the others accept what it signs.
 
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::IdentityCommand;
+use spalla_engine::Command;
+use spalla_engine::command::IdentityCommand;
 use spalla_shared::id::NodeId;
 use std::sync::Arc;
 use std::time::Duration;

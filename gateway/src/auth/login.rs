@@ -7,11 +7,12 @@ use super::{Authenticator, PasskeyError, ProvidedIdentity, SingleSignOnError, St
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
 use spalla_consensus::ProposeError;
-use spalla_shared::engine::command::IdentityCommand;
-use spalla_shared::engine::{Accepted, Command, Rejection, State, identity, semantics};
+use spalla_engine::command::IdentityCommand;
+use spalla_engine::mesh::semantics;
+use spalla_engine::people::{identity, permission};
+use spalla_engine::{Accepted, Command, Rejection, State};
 use spalla_shared::id::Actor;
 use spalla_shared::outside_text::has_placeholder;
-use spalla_shared::permission;
 use spalla_shared::semantics::PROVIDER_LOGINS;
 use std::net::IpAddr;
 use std::sync::Arc;

@@ -6,10 +6,10 @@
 use super::{Authenticator, Login, LoginError, hash_secret, new_secret};
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
-use spalla_shared::engine::command::IdentityCommand;
-use spalla_shared::engine::identity::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
-use spalla_shared::engine::semantics;
-use spalla_shared::engine::state::identity::{MachineLogin, MachineLoginAnswer};
+use spalla_engine::command::IdentityCommand;
+use spalla_engine::mesh::semantics;
+use spalla_engine::people::identity::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
+use spalla_engine::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_shared::semantics::MACHINE_LOGINS;
 use spalla_shared::time::Timestamp;
 use std::net::IpAddr;

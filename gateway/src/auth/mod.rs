@@ -34,10 +34,10 @@ use session_token::{Session, SessionError};
 use sha2::{Digest, Sha256};
 use spalla_broker::login_throttle::LoginThrottle;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::credential::Credential;
+use spalla_engine::State;
+use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::state::credential::Credential;
 use spalla_shared::id::{Actor, NodeId};
-use spalla_shared::permission::{self, Place, Sites};
 use spalla_shared::resource::Role;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -285,7 +285,7 @@ pub fn new_secret(prefix: &str) -> String {
 mod tests {
     use super::*;
     use crate::effects::test_support::LocalGroup;
-    use spalla_shared::engine::state::identity::{Account, ApiToken, SigningKey};
+    use spalla_engine::state::identity::{Account, ApiToken, SigningKey};
     use spalla_shared::time::Timestamp;
 
     #[tokio::test]

@@ -4,7 +4,7 @@
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use spalla_shared::engine::state::identity::Passkey;
+use spalla_engine::state::identity::Passkey;
 use spalla_shared::time::Timestamp;
 use std::collections::HashMap;
 use std::convert::Infallible;

@@ -6,8 +6,8 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use coset::cbor::value::Value as Cbor;
 use coset::cwt::{ClaimName, ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::SigningKey;
-use spalla_shared::engine::State;
-use spalla_shared::permission;
+use spalla_engine::State;
+use spalla_engine::people::permission;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -105,7 +105,7 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::state::identity::{Account, SigningKey as PublicKey};
+    use spalla_engine::state::identity::{Account, SigningKey as PublicKey};
     use spalla_shared::id::{GroupId, NodeId};
 
     fn mesh(key: &SigningKey) -> State {

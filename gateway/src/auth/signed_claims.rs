@@ -4,8 +4,8 @@
 use coset::cwt::ClaimsSet;
 use coset::{CborSerializable, CoseSign1, CoseSign1Builder, HeaderBuilder, iana};
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::identity::SigningKey as PublicKey;
+use spalla_engine::State;
+use spalla_engine::state::identity::SigningKey as PublicKey;
 
 /// How long a session lasts: a working day.
 pub const SESSION_MS: u64 = 12 * 3_600_000;

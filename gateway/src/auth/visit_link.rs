@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use coset::cwt::{ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::SigningKey;
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
 

@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use coset::cwt::ClaimsSetBuilder;
 use ed25519_dalek::SigningKey;
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::WorkItemId;
 use std::sync::Arc;
 
@@ -48,7 +48,7 @@ impl WorkItemLink {
 mod tests {
     use super::*;
     use crate::auth::session_token::Session;
-    use spalla_shared::engine::state::identity::SigningKey as PublicKey;
+    use spalla_engine::state::identity::SigningKey as PublicKey;
     use spalla_shared::id::{GroupId, NodeId};
     use spalla_shared::time::Timestamp;
 

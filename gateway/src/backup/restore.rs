@@ -8,8 +8,8 @@ use crate::history::{FILE_NAME, History, Verification, archive_groups, archive_s
 use spalla_broker::clock::wall_now;
 use spalla_consensus::offline_recovery::{self, RecoveryPoint, Survivor};
 use spalla_consensus::{Engine, RecordSink};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::MemberCommand;
+use spalla_engine::Command;
+use spalla_engine::command::MemberCommand;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use std::path::Path;

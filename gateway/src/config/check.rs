@@ -2,8 +2,7 @@
 
 use super::{Bound, Cloud, Config, Devices, Peers, pem};
 use crate::history::{Kind, Retention};
-use crate::notification_webhook;
-use crate::rollout_signature;
+use crate::{notification_webhook, rollout_signature};
 use rustls_pki_types::UnixTime;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::collections::BTreeSet;
@@ -13,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Maximum number of gateways in a mesh. The leader sends heartbeats to each.
-pub const GATEWAYS_MAX: usize = spalla_shared::engine::roster::MEMBERS_MAX;
+pub const GATEWAYS_MAX: usize = spalla_engine::mesh::roster::MEMBERS_MAX;
 /// Minimum length of the API token; shorter tokens can be guessed.
 const TOKEN_LEN_MIN: usize = 32;
 /// Allowed values of `snapshot_every` and `snapshot_keep`. With fewer entries, a gateway writes snapshots constantly; with more, a restart

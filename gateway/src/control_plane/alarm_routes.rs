@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_broker::clock::wall_now;
 use spalla_cloud::store::{AlarmRoute, Notice, Role, Store};
-use spalla_shared::engine::state::effect::{HttpRequest, Outcome};
+use spalla_engine::state::effect::{HttpRequest, Outcome};
 use spalla_shared::flow::plan::HttpOutput;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::value::Value;

@@ -12,11 +12,12 @@
 use super::context::ExecutorContext;
 use super::failed;
 use super::http::{Exchange, ExchangeError};
+use spalla_engine::state::effect::{Attempt, ConnectionRequest, Repeat};
+use spalla_engine::{Accepted, Command, Effect, Outcome};
 use spalla_shared::connector::{
     CallContext, CompiledConnector, CompiledOperation, CompiledRequest, Connection, Failure, Idempotency, OutgoingRequest,
 };
-use spalla_shared::engine::state::effect::{Attempt, ConnectionRequest, Repeat};
-use spalla_shared::engine::{Accepted, Command, Effect, Outcome, Problem};
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 use std::time::Duration;

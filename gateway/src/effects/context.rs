@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use spalla_broker::message::Message;
 use spalla_broker::server::{Broker, DeliverError};
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::Effect;
+use spalla_engine::Effect;
 use spalla_shared::id::{Actor, DeviceId, EffectId, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;

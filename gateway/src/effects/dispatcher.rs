@@ -9,9 +9,10 @@ use super::{connection_call, device, done, effect_span, failed, notification, vi
 use crate::auth::credential_token;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_shared::engine::state::effect::Executor;
-use spalla_shared::engine::{Accepted, Command, Effect, EffectClass, Outcome, Problem, Request, State};
+use spalla_engine::state::effect::Executor;
+use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request, State};
 use spalla_shared::id::{EffectId, NodeId};
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

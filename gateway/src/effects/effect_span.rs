@@ -3,7 +3,7 @@
 
 use spalla_consensus::GroupRef;
 use spalla_consensus::span::{Span, SpanKind};
-use spalla_shared::engine::{Effect, Outcome, Request};
+use spalla_engine::{Effect, Outcome, Request};
 
 pub fn start(group: &GroupRef, effect: &Effect) -> Span {
     let name = match &effect.request {

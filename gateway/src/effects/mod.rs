@@ -35,7 +35,8 @@ pub use mail::{Attachment, Letter, Mailer, check_sender, recipients};
 pub use timers::drive_timers;
 pub use workbook::{ListColumn, ListRow, Workbooks, read_list};
 
-use spalla_shared::engine::{Outcome, Problem};
+use spalla_engine::Outcome;
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
 fn done<const N: usize>(fields: [(&str, Value); N]) -> Outcome {

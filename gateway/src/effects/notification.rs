@@ -3,9 +3,9 @@
 
 use super::context::ExecutorContext;
 use super::{connection_call, done, failed, mail};
+use spalla_engine::state::effect::{ConnectionRequest, Repeat};
+use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::connector::SEND;
-use spalla_shared::engine::state::effect::{ConnectionRequest, Repeat};
-use spalla_shared::engine::{Effect, Outcome, State};
 use spalla_shared::value::Value;
 use std::time::Duration;
 use tokio::time::Instant;

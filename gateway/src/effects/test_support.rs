@@ -10,9 +10,9 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::DeliverError;
 use spalla_consensus::{Freshness, Group, Leadership, Member, ProposeError, Receipt};
+use spalla_engine::state::{Attachment, DeviceState, Node};
+use spalla_engine::{ApplyContext, Command, EffectClass, Entry, Owner, Request, State};
 use spalla_shared::device::{AckSpec, Bound, Capability, CapabilityKind, CommandSpec, Condition, Confirm, EventSpec, FailMode, Profile};
-use spalla_shared::engine::state::{Attachment, DeviceState, Node};
-use spalla_shared::engine::{self, ApplyContext, Command, EffectClass, Entry, Owner, Request, State};
 use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId, SiteId};
 use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
@@ -41,7 +41,7 @@ pub struct LocalGroup {
     pub competing: Mutex<Option<Command>>,
     pub log: Mutex<Vec<Command>>,
     /// The records that history would store.
-    pub records: Mutex<Vec<engine::Record>>,
+    pub records: Mutex<Vec<spalla_engine::Record>>,
 }
 
 impl LocalGroup {
@@ -84,7 +84,7 @@ impl LocalGroup {
         let mut state = self.state.write();
         state.applied += 1;
         let entry = Entry { index: state.applied, at: wall_now(), command };
-        let engine::ApplyOutput { reply, records, .. } = engine::apply(&mut state, &entry);
+        let spalla_engine::ApplyOutput { reply, records, .. } = spalla_engine::apply(&mut state, &entry);
         drop(state);
         self.records.lock().extend(records);
         self.log.lock().push(entry.command);
@@ -224,7 +224,7 @@ struct NoGateways;
 #[async_trait]
 impl RemoteGateways for NoGateways {
     async fn send(&self, _: &str, _: SendRequest, _: Instant) -> Result<Exchange, ExchangeError> {
-        Err(ExchangeError::Unreachable(engine::Problem::standard("communication", 503, "there is no other gateway")))
+        Err(ExchangeError::Unreachable(spalla_shared::problem::Problem::standard("communication", 503, "there is no other gateway")))
     }
     async fn activity(&self) -> Vec<BTreeMap<Arc<str>, Activity>> {
         Vec::new()

@@ -4,7 +4,7 @@
 //! Decides nothing: `apply` determines which timers fire, from the timestamp that the leader assigns to the entry.
 
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::Command;
+use spalla_engine::Command;
 use std::time::Duration;
 
 /// Longest sleep: bounds how late a timer fires after the wall clock was set forward.

@@ -12,12 +12,13 @@ use crate::visits::{GuestView, Method, Reception, calendar_file, matching_entrie
 use lettre::Address;
 use serde_json::json;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::state::journey::StepKind;
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_shared::engine::{Effect, Outcome, Problem};
+use spalla_engine::state::journey::StepKind;
+use spalla_engine::state::visit::Visit;
+use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_engine::{Effect, Outcome};
 use spalla_shared::id::InstanceId;
 use spalla_shared::outside_text::{Texts, unmark};
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 use tokio::time::Instant;

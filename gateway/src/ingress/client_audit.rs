@@ -5,8 +5,8 @@
 use super::Ingress;
 use parking_lot::Mutex;
 use spalla_broker::hooks;
-use spalla_shared::engine::client_audit::TEXT_LEN_MAX;
-use spalla_shared::engine::{ClientAuditAction, ClientAuditEntry, Command};
+use spalla_engine::mesh::client_audit::TEXT_LEN_MAX;
+use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::Actor;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -158,7 +158,7 @@ mod tests {
             }
         }
         let all = buffer.due(start);
-        assert_eq!((all.len(), all.iter().map(|entry| entry.count).sum::<u64>()), (spalla_shared::engine::client_audit::ENTRIES_MAX, 6000));
+        assert_eq!((all.len(), all.iter().map(|entry| entry.count).sum::<u64>()), (spalla_engine::mesh::client_audit::ENTRIES_MAX, 6000));
         assert!(all.iter().all(|entry| entry.first_target.len() == TEXT_LEN_MAX));
         assert!(buffer.due(start + PROPOSAL_INTERVAL_MIN).is_empty());
     }

@@ -5,9 +5,9 @@
 
 use super::{Ingress, ProposedDevice};
 use crate::deploy::{DeployError, update};
+use spalla_engine::{Rejection, State};
 use spalla_shared::device::discovery::Announcement;
 use spalla_shared::device::{FailMode, Profile};
-use spalla_shared::engine::{Rejection, State};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::{Device, Resource};
 use std::collections::BTreeMap;

@@ -9,7 +9,7 @@ use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::{Command, State};
+use spalla_engine::{Command, State};
 use spalla_shared::id::{DeviceId, GroupId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -17,10 +17,12 @@ use spalla_broker::hooks::Verdict;
 use spalla_broker::message::Qos;
 use spalla_consensus::span::Span;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
+use spalla_engine::access::control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
+use spalla_engine::access::{control, interlock, muster, visit};
+use spalla_engine::command::SiteCommand;
+use spalla_engine::mesh::site_group;
+use spalla_engine::{ClientAuditAction, Command, State};
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, Profile, check_event};
-use spalla_shared::engine::access_control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
-use spalla_shared::engine::command::SiteCommand;
-use spalla_shared::engine::{ClientAuditAction, Command, State, access_control, interlock, muster, site_group, visit};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::Device;
@@ -303,7 +305,7 @@ impl Ingress {
         // One lock at a time.
         let contradicts_site = site_group.is_some_and(|group| interlock::contradicts(&group.state().read(), event));
         let mesh_state = self.mesh.state().read();
-        let doors_need_it = contradicts_site || access_control::needs_event(&mesh_state, event);
+        let doors_need_it = contradicts_site || control::needs_event(&mesh_state, event);
         let mesh_needs_it = doors_need_it || mesh_state.flows_need_event(event);
         drop(mesh_state);
         let site_state = site_group.map(|group| group.state().read());

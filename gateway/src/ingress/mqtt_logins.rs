@@ -4,7 +4,7 @@
 use super::Ingress;
 use parking_lot::Mutex;
 use spalla_broker::server::Broker;
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::Client;
 use std::collections::{BTreeMap, BTreeSet};

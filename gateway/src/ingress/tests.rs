@@ -9,10 +9,10 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::{AuthError, Credentials, Hooks, Principal};
 use spalla_broker::message::Message;
 use spalla_consensus::{Group, ProposeError};
+use spalla_engine::Command;
+use spalla_engine::access::control::PRESENTATION_AGE_MAX_MS;
+use spalla_engine::state::Attachment;
 use spalla_shared::device::AckStatus;
-use spalla_shared::engine::Command;
-use spalla_shared::engine::access_control::PRESENTATION_AGE_MAX_MS;
-use spalla_shared::engine::state::Attachment;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId};
 use spalla_shared::resource::{Client, FlowDocument, Person, Resource};
@@ -41,7 +41,7 @@ fn fixture_of_gateway(joined: bool) -> Fixture {
         reader.device.opens = Some(DeviceId::new("hq/door-1"));
     });
     let key = signed_claims::signing_key(&"07".repeat(32)).unwrap();
-    let public = spalla_shared::engine::state::identity::SigningKey { node: NODE, since: Timestamp(0) };
+    let public = spalla_engine::state::identity::SigningKey { node: NODE, since: Timestamp(0) };
     group.change(|state| _ = state.identity.signing_keys.insert(signed_claims::public_key(&key).into(), public));
     let options = IngressOptions {
         node: NODE,
@@ -487,7 +487,7 @@ do:
 "#;
     let document = spalla_shared::flow::check(flow).expect("a good flow").document;
     let resources = vec![Resource::Flow(FlowDocument { document })];
-    let deploy = spalla_shared::validation::deploy(&fixture.group.state().read(), resources, Actor::system()).unwrap();
+    let deploy = spalla_engine::declare::validation::deploy(&fixture.group.state().read(), resources, Actor::system()).unwrap();
     fixture.group.propose(deploy).await.unwrap().reply.expect("deployed");
     fixture.ingress.publish(&door, &from_door("state/temperature", r#"{"value":41,"time":7}"#)).await;
     let committed = events(&fixture.group).split_off(4);

@@ -11,10 +11,10 @@
 
 use super::Members;
 use spalla_consensus::{Mesh, ReplicaStatus};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::MemberCommand;
-use spalla_shared::engine::state::incarnation::Incarnation;
-use spalla_shared::engine::state::roster::Roster;
+use spalla_engine::Command;
+use spalla_engine::command::MemberCommand;
+use spalla_engine::state::incarnation::Incarnation;
+use spalla_engine::state::roster::Roster;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -159,7 +159,7 @@ fn condition_of(site: &SiteId, roster: &Roster, statuses: &ReplicaStatuses) -> G
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::state::roster::{Member, VotingPolicy};
+    use spalla_engine::state::roster::{Member, VotingPolicy};
     use spalla_shared::time::Timestamp;
 
     /// Gateways at `hq`, `plant` and `depot`, and the recorded incarnation of the group of `depot`.

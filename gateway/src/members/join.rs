@@ -11,10 +11,10 @@ use super::{Members, MembershipError};
 use crate::auth::{hash_secret, new_secret};
 use crate::config::Timing;
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::command::MemberCommand;
-use spalla_shared::engine::roster::INVITATION_MAX_MS;
-use spalla_shared::engine::state::roster::VotingPolicy;
-use spalla_shared::engine::{Accepted, Command};
+use spalla_engine::command::MemberCommand;
+use spalla_engine::mesh::roster::INVITATION_MAX_MS;
+use spalla_engine::state::roster::VotingPolicy;
+use spalla_engine::{Accepted, Command};
 use spalla_shared::id::{Actor, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::{NAME_RULE, is_name};
@@ -114,7 +114,7 @@ impl Members {
             return Err(MembershipError::new("failed", "the mesh did not assign a node id"));
         };
         let members = self.group.state().read().roster.members.clone();
-        let gateway = |(node, member): (NodeId, spalla_shared::engine::state::roster::Member)| crate::config::Gateway {
+        let gateway = |(node, member): (NodeId, spalla_engine::state::roster::Member)| crate::config::Gateway {
             node,
             site: member.site,
             address: member.address.to_string(),

@@ -41,7 +41,7 @@ use crate::history::Reader;
 use crate::mail_server::MailSettings;
 use serde::{Deserialize, Serialize};
 use spalla_consensus::{GroupError, GroupRef, Leadership, Member, Mesh, ProposeError};
-use spalla_shared::engine::Rejection;
+use spalla_engine::Rejection;
 use spalla_shared::id::NodeId;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};

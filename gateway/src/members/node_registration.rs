@@ -2,7 +2,8 @@
 //! supports. The last gateway of a mesh to be upgraded thereby enables a new version for all.
 
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::{Command, semantics};
+use spalla_engine::Command;
+use spalla_engine::mesh::semantics;
 use spalla_shared::id::SiteId;
 use std::sync::Arc;
 use std::time::Duration;

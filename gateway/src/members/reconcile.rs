@@ -15,9 +15,9 @@
 use super::unreachable_sites::UnreachableSites;
 use super::{CAUGHT_UP_LAG_MAX, Members, is_caught_up, transfer, was_contacted_within};
 use spalla_consensus::{GroupError, GroupRef, Member, Mesh, VOTERS_MAX, remote_replicas};
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::{InitialMember, MemberCommand, SiteCommand};
-use spalla_shared::engine::state::roster::{Roster, VotingPolicy};
+use spalla_engine::Command;
+use spalla_engine::command::{InitialMember, MemberCommand, SiteCommand};
+use spalla_engine::state::roster::{Roster, VotingPolicy};
 use spalla_shared::id::{NodeId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

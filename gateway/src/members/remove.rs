@@ -15,9 +15,9 @@ use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_broker::rpc::Request;
 use spalla_consensus::Mesh;
-use spalla_shared::engine::Command;
-use spalla_shared::engine::command::MemberCommand;
-use spalla_shared::engine::state::roster::Roster;
+use spalla_engine::Command;
+use spalla_engine::command::MemberCommand;
+use spalla_engine::state::roster::Roster;
 use spalla_shared::id::{Actor, GroupId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -311,7 +311,7 @@ fn has_quorum_without(own: NodeId, voters: &BTreeSet<NodeId>, remaining: &Roster
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::state::roster::{Member, VotingPolicy};
+    use spalla_engine::state::roster::{Member, VotingPolicy};
     use spalla_shared::time::Timestamp;
 
     #[test]

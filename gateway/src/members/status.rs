@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
 use spalla_consensus::{Freshness, GroupRef, Halt, Member};
-use spalla_shared::engine::state::roster::VotingPolicy;
+use spalla_engine::state::roster::VotingPolicy;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;

@@ -2,7 +2,8 @@
 //! until they reconnect it is unknown who is inside. Each site reports by itself when all its events have reached the mesh.
 
 use spalla_consensus::{GroupRef, Member};
-use spalla_shared::engine::{AntiPassbackCommand, Command, State, presence};
+use spalla_engine::access::presence;
+use spalla_engine::{AntiPassbackCommand, Command, State};
 use spalla_shared::id::{NodeId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -52,7 +53,7 @@ impl UnreachableSites {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::state::roster::{Member as Listed, VotingPolicy};
+    use spalla_engine::state::roster::{Member as Listed, VotingPolicy};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::{AntiPassback, Area, PassbackRule, WhenUnreachable};
     use spalla_shared::time::Timestamp;

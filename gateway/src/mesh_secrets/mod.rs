@@ -14,9 +14,10 @@ pub use seal::PrivateKey;
 
 use crate::config::Config;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::command::SecretCommand;
-use spalla_shared::engine::state::secret::{GatewayKeys, SealedSecret, StoredSecret};
-use spalla_shared::engine::{Command, State, secret};
+use spalla_engine::command::SecretCommand;
+use spalla_engine::declare::secret;
+use spalla_engine::state::secret::{GatewayKeys, SealedSecret, StoredSecret};
+use spalla_engine::{Command, State};
 use spalla_shared::id::NodeId;
 use spalla_shared::semantics::MESH_SECRETS;
 use std::collections::{BTreeMap, BTreeSet};

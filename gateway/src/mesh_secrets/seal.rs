@@ -15,7 +15,7 @@ use hpke::kem::DhP256HkdfSha256 as Kem;
 use hpke::{Deserializable, OpModeR, OpModeS, Serializable};
 use p256::elliptic_curve::sec1::ToEncodedPoint;
 use p256::pkcs8::{DecodePrivateKey, DecodePublicKey, EncodePrivateKey, LineEnding};
-use spalla_shared::engine::state::secret::SealedSecret;
+use spalla_engine::state::secret::SealedSecret;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;

@@ -1,12 +1,12 @@
 //! Deploys the flows of the library that the pages depend on, so that a new or upgraded mesh has them without any step.
 
 use spalla_consensus::{GroupRef, ProposeError};
+use spalla_engine::declare::deploy::STALE;
+use spalla_engine::declare::validation;
+use spalla_engine::{Command, Rejection, State};
 use spalla_library as library;
-use spalla_shared::engine::deploy::STALE;
-use spalla_shared::engine::{Command, Rejection, State};
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::SETTINGS;
-use spalla_shared::validation;
 use std::time::Duration;
 
 /// Pause after a proposal that found no quorum.

@@ -4,11 +4,11 @@
 use jiff::tz::TimeZone;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_shared::engine::{Command, Rejection, State};
+use spalla_engine::declare::validation;
+use spalla_engine::{Command, Rejection, State};
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::resource::{Resource, Site};
 use spalla_shared::time_zone::{self, TimeZoneRules};
-use spalla_shared::validation;
 use std::time::Duration;
 
 /// Governments announce changes weeks ahead, and the rules cover 20 years.
@@ -89,7 +89,7 @@ pub async fn renew_time_zones(group: GroupRef) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::{Entry, apply};
+    use spalla_engine::{Entry, apply};
     use spalla_shared::id::GroupId;
     use spalla_shared::time::Timestamp;
 

@@ -1,9 +1,9 @@
 //! Computes the resources that the mesh declares for a site and that its group does not have yet, split into commands that fit into
 //! log entries.
 
-use spalla_shared::engine::State;
-use spalla_shared::engine::command::SiteCommand;
-use spalla_shared::engine::deletion::running_users;
+use spalla_engine::State;
+use spalla_engine::command::SiteCommand;
+use spalla_engine::declare::deletion::running_users;
 use spalla_shared::envelope;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::flow::plan::{FlowKey, Scope};
@@ -182,8 +182,8 @@ fn doors_of_site(area: &Area, id: &SiteId) -> Vec<spalla_shared::id::DeviceId> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_shared::engine::command::FlowAction;
-    use spalla_shared::engine::{Command, Entry, apply};
+    use spalla_engine::command::FlowAction;
+    use spalla_engine::{Command, Entry, apply};
     use spalla_shared::id::{Actor, DeviceId, GroupId};
     use spalla_shared::resource;
     use spalla_shared::time::Timestamp;
@@ -223,7 +223,7 @@ do: [ { a: { set: { n: 1 } } } ]
                 device.password_hash = Some("a hash".into());
             }
         }
-        let command = spalla_shared::validation::deploy(&mesh, resources, Actor::system()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         mesh
     }
@@ -272,7 +272,7 @@ do: [ { a: { set: { n: 1 } } } ]
         sync(&mesh, &mut site);
         let person = ResourceKey::new(ResourceKind::Person, mesh.people.keys().next().unwrap().clone());
         assert!(site.declared(&person).is_some());
-        let command = spalla_shared::references::deletion(&mesh, &person, Actor::system()).unwrap();
+        let command = spalla_engine::declare::references::deletion(&mesh, &person, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert!(site.declared(&person).is_none());
@@ -284,12 +284,13 @@ do: [ { a: { set: { n: 1 } } } ]
         let (mut mesh, mut site) = (campus(), empty_site());
         let settings = |rest: &str| format!("{{ kind: settings, flow: it/all, {rest} }}");
         let all = [settings("enabled: false"), settings("site: hq, enabled: true"), settings("site: plant, enabled: true")];
-        let command = spalla_shared::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
+        let command =
+            spalla_engine::declare::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert_eq!(site.settings.keys().map(AsRef::as_ref).collect::<Vec<&str>>(), ["it/all", "it/all@hq"]);
         let own = ResourceKey::new(ResourceKind::Settings, "it/all@hq");
-        let command = spalla_shared::references::deletion(&mesh, &own, Actor::system()).unwrap();
+        let command = spalla_engine::declare::references::deletion(&mesh, &own, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert!(!site.is_switched_on(site.current_flow("it/all").unwrap(), Some(&"hq".into())));
@@ -303,7 +304,7 @@ do: [ { a: { set: { n: 1 } } } ]
         sync(&mesh, &mut site);
         let name = site.areas.keys().next().unwrap().clone();
         let moved = Area { doors: Vec::new(), ..mesh.areas[&name].clone() };
-        let command = spalla_shared::validation::deploy(&mesh, vec![Resource::Area(moved)], Actor::system()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, vec![Resource::Area(moved)], Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert_eq!(site.areas[&name].doors, []);
@@ -315,7 +316,7 @@ do: [ { a: { set: { n: 1 } } } ]
         let (mut mesh, mut site) = (campus(), empty_site());
         let sites = resource::read("kind: site\nname: hq\ntime_zone: Europe/Berlin\n---\nkind: site\nname: plant\ntime_zone: Asia/Tokyo\n")
             .unwrap();
-        let command = spalla_shared::validation::deploy(&mesh, sites, Actor::system()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, sites, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert!(site.sites == mesh.sites && site.sites.len() == 2);
@@ -329,7 +330,7 @@ do: [ { a: { set: { n: 1 } } } ]
         (mesh.semantics, site.semantics) = (spalla_shared::semantics::VERSION, spalla_shared::semantics::VERSION);
         let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../config/policies.yaml");
         let policies = resource::read(&std::fs::read_to_string(file).unwrap()).unwrap();
-        let command = spalla_shared::validation::deploy(&mesh, policies, Actor::system()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, policies, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         sync(&mesh, &mut site);
         assert!(site.policies == mesh.policies && !site.policies.is_empty());
@@ -343,7 +344,7 @@ do: [ { a: { set: { n: 1 } } } ]
         let many: Vec<Resource> = (0..900)
             .map(|number| Resource::Device(Device { profile: profile.clone(), ..Device::new(DeviceId::new(format!("hq/more-{number}"))) }))
             .collect();
-        let command = spalla_shared::validation::deploy(&mesh, many, Actor::system()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, many, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
         assert!(sync(&mesh, &mut site) > 4);
         assert!(site.devices.contains_key(&DeviceId::new("hq/more-899")));

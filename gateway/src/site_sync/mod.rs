@@ -15,10 +15,11 @@
 mod mirror;
 
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_shared::engine::command::SiteCommand;
-use spalla_shared::engine::relay::needs_relayed_event;
-use spalla_shared::engine::state::relay::{DELIVERY_LEN_MAX, RelayItem, RelayPayload};
-use spalla_shared::engine::{AntiPassbackCommand, Command, RelayCommand, State, site_group};
+use spalla_engine::command::SiteCommand;
+use spalla_engine::mesh::relay::needs_relayed_event;
+use spalla_engine::mesh::site_group;
+use spalla_engine::state::relay::{DELIVERY_LEN_MAX, RelayItem, RelayPayload};
+use spalla_engine::{AntiPassbackCommand, Command, RelayCommand, State};
 use spalla_shared::envelope;
 use std::time::Duration;
 use tokio::time::Instant;

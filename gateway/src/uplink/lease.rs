@@ -4,7 +4,7 @@
 //! not an end time.
 
 use super::Timings;
-use spalla_shared::engine::state::outbox::LeaseHolder;
+use spalla_engine::state::outbox::LeaseHolder;
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 use std::time::{Duration, Instant};

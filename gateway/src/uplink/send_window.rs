@@ -4,7 +4,8 @@
 //! time, the window goes back: everything after the last acknowledgement is sent again (gateway/docs/decisions/0022-uplink-resends.md).
 
 use super::Timings;
-use spalla_shared::engine::state::outbox::{Outbox, OutboxClass, OutboxItem};
+use spalla_engine::state::outbox::Outbox;
+use spalla_shared::cloud_messages::{OutboxClass, OutboxItem};
 use spalla_shared::time::Timestamp;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};

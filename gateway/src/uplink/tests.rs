@@ -11,8 +11,7 @@ use fake::{Cloud, Fault, Log, SharedGroup};
 use parking_lot::Mutex;
 use receiver::Receiver;
 use spalla_consensus::{GroupRef, Leadership};
-use spalla_shared::cloud_messages::{Aggregate, EventAck, SensorWindow, SiteSummary};
-use spalla_shared::engine::state::outbox::OutboxClass;
+use spalla_shared::cloud_messages::{Aggregate, EventAck, OutboxClass, SensorWindow, SiteSummary};
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use spalla_shared::topic::CloudTopic;
 use spalla_shared::value::Value;
@@ -310,7 +309,7 @@ async fn invalid_acknowledgements_are_ignored() {
 #[test]
 fn a_summary_counts_the_devices_of_its_site_and_only_live_readings() {
     use crate::device_telemetry::Telemetry;
-    use spalla_shared::engine::state::{Attachment, DeviceState};
+    use spalla_engine::state::{Attachment, DeviceState};
     use spalla_shared::id::DeviceId;
     use spalla_shared::resource::Device;
 

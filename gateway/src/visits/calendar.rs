@@ -2,7 +2,7 @@
 
 use super::guest_view::BuildingView;
 use icalendar::{Calendar, Component, Event, EventLike, Property};
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
 

@@ -3,10 +3,10 @@
 
 use super::reception::{AgreementText, Reception, place_title};
 use serde::Serialize;
-use spalla_shared::engine::state::journey::{Journey, StepKind, VisitKind};
-use spalla_shared::engine::state::visit::{Visit, VisitState};
-use spalla_shared::engine::visit::hours::Hours;
-use spalla_shared::engine::{State, local_time};
+use spalla_engine::access::visit::hours::Hours;
+use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
+use spalla_engine::state::visit::{Visit, VisitState};
+use spalla_engine::{State, local_time};
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
 

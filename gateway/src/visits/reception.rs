@@ -1,10 +1,10 @@
 //! How a building receives visitors: its flows with the tag `form: visit`, and those of their settings that pages and messages depend on.
 
 use serde::Serialize;
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::journey::{Journey, VisitKind};
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::visit::register::agreement_hash;
+use spalla_engine::State;
+use spalla_engine::access::visit::register::agreement_hash;
+use spalla_engine::state::journey::{Journey, VisitKind};
+use spalla_engine::state::visit::Visit;
 use spalla_shared::flow::plan::{Call, Plan, TaskKind};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::value::Value;

@@ -2,8 +2,8 @@
 //! that is more current.
 
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::State;
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{GroupId, InstanceId, SiteId};
 use std::collections::BTreeMap;
 

@@ -11,7 +11,7 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
-use spalla_shared::flow_test::example_input;
+use spalla_shared::schema::example_input;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/flows/start", get(show).post(start))

@@ -5,7 +5,7 @@ use super::diagnostic::Diagnostic;
 use super::lint;
 use super::plan::{Call, Plan, Task, TaskId, TaskKind, Template};
 use crate::connector::Connector;
-use crate::engine::problem::SPALLA_TYPE_BASE;
+use crate::problem::SPALLA_TYPE_BASE;
 use crate::suggest;
 use crate::value::Value;
 use std::collections::{BTreeMap, BTreeSet};

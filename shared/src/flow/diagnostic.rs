@@ -78,7 +78,7 @@ impl Diagnostic {
         self
     }
     #[must_use]
-    pub(crate) fn on_key(mut self) -> Self {
+    pub fn on_key(mut self) -> Self {
         self.part = NodePart::Key;
         self
     }

@@ -75,7 +75,7 @@ impl SourceDocument {
     }
 
     /// Errors after which the parser could continue: duplicate keys.
-    pub(crate) fn diagnostics(&self) -> &[Diagnostic] {
+    pub fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
     }
 

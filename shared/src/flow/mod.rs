@@ -16,7 +16,6 @@ mod connection_calls;
 mod diagnostic;
 pub mod document;
 mod lint;
-mod missing_names;
 pub mod oauth2;
 pub mod plan;
 pub mod profile;
@@ -25,9 +24,8 @@ pub mod settings;
 
 pub use caught_errors::check_caught_errors;
 pub use check::{Checked, check, check_document, validate};
-pub(crate) use compile::expression_part;
+pub use compile::expression_part;
 pub use compile::hash;
 pub use connection_calls::check_connection_calls;
 pub use diagnostic::{Diagnostic, Severity, lines};
-pub use missing_names::DeclaredNames;
 pub use secret_use::{Host, SecretUse};

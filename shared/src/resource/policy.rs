@@ -1,4 +1,4 @@
-//! Policies: rules that hold for every flow. [`crate::engine::policy`] decides with them.
+//! Policies: rules that hold for every flow. `spalla_engine::flows::policy` decides with them.
 
 use crate::expression::{Expression, SyntaxError};
 use crate::time::parse_duration_ms;
@@ -88,7 +88,7 @@ pub struct PolicyScope {
     /// For [`PolicyAction::Change`]; empty: all kinds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<ChangeKind>,
-    /// An expression over [`crate::engine::policy::Facts::to_value`].
+    /// An expression over `spalla_engine::flows::policy::Facts::to_value`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub when: Option<Arc<str>>,
 }
@@ -111,7 +111,7 @@ pub struct Requirements {
     /// When the action is not allowed, in the local time of the site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quiet_hours: Option<QuietHours>,
-    /// An expression over [`crate::engine::policy::Facts::to_value`].
+    /// An expression over `spalla_engine::flows::policy::Facts::to_value`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub condition: Option<Arc<str>>,
 }
@@ -323,7 +323,7 @@ impl PolicyMode {
 }
 
 /// An expression, with or without `${ }`.
-pub(crate) fn expression(source: &str) -> Result<Expression, SyntaxError> {
+pub fn expression(source: &str) -> Result<Expression, SyntaxError> {
     let source = source.trim();
     let inner = source.strip_prefix("${").and_then(|inner| inner.strip_suffix('}'));
     Expression::parse(inner.unwrap_or(source).trim())

@@ -123,7 +123,7 @@ fn parse_resource(value: &Value) -> Result<Resource, Vec<Diagnostic>> {
 }
 
 /// Converts a violation of the schema of `kind` into a diagnostic.
-pub(crate) fn violation_to_diagnostic(kind: &str, violation: schema::Violation) -> Diagnostic {
+pub fn violation_to_diagnostic(kind: &str, violation: schema::Violation) -> Diagnostic {
     let (message, hint) = match violation.message.split_once("; ") {
         Some((message, hint)) => (message.to_owned(), Some(hint.to_owned())),
         None => (violation.message, None),

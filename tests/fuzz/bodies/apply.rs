@@ -3,15 +3,15 @@
 //! Three bytes of input encode one command: its kind and two numbers. After the kind 0xFF, the rest of the input is decoded as one
 //! command in the format of the log.
 
-use spalla_shared::engine::command::{Checked, FlowSelector, OperatorAction, UplinkCommand, WorkItemAction};
-use spalla_shared::engine::{ApplyOutput, Command, Entry, Outcome, Problem, State, apply};
-use spalla_shared::envelope;
+use spalla_engine::command::{Checked, FlowSelector, OperatorAction, UplinkCommand, WorkItemAction};
+use spalla_engine::{ApplyOutput, Command, Entry, Outcome, State, apply};
 use spalla_shared::event::Event;
-use spalla_shared::flow;
 use spalla_shared::id::{Actor, EffectId, GroupId, InstanceId, NodeId};
+use spalla_shared::problem::Problem;
 use spalla_shared::resource::{FlowDocument, Pool, Resource, Unit};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use spalla_shared::{envelope, flow};
 use std::sync::OnceLock;
 
 /// Commands per input; longer inputs find nothing new.

@@ -15,7 +15,7 @@ use openraft::{BasicNode, RaftMetrics, ServerState};
 use parking_lot::{Mutex, RwLock};
 use spalla_consensus::parts::{Applier, LogStore, Proposal, RawBytes, StateView, index_of};
 use spalla_consensus::{Engine, NullSink, ProposeError, Receipt, Tuning};
-use spalla_shared::engine::{Command, State};
+use spalla_engine::{Command, State};
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;

@@ -12,7 +12,7 @@ use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
 use spalla_consensus::parts::{
     Applier, EncodedSnapshot, LogId, Membership, Snapshot, SnapshotMeta, decode_meta, encode_snapshot, index_of,
 };
-use spalla_shared::engine::State;
+use spalla_engine::State;
 use spalla_shared::envelope;
 use spalla_shared::id::NodeId;
 use std::io;

@@ -6,9 +6,9 @@
 use serde_json::json;
 use spalla::history::{AuditFilter, History, InstanceFilter, Reader, Retention};
 use spalla_consensus::RecordSink;
-use spalla_shared::engine::Record;
-use spalla_shared::engine::record::{InstanceStatus, RecordBody, TaskRecord};
-use spalla_shared::engine::state::audit::AuditChain;
+use spalla_engine::Record;
+use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
+use spalla_engine::state::audit::AuditChain;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::time::Timestamp;

@@ -8,7 +8,7 @@ use crate::event_sequence::BatchHeader;
 use crate::report::{Batch, Content, EventClass, ReceivedEvent};
 use crate::rollout::{RolloutState, Target, TargetState};
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};
-use spalla_shared::engine::connectivity::{LOST, RESTORED};
+use spalla_shared::event::{LOST, RESTORED};
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -4,11 +4,11 @@ use crate::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, Propose
 use parking_lot::Mutex;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use spalla_broker::rpc::Tls;
-use spalla_shared::engine::record::RecordBody;
-use spalla_shared::engine::state::Node;
-use spalla_shared::engine::state::audit::AuditChain;
-use spalla_shared::engine::state::incarnation::SwitchPoint;
-use spalla_shared::engine::{Accepted, ApplyOutput, Command, Entry, Record, State};
+use spalla_engine::record::RecordBody;
+use spalla_engine::state::Node;
+use spalla_engine::state::audit::AuditChain;
+use spalla_engine::state::incarnation::SwitchPoint;
+use spalla_engine::{Accepted, ApplyOutput, Command, Entry, Record, State};
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;

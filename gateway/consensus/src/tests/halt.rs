@@ -3,8 +3,8 @@
 use super::cluster::{Cluster, Sink, command, named, within};
 use crate::offline_recovery::{self, Survivor};
 use crate::{Engine, GroupError, ProposeError, SkipRequest, Tuning};
-use spalla_shared::engine::command::MemberCommand;
-use spalla_shared::engine::{ApplyOutput, Command, Entry, State};
+use spalla_engine::command::MemberCommand;
+use spalla_engine::{ApplyOutput, Command, Entry, State};
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::semantics::VERSION;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 const PANICS: Engine = Engine { apply: apply_or_panic, supported_semantics: VERSION };
-const CORRECTED: Engine = Engine { apply: spalla_shared::engine::apply, supported_semantics: VERSION };
+const CORRECTED: Engine = Engine { apply: spalla_engine::apply, supported_semantics: VERSION };
 
 fn apply_or_panic(state: &mut State, entry: &Entry) -> ApplyOutput {
-    let output = spalla_shared::engine::apply(state, entry);
+    let output = spalla_engine::apply(state, entry);
     if let Command::NodeUp { version, .. } = &entry.command {
         assert_ne!(&**version, "poison", "panic requested by the test");
     }

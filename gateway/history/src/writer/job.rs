@@ -6,10 +6,10 @@ use crate::reader::SnapshotReader;
 use crate::retention::Order;
 use crate::rows::{AuditRow, GapPage};
 use crate::trace_lines::{self, NewRow};
-use spalla_shared::engine::Record;
-use spalla_shared::engine::record::RecordBody;
-use spalla_shared::engine::state::audit::AuditChain;
-use spalla_shared::engine::state::incarnation::SwitchPoint;
+use spalla_engine::Record;
+use spalla_engine::record::RecordBody;
+use spalla_engine::state::audit::AuditChain;
+use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_shared::id::GroupId;
 use std::sync::mpsc::SyncSender;
 

@@ -2,13 +2,12 @@ use super::*;
 use crate::disk::ReserveFile;
 use crate::{History, HistoryError, Retention, Verification, schema, verify_audit};
 use spalla_consensus::RecordSink;
-use spalla_shared::engine::record::TaskRecord;
+use spalla_engine::record::TaskRecord;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::path::Path;
-use std::sync::mpsc::SyncSender;
-use std::sync::mpsc::{Sender, channel, sync_channel};
+use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
 
 const ENTRIES: u64 = 2_000;
 

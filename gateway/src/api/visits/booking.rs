@@ -13,14 +13,14 @@ use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
 use sha2::{Digest, Sha256};
-use spalla_shared::engine::command::{FlowSelector, VisitCommand};
-use spalla_shared::engine::state::journey::{Car, Proof, Terms, VisitAction, VisitKind};
-use spalla_shared::engine::state::visit::Booking;
-use spalla_shared::engine::visit::{entry, hours, recognition};
-use spalla_shared::engine::{self, Accepted, Command, local_time};
+use spalla_engine::access::visit::{entry, hours, recognition};
+use spalla_engine::command::{FlowSelector, VisitCommand};
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::journey::{Car, Proof, Terms, VisitAction, VisitKind};
+use spalla_engine::state::visit::Booking;
+use spalla_engine::{Accepted, Command, local_time};
 use spalla_shared::flow::plan::Scope;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
-use spalla_shared::permission::Place;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 
@@ -124,7 +124,7 @@ pub async fn create(State(app): State<App>, principal: Principal, Json(new): Jso
 }
 
 /// The flow for a new visit.
-pub(super) fn reception(mesh: &engine::State, site: &SiteId, flow: Option<&str>) -> Result<Reception, ApiError> {
+pub(super) fn reception(mesh: &spalla_engine::State, site: &SiteId, flow: Option<&str>) -> Result<Reception, ApiError> {
     let sites = with_gateway(mesh);
     if !sites.contains(site) {
         let known: Vec<&str> = sites.iter().map(|site| site.as_str()).collect();
@@ -137,7 +137,7 @@ pub(super) fn reception(mesh: &engine::State, site: &SiteId, flow: Option<&str>)
 }
 
 /// A flow without journeys may know rooms that are no areas.
-fn room(mesh: &engine::State, reception: &Reception, text: Option<&str>) -> Result<Option<std::sync::Arc<str>>, ApiError> {
+fn room(mesh: &spalla_engine::State, reception: &Reception, text: Option<&str>) -> Result<Option<std::sync::Arc<str>>, ApiError> {
     let rooms = reception.rooms(mesh);
     if rooms.is_empty() && !reception.has_journeys() { input::line("room", text) } else { input::room(&rooms, text) }
 }
@@ -148,7 +148,7 @@ fn with_car(terms: Terms, car: Option<&NewCar>) -> Result<Terms, ApiError> {
 }
 
 /// Adds what does not come from the request.
-pub(super) fn complete(mesh: &engine::State, reception: &Reception, site: &SiteId, booking: Booking) -> Booking {
+pub(super) fn complete(mesh: &spalla_engine::State, reception: &Reception, site: &SiteId, booking: Booking) -> Booking {
     Booking {
         site: Some(site.clone()),
         flow: reception.flow().into(),

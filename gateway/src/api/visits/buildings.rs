@@ -6,7 +6,6 @@ use crate::visits::{BuildingView, Reception, Room};
 use axum::Json;
 use axum::extract::State;
 use serde::Serialize;
-use spalla_shared::engine;
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -60,6 +59,6 @@ pub async fn list(State(app): State<App>, principal: Principal) -> Json<Building
     Json(BuildingsResponse { data })
 }
 
-pub(super) fn with_gateway(mesh: &engine::State) -> BTreeSet<&SiteId> {
+pub(super) fn with_gateway(mesh: &spalla_engine::State) -> BTreeSet<&SiteId> {
     mesh.nodes.values().map(|node| &node.site).chain(mesh.roster.members.values().map(|member| &member.site)).collect()
 }

@@ -9,7 +9,7 @@ use crate::table_export::{Format, push_csv, workbook};
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use spalla_shared::engine::{ClientAuditAction, ClientAuditEntry, Command};
+use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 
 type Column = (&'static str, fn(&VisitRow) -> Option<String>);
 

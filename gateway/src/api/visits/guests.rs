@@ -8,8 +8,8 @@ use crate::visits::{GuestView, Reception};
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::state::journey::{Signature, VisitAction};
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::state::journey::{Signature, VisitAction};
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::Actor;
 
 #[derive(Serialize, utoipa::ToSchema)]

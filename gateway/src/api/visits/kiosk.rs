@@ -10,11 +10,11 @@ use crate::visits::{BuildingView, parse_code};
 use axum::Json;
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
-use spalla_shared::engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
-use spalla_shared::engine::state::visit::{Booking, Visit, VisitState};
-use spalla_shared::engine::visit::recognition::{self, name_key};
+use spalla_engine::access::visit::recognition::{self, name_key};
+use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
+use spalla_engine::state::visit::{Booking, Visit, VisitState};
 use spalla_shared::id::{InstanceId, SiteId};
-use spalla_shared::permission::{self, Place, Sites};
 use spalla_shared::verb::Verb;
 
 /// How long the tablet can show a visit after the check-in.

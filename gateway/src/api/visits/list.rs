@@ -11,9 +11,10 @@ use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use spalla_consensus::Freshness;
-use spalla_shared::engine::state::visit::{Visit, VisitState};
-use spalla_shared::engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_shared::engine::{self, local_time, work_item};
+use spalla_engine::flows::work_item;
+use spalla_engine::local_time;
+use spalla_engine::state::visit::{Visit, VisitState};
+use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +105,7 @@ struct Filter<'a> {
 }
 
 impl<'a> Filter<'a> {
-    fn new(mesh: &engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
+    fn new(mesh: &spalla_engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
         let search = query.search.as_deref().map(|search| search.trim().to_lowercase()).filter(|search| !search.is_empty());
         let named = search.iter().flat_map(|search| mesh.people.values().filter(move |person| person.name.to_lowercase().contains(search)));
         let hosts = named.map(|person| person.id.clone()).collect();
@@ -230,7 +231,7 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
     }))
 }
 
-fn question(mesh: &engine::State, principal: &Principal, item: &WorkItem) -> Question {
+fn question(mesh: &spalla_engine::State, principal: &Principal, item: &WorkItem) -> Question {
     let (title, choices) = match &item.kind {
         WorkItemKind::Approval { question, choices, .. } => (question, choices.iter().map(ToString::to_string).collect()),
         WorkItemKind::Task { title, .. } => (title, Vec::new()),

@@ -4,10 +4,10 @@ use crate::api::{ApiError, App, propose_to};
 use axum::http::StatusCode;
 use serde::Serialize;
 use spalla_consensus::GroupRef;
-use spalla_shared::engine::command::VisitCommand;
-use spalla_shared::engine::state::journey::VisitAction;
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::{Accepted, Command};
+use spalla_engine::command::VisitCommand;
+use spalla_engine::state::journey::VisitAction;
+use spalla_engine::state::visit::Visit;
+use spalla_engine::{Accepted, Command};
 use spalla_shared::id::{Actor, GroupId, InstanceId, SiteId};
 use std::time::Duration;
 

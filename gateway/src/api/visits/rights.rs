@@ -3,9 +3,9 @@
 use crate::api::{ApiError, App};
 use crate::auth::Principal;
 use crate::visits::Register;
-use spalla_shared::engine::state::visit::Visit;
+use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
-use spalla_shared::permission::{Place, Sites};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,12 +4,12 @@ use super::rights::Rights;
 use crate::api::App;
 use crate::visits::{PassView, Reception, format_code, person_name, place_title};
 use serde::Serialize;
-use spalla_shared::engine::State;
-use spalla_shared::engine::state::journey::{Journey, Step, StepKind};
-use spalla_shared::engine::state::visit::Visit;
-use spalla_shared::engine::visit::hours::{self, Hours};
+use spalla_engine::State;
+use spalla_engine::access::visit::hours::{self, Hours};
+use spalla_engine::people::permission;
+use spalla_engine::state::journey::{Journey, Step, StepKind};
+use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::permission;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 

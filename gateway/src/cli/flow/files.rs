@@ -4,9 +4,9 @@
 use crate::cli::error::{CliError, usage_error};
 use crate::cli::input::library_text;
 use anyhow::{Result, bail};
+use spalla_engine::flow_test::scenario::Scenario;
+use spalla_engine::flow_test::{World, setup};
 use spalla_shared::flow::{Checked, Diagnostic};
-use spalla_shared::flow_test::scenario::Scenario;
-use spalla_shared::flow_test::{World, setup};
 use spalla_shared::resource::Resource;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};

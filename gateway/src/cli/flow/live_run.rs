@@ -10,15 +10,16 @@ use crate::cli::error::CliError;
 use crate::effects::{HttpClient, LocalCalls};
 use crate::secrets::SecretFolder;
 use anyhow::{Result, bail};
-use spalla_shared::engine::command::{Accepted, Command, FlowSelector, OperatorAction};
-use spalla_shared::engine::{Effect, Outcome, Problem, Request};
+use spalla_engine::command::{Accepted, Command, FlowSelector, OperatorAction};
+use spalla_engine::flow_test::function_call::FunctionCall;
+use spalla_engine::flow_test::responses::Response;
+use spalla_engine::flow_test::stub::{Stub, StubEvent};
+use spalla_engine::flow_test::{World, report};
+use spalla_engine::{Effect, Outcome, Request};
 use spalla_shared::event::Event;
 use spalla_shared::flow::Checked;
-use spalla_shared::flow_test::function_call::FunctionCall;
-use spalla_shared::flow_test::responses::Response;
-use spalla_shared::flow_test::stub::{Stub, StubEvent};
-use spalla_shared::flow_test::{World, report};
 use spalla_shared::id::{Actor, EffectId, GroupId, InstanceId, NodeId, SiteId};
+use spalla_shared::problem::Problem;
 use spalla_shared::resource::FlowSettings;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -200,7 +201,7 @@ impl LiveRun {
         }
     }
 
-    fn apply(&mut self, command: Command) -> spalla_shared::engine::Reply {
+    fn apply(&mut self, command: Command) -> spalla_engine::Reply {
         self.world.at = self.clock.now().max(self.world.at);
         self.world.apply(command).reply
     }
@@ -333,7 +334,7 @@ impl LiveRun {
 }
 
 fn parse_event(fields: &Value, now: Timestamp, number: u64) -> Result<Event, String> {
-    spalla_shared::flow_test::stub::EventTemplate::of(fields).event(now, number, &Value::Null)
+    spalla_engine::flow_test::stub::EventTemplate::of(fields).event(now, number, &Value::Null)
 }
 
 fn unanswered(call: &FunctionCall) -> Problem {

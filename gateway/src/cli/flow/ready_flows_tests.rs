@@ -2,10 +2,10 @@
 
 use super::files;
 use super::test::tests::failures;
+use spalla_engine::State;
+use spalla_engine::people::permission;
 use spalla_library::Kind;
-use spalla_shared::engine::State;
 use spalla_shared::id::GroupId;
-use spalla_shared::permission;
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! Prompts at the terminal: the user answers function calls of devices and people, and sends events.
 
-use spalla_shared::engine::Outcome;
-use spalla_shared::flow_test::function_call::FunctionCall;
-use spalla_shared::flow_test::responses;
+use spalla_engine::Outcome;
+use spalla_engine::flow_test::function_call::FunctionCall;
+use spalla_engine::flow_test::responses;
 use spalla_shared::value::Value;
 use tokio::sync::mpsc;
 

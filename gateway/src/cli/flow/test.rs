@@ -8,7 +8,7 @@ use crate::cli::on_deep_stack;
 use crate::cli::output::{self, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
-use spalla_shared::flow_test::scenario::{self, Scenario, ScenarioResult};
+use spalla_engine::flow_test::scenario::{self, Scenario, ScenarioResult};
 use std::path::PathBuf;
 use std::process::ExitCode;
 

@@ -20,11 +20,12 @@ use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, outcome_of_
 use spalla_broker::clock::wall_now;
 use spalla_broker::server::DeliverError;
 use spalla_consensus::ProposeError;
+use spalla_engine::access::device_command_conflict::CommandIntent;
+use spalla_engine::state::effect::AckStage;
+use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request};
 use spalla_shared::device::{Ack, AckStatus, CommandSpec, OPENING_EXPIRY_MAX_MS};
-use spalla_shared::engine::device_command_conflict::CommandIntent;
-use spalla_shared::engine::state::effect::AckStage;
-use spalla_shared::engine::{Accepted, Command, Effect, EffectClass, Outcome, Problem, Request};
 use spalla_shared::id::DeviceId;
+use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::time::Duration;

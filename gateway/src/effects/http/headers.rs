@@ -2,7 +2,7 @@
 
 use super::configuration_problem;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue, SET_COOKIE};
-use spalla_shared::engine::Problem;
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
 /// Most response headers that are returned to the flow.

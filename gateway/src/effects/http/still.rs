@@ -5,8 +5,8 @@ use crate::secrets::SecretFolder;
 use base64::Engine;
 use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderMap};
-use spalla_shared::engine::Problem;
 use spalla_shared::flow::plan::{self, Authentication, AuthenticationScheme};
+use spalla_shared::problem::Problem;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 

@@ -2,7 +2,7 @@
 
 use super::external_calls::{OK, http, inline, redirect, secret, secret_folder, serve};
 use super::*;
-use spalla_shared::engine::state::effect::HttpRequest;
+use spalla_engine::state::effect::HttpRequest;
 use spalla_shared::flow::plan::{Authentication, AuthenticationScheme, HttpOutput};
 
 fn reply(status: &str, headers: &str, body: &str) -> &'static str {

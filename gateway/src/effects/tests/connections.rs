@@ -2,7 +2,7 @@
 
 use super::external_calls::serve;
 use super::*;
-use spalla_shared::engine::state::effect::{ConnectionRequest, Repeat};
+use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_shared::resource::read;
 
 /// An operation for each kind of idempotency.

@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::auth::work_item_link::WorkItemLink;
-use spalla_shared::engine::state::credential::Credential;
-use spalla_shared::engine::state::effect::HttpRequest;
-use spalla_shared::engine::state::identity::SigningKey;
-use spalla_shared::engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_engine::state::credential::Credential;
+use spalla_engine::state::effect::HttpRequest;
+use spalla_engine::state::identity::SigningKey;
+use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::flow::plan::{Authentication, AuthenticationScheme, Credentials, HttpOutput};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -315,9 +315,9 @@ do:
     let _gateway = Gateway::start_with(&group, 1, SecretFolder::new(Some(folder.path().into())), None);
     let checked = spalla_shared::flow::check(&FLOW.replace("ADDRESS", &address)).unwrap();
     let flow = spalla_shared::resource::Resource::Flow(spalla_shared::resource::FlowDocument { document: checked.document });
-    let deploy = spalla_shared::validation::deploy(&group.state().read(), vec![flow], "user:test".into()).unwrap();
+    let deploy = spalla_engine::declare::validation::deploy(&group.state().read(), vec![flow], "user:test".into()).unwrap();
     group.propose(deploy).await.unwrap().reply.unwrap();
-    let flow = spalla_shared::engine::command::FlowSelector { namespace: "test".into(), name: "fetch-orders".into(), version: None };
+    let flow = spalla_engine::command::FlowSelector { namespace: "test".into(), name: "fetch-orders".into(), version: None };
     group
         .propose(Command::StartInstance { flow, input: Value::Null, key: "".into(), by: "user:test".into(), on_behalf_of: None })
         .await

@@ -11,10 +11,10 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::message::{Message, Qos};
 use spalla_broker::server::DeliverError;
 use spalla_consensus::{Group, ProposeError};
+use spalla_engine::state::effect::{AckStage, Attempt};
+use spalla_engine::state::{Timer, TimerKind};
+use spalla_engine::{ApplyContext, Command, EffectClass, Outcome, Owner, Request};
 use spalla_shared::device::{Ack, AckStatus, Format};
-use spalla_shared::engine::state::effect::{AckStage, Attempt};
-use spalla_shared::engine::state::{Timer, TimerKind};
-use spalla_shared::engine::{ApplyContext, Command, EffectClass, Outcome, Owner, Request};
 use spalla_shared::id::{DeviceId, EffectId, NodeId};
 use spalla_shared::resource::{self, Resource};
 use spalla_shared::time::Timestamp;
@@ -180,7 +180,7 @@ async fn an_attempted_opening_is_not_resent_after_the_device_reconnects_here_but
     let silent = group.open_effect(EffectClass::Opening, 3_000, unlock());
     for effect in [answered, silent] {
         let receipt = group.propose(Command::EffectAttempt { effect, node: NodeId(2) }).await.unwrap();
-        assert_eq!(receipt.reply, Ok(spalla_shared::engine::Accepted::AttemptGranted));
+        assert_eq!(receipt.reply, Ok(spalla_engine::Accepted::AttemptGranted));
     }
     let mut gateway = Gateway::start(&group, 1);
     attach(&group, NODE, 2).await;

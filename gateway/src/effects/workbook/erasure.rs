@@ -2,8 +2,8 @@
 
 use super::file::File;
 use super::{APPEND_ATTEMPTS_MAX, Workbooks, blocking};
-use spalla_shared::engine::Problem;
 use spalla_shared::erasure::Erasure;
+use spalla_shared::problem::Problem;
 use std::path::{Path, PathBuf};
 
 /// Workbooks in the folder.

@@ -5,7 +5,7 @@ use super::table::Table;
 use super::{JOURNAL_SHEET, cell, configuration_problem};
 use bytes::Bytes;
 use calamine::{Reader, SheetType, SheetVisible, Xlsx, XlsxError};
-use spalla_shared::engine::Problem;
+use spalla_shared::problem::Problem;
 use std::io::{Cursor, Write};
 use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::Path;

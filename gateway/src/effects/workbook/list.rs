@@ -44,7 +44,7 @@ pub fn read_list(path: &Path, columns: &[ListColumn]) -> Result<Vec<ListRow>, St
 }
 
 fn read_sheets(path: &Path) -> Result<Vec<Table>, String> {
-    let detail = |problem: spalla_shared::engine::Problem| problem.detail.as_deref().unwrap_or(&problem.title).to_owned();
+    let detail = |problem: spalla_shared::problem::Problem| problem.detail.as_deref().unwrap_or(&problem.title).to_owned();
     let mut file = File::read(path).map_err(detail)?;
     file.visible_sheets().iter().map(|sheet| file.table(sheet).map_err(detail)).collect()
 }

@@ -3,7 +3,7 @@
 use super::cell::{Match, cell, compare, normalised, text, value};
 use super::{COLUMNS_MAX, ROWS_MAX, configuration_problem};
 use calamine::{Data, DataRef, Xlsx};
-use spalla_shared::engine::Problem;
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

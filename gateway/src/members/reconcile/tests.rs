@@ -1,6 +1,6 @@
 use super::*;
 use VotingPolicy::{Auto, Learner, Voter};
-use spalla_shared::engine::state::roster::Member as Listed;
+use spalla_engine::state::roster::Member as Listed;
 use spalla_shared::time::Timestamp;
 
 fn roster(members: &[(u64, &str, VotingPolicy)]) -> Roster {

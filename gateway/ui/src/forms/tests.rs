@@ -133,7 +133,7 @@ async fn every_form_of_every_ready_flow_can_be_filled_in() {
         // With alternatives, the example would have only the fields of the first one.
         let fields =
             spalla_shared::value::Value::from(&json!({ "type": "object", "required": form["required"], "properties": form["properties"] }));
-        let example = spalla_shared::flow_test::example_input(Some(&fields), spalla_shared::time::Timestamp(0));
+        let example = spalla_shared::schema::example_input(Some(&fields), spalla_shared::time::Timestamp(0));
         let example: Value = serde_json::from_str(&example.to_json()).unwrap();
         let fill = |name: &str, control: ElementRef| {
             let text = match name.strip_prefix("field.").map(|key| &example[key]) {

@@ -13,7 +13,7 @@ mod task;
 mod task_kinds;
 mod template;
 mod values;
-pub(crate) use template::expression_part;
+pub use template::expression_part;
 mod try_catch;
 
 use super::diagnostic::{Diagnostic, Diagnostics};
@@ -34,7 +34,7 @@ impl Plan {
     /// Compiles the canonical JSON of a flow document. Diagnostics have JSON pointers but no lines, since there is no text.
     ///
     /// Every gateway does this with deployed flows, also with those that an older build accepted. So nothing that was valid may become
-    /// invalid here: a new rule belongs into `flow::lint` or [`crate::validation`], which only the proposing gateway runs.
+    /// invalid here: a new rule belongs into `flow::lint` or `spalla_engine::declare::validation`, which only the proposing gateway runs.
     pub fn compile(document: &Value) -> Result<Self, Vec<Diagnostic>> {
         let compiled = compile(document);
         compiled.plan.ok_or(compiled.diagnostics.list)

@@ -17,7 +17,7 @@ const OWN_VARIABLES: [&str; 4] = ["local", "sites", "settings", "site"];
 pub const EXPRESSION_LEN_MAX: usize = 4_096;
 
 /// The expression inside `${ … }` and its byte offset; `None` for any other text.
-pub(crate) fn expression_part(text: &str) -> Option<(usize, &str)> {
+pub fn expression_part(text: &str) -> Option<(usize, &str)> {
     let inner = text.trim().strip_prefix("${")?.strip_suffix('}')?;
     let lead = text.len() - text.trim_start().len() + 2 + inner.len() - inner.trim_start().len();
     Some((lead, inner.trim()))

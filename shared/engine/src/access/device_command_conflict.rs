@@ -1,0 +1,63 @@
+//! Prevents conflicting device commands from the mesh group and a site group, which both command the same devices.
+//!
+//! Neither log contains the other group's commands, so the gateway of the device checks both states before it sends a command:
+//!
+//! ```text
+//! effect + state of its group -> CommandIntent -> conflict with the other group's state? -> not sent
+//! ```
+
+use super::interlock;
+use crate::flows::function::device;
+use crate::state::State;
+use crate::state::effect::{Effect, EffectClass, Request};
+use crate::state::precedence::{self, CommandRequest, Mode, Priority};
+
+/// A device command, with what its own group knows about it.
+pub struct CommandIntent<'a> {
+    effect: &'a Effect,
+    mode: Option<Mode>,
+    priority: Priority,
+    /// `namespace/name` of the flow that issued the command.
+    flow: Option<String>,
+    /// If both groups open the device at the same time, the mesh group does not send its command.
+    yields: bool,
+}
+
+impl<'a> CommandIntent<'a> {
+    /// `None` if the effect is not a device command.
+    pub fn new(effect: &'a Effect, own: &State) -> Option<Self> {
+        let Request::DeviceCommand { .. } = &effect.request else { return None };
+        let mode = match effect.class {
+            EffectClass::Opening => Some(Mode::Open),
+            EffectClass::Securing => Some(Mode::Shut),
+            EffectClass::Neutral => None,
+        };
+        let issuer = effect.owner.instance().and_then(|instance| own.instances.get(instance)).map(|instance| &instance.flow);
+        let flow = issuer.map(|flow| format!("{}/{}", flow.namespace, flow.name));
+        let yields = own.group.site().is_none() && effect.class == EffectClass::Opening;
+        Some(Self { effect, mode, priority: effect.priority(own), flow, yields })
+    }
+
+    /// Why the command must not be sent now: a hold of the `other` group has precedence, or `other` has just sent the same opening command.
+    pub fn conflict_with(&self, other: &State) -> Option<String> {
+        let Request::DeviceCommand { device, command, args, .. } = &self.effect.request else { return None };
+        let request = CommandRequest { command, mode: self.mode, priority: self.priority, flow: self.flow.as_deref() };
+        let holds = other.device_commands.holds.get(device);
+        let has_emergency = holds.is_some_and(|holds| holds.contains_key(&Priority::Emergency));
+        // The other group would go on holding the door open in its state.
+        if has_emergency && self.priority < Priority::Emergency && (self.mode == Some(Mode::Shut) || precedence::is_release(command)) {
+            return Some(format!("{device} is held open by an emergency of group `{}`; end it there", other.group));
+        }
+        if let Some((held, hold)) = holds.and_then(|holds| precedence::refusal(holds, &request)) {
+            let position = if hold.mode == Mode::Open { "open" } else { "shut" };
+            return Some(format!("{device} is held {position} by {} of group `{}`", held.name(), other.group));
+        }
+        // Each group opens doors for its own credentials, and knows the other one's openings only from here.
+        let is_checked = self.mode == Some(Mode::Open) && self.priority < Priority::Emergency;
+        if let Some(door) = interlock::unlocked_neighbour(other, self.effect.issued_at, device).filter(|_| is_checked) {
+            return Some(format!("group `{}` has unlocked {door}, which is interlocked with {device}", other.group));
+        }
+        let is_duplicate = self.yields && device::was_just_sent(other, device, command, args, self.effect.issued_at);
+        is_duplicate.then(|| format!("group `{}` has just sent the same command to {device}", other.group))
+    }
+}

@@ -1,0 +1,162 @@
+//! The roll call of a site after an evacuation, in the log of the site group: it works while the site is isolated.
+//!
+//! ```text
+//! marks of fire wardens ---------------> the newest one of each person counts, in whatever order they arrive
+//! `checkin` at a muster point reader --> marks the person as safe
+//! finish, or 12 hours without a mark --> all marks are removed; the audit trail keeps them
+//! ```
+
+use super::presence;
+use crate::command::{Accepted, MusterCommand, NewMark, Rejection, Reply};
+use crate::context::ApplyContext;
+use crate::dedupe;
+use crate::mesh::semantics;
+use crate::state::muster::{Mark, MarkState, RollCall};
+use crate::state::{State, Timer, TimerKind};
+use spalla_shared::event::Event;
+use spalla_shared::id::Actor;
+use spalla_shared::semantics::ROLL_CALLS;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// A person checks in at a reader of a muster point.
+pub const CHECKED_IN: &str = "spalla.device.checkin";
+/// People with a mark in one roll call.
+pub const MARKS_MAX: usize = presence::PEOPLE_MAX;
+/// Marks in one command.
+pub const MARKS_PER_COMMAND_MAX: usize = 1_000;
+/// Longest id and name in a mark, bytes.
+pub const TEXT_LEN_MAX: usize = 256;
+/// A roll call that people forget to finish ends after this time without a mark. Otherwise, those who were safe in a drill would count as safe
+/// in the next fire.
+const IDLE_MAX_MS: u64 = 12 * 60 * 60 * 1000;
+
+/// Rejected with `invalid` outside of site groups, `unsupported` until all builds know roll calls, `limit`, and `conflict` if another roll call
+/// has started since the one to finish.
+pub(crate) fn handle(context: &mut ApplyContext, command: &MusterCommand) -> Reply {
+    check_supported(context.state)?;
+    match command {
+        MusterCommand::Mark { marks, by } => mark_all(context, marks, by),
+        MusterCommand::Finish { started_at, by } => match context.state.roll_call.started_at {
+            None => Ok(Accepted::Duplicate),
+            Some(current) if current != *started_at => {
+                Err(Rejection::new("conflict", "another roll call has started since; load the list again"))
+            }
+            Some(_) => {
+                finish(context, by.clone());
+                Ok(Accepted::Applied)
+            }
+        },
+    }
+}
+
+/// Whether the group accepts marks. Gateways check it before they propose: an older build cannot read the command.
+pub fn check_supported(state: &State) -> Result<(), Rejection> {
+    if state.group.site().is_none() {
+        return Err(Rejection::new("invalid", format!("group `{}` has no roll call; each site group has its own", state.group)));
+    }
+    semantics::require(state, ROLL_CALLS)
+}
+
+/// Whether the roll call of the site group needs the event. It must then be in the log even if no flow listens to it.
+pub fn needs_event(state: &State, event: &Event) -> bool {
+    &*event.kind == CHECKED_IN && check_supported(state).is_ok()
+}
+
+/// Marks a person as safe who has checked in at a muster point.
+pub(crate) fn record_check_in(context: &mut ApplyContext, event: &Event) {
+    if !needs_event(context.state, event) {
+        return;
+    }
+    let Some(device) = event.source_device() else { return };
+    let Some(person) = presence::person(context, &event.data, None) else { return };
+    let is_known = context.state.roll_call.marks.contains_key(&person);
+    if is_known || context.state.roll_call.marks.len() < MARKS_MAX {
+        let mark = NewMark { id: event.id.clone(), person, name: None, state: Some(MarkState::Safe), at: event.time };
+        forget_old_marks(context);
+        record(context, &mark, &Actor::device(&device));
+    }
+}
+
+/// Handles the timer that ends a forgotten roll call.
+pub(crate) fn handle_expiry(context: &mut ApplyContext) {
+    if context.state.roll_call.expires_at.is_some_and(|expires_at| expires_at <= context.now) {
+        finish(context, Actor::system());
+    }
+}
+
+fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply {
+    if marks.len() > MARKS_PER_COMMAND_MAX {
+        return Err(Rejection::new("limit", format!("{} marks at once; send at most {MARKS_PER_COMMAND_MAX}", marks.len())));
+    }
+    let fits = |text: &Arc<str>| !text.is_empty() && text.len() <= TEXT_LEN_MAX;
+    if !marks.iter().all(|mark| fits(&mark.id) && fits(&mark.person) && mark.name.as_ref().is_none_or(fits)) {
+        return Err(Rejection::new("invalid", format!("ids and names in a mark have 1 to {TEXT_LEN_MAX} bytes")));
+    }
+    let known = &context.state.roll_call.marks;
+    if known.len() + marks.iter().filter(|mark| !known.contains_key(&mark.person)).count() > MARKS_MAX {
+        return Err(Rejection::new("limit", format!("the roll call has marks of {MARKS_MAX} people already; finish it and start again")));
+    }
+    let mut reply = Accepted::Duplicate;
+    forget_old_marks(context);
+    for mark in marks {
+        if dedupe::insert_if_new(context, dedupe::mark_key(&mark.id)) {
+            record(context, mark, by);
+            reply = Accepted::Applied;
+        }
+    }
+    Ok(reply)
+}
+
+/// Records the mark in the audit trail, and in the roll call unless there is a newer one of the same person.
+fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
+    let now = context.now;
+    // A clock that is ahead must not win against all later marks.
+    let at = new.at.min(now);
+    let roll_call = &context.state.roll_call;
+    let is_over = roll_call.last_finished_at.is_some_and(|finished| at <= finished);
+    let known = roll_call.marks.get(&new.person);
+    let is_newest = known.is_none_or(|known| (known.at, &known.id) < (at, &new.id));
+    let counts = !is_over && is_newest;
+    let state = new.state.map_or("undone", MarkState::as_str);
+    let name = new.name.clone().or_else(|| known.and_then(|known| known.name.clone()));
+    let data = [
+        ("person", Value::String(new.person.clone())),
+        ("state", Value::from(state)),
+        ("at", Value::from(at.to_rfc3339())),
+        ("counts", Value::Bool(counts)),
+    ];
+    // The only record of the name of a person who was not on the list.
+    context.audit(by.clone(), "muster.marked", name.as_ref().unwrap_or(&new.person), Value::object(data));
+    if counts {
+        let roll_call = &mut context.state.roll_call;
+        roll_call.started_at.get_or_insert(now);
+        roll_call.marks.insert(new.person.clone(), Mark { id: new.id.clone(), state: new.state, name, by: by.clone(), at });
+        expire_at(context.state, Some(now.plus(IDLE_MAX_MS)));
+    }
+}
+
+/// A mark of an earlier day says nothing about this emergency.
+fn forget_old_marks(context: &mut ApplyContext) {
+    let now = context.now;
+    context.state.roll_call.marks.retain(|_, mark| now.since(mark.at) <= IDLE_MAX_MS);
+}
+
+fn finish(context: &mut ApplyContext, by: Actor) {
+    let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(context.state.roll_call.count(state) as i64)));
+    let started_at = context.state.roll_call.started_at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
+    let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
+    context.audit(by, "muster.finished", &site, Value::object([("started_at", started_at)].into_iter().chain(totals)));
+    expire_at(context.state, None);
+    context.state.roll_call = RollCall { last_finished_at: Some(context.now), ..RollCall::default() };
+}
+
+/// Replaces the timer that ends the roll call.
+fn expire_at(state: &mut State, due: Option<Timestamp>) {
+    let timer = |due| Timer { due, kind: TimerKind::RollCallExpiry };
+    if let Some(before) = std::mem::replace(&mut state.roll_call.expires_at, due) {
+        state.timers.remove(&timer(before));
+    }
+    state.timers.extend(due.map(timer));
+}

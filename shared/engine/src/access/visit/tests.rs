@@ -1,0 +1,241 @@
+//! The register in a mesh group and a site group that are connected or cut off. `config/scenarios/visitor.yaml` has the journeys in one group.
+
+use super::hours::Hours;
+use super::recognition::{known_visitor, name_key};
+use crate::command::{Command, Reply, VisitCommand};
+use crate::mesh::relay::tests::GroupPair;
+use crate::record::RecordBody;
+use crate::state::State;
+use crate::state::journey::{Journey, Proof, StepKind, Terms, VisitAction, VisitKind};
+use crate::state::visit::{Booking, Visit, VisitState, Visitor};
+use crate::tests::harness::Harness;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::resource::{Resource, read};
+use spalla_shared::time::Timestamp;
+
+const HOUR: u64 = 60 * 60 * 1000;
+const DAY: u64 = 24 * HOUR;
+const CHECK_IN: VisitAction = VisitAction::CheckIn { proof: Proof::Staff, is_id_checked: false };
+const CHECK_OUT: VisitAction = VisitAction::CheckOut { returns: false };
+const CANCEL: VisitAction = VisitAction::Cancel { reason: None };
+/// Admits everybody.
+const FLOW: &str = "
+document: { dsl: '1.0.3', namespace: test, name: receive, version: '1.0.0', metadata: { spalla/scope: site } }
+do:
+  - open: { call: visit.open }
+  - arrival: { call: visit.wait, with: { for: [ arrival ] } }
+  - admit: { call: visit.record, with: { step: admitted } }
+  - pass: { call: visit.pass }
+  - stay: { call: visit.wait, with: { for: [ end ] } }
+";
+
+fn groups() -> GroupPair {
+    GroupPair::new(&[FLOW.into()])
+}
+
+fn booking(name: &str, kind: VisitKind, from: Timestamp, length: u64) -> Booking {
+    Booking {
+        site: Some("hq".into()),
+        flow: "test/receive".into(),
+        kind,
+        visitor: Visitor { name: name.into(), ..Visitor::default() },
+        host: Some("anna".into()),
+        terms: Terms { from, until: from.plus(length), ..Terms::default() },
+        ..Booking::default()
+    }
+}
+
+fn apply(group: &mut Harness, command: VisitCommand) -> Reply {
+    group.apply(Command::Visit(Box::new(command))).reply
+}
+
+fn invite(group: &mut Harness, id: &str, name: &str) -> Reply {
+    let booking = booking(name, VisitKind::Invited, group.at, 2 * HOUR);
+    apply(group, VisitCommand::Invite { id: id.into(), booking, repeats: Vec::new(), by: Actor::user("anna") })
+}
+
+fn walk_in(group: &mut Harness, id: &str, name: &str) -> Reply {
+    let booking = booking(name, VisitKind::WalkIn, group.at, 2 * HOUR);
+    let command = VisitCommand::WalkIn { id: id.into(), booking, proof: Proof::Staff, is_id_checked: false, by: Actor::user("rita") };
+    apply(group, command)
+}
+
+fn act(group: &mut Harness, id: &str, action: VisitAction) -> Reply {
+    apply(group, VisitCommand::Act { visits: vec![id.into()], action, by: Actor::user("rita") })
+}
+
+fn visit<'a>(group: &'a Harness, id: &str) -> (&'a Visit, &'a Journey) {
+    let visit = &group.state.visits[&InstanceId::new(id)];
+    (visit, visit.journey.as_deref().unwrap())
+}
+
+fn trail(group: &Harness, id: &str) -> Vec<String> {
+    let actions = group.records.iter().filter_map(|record| match record {
+        RecordBody::Audit(record) if *record.subject == *id => record.action.strip_prefix("visit.").map(str::to_owned),
+        _ => None,
+    });
+    actions.collect()
+}
+
+fn at(text: &str) -> Timestamp {
+    Timestamp::parse_rfc3339(text).unwrap()
+}
+
+#[test]
+fn a_cut_off_building_receives_visitors_and_the_mesh_learns_every_step() {
+    let mut groups = groups();
+    invite(&mut groups.mesh, "early", "Vera").unwrap();
+    groups.relay();
+    invite(&mut groups.mesh, "meanwhile", "Mia").unwrap();
+    assert!(visit(&groups.mesh, "meanwhile").1.is_unconfirmed());
+    assert_eq!(&*act(&mut groups.mesh, "early", CHECK_IN).unwrap_err().code, "conflict", "only the building sees a visitor");
+    act(&mut groups.site, "early", CHECK_IN).unwrap();
+    walk_in(&mut groups.site, "walk-in", "Will").unwrap();
+    groups.advance(HOUR);
+    act(&mut groups.site, "early", CHECK_OUT).unwrap();
+    groups.relay();
+    for (id, state) in [("early", VisitState::Gone), ("walk-in", VisitState::Inside), ("meanwhile", VisitState::Expected)] {
+        assert_eq!((visit(&groups.mesh, id).0.state, visit(&groups.site, id).0.state), (state, state), "{id}");
+        assert!(!visit(&groups.mesh, id).1.is_unconfirmed(), "{id}");
+    }
+    assert_eq!(trail(&groups.mesh, "early"), ["invited", "arrived", "admitted", "pass-issued", "checked-out"]);
+}
+
+#[test]
+fn a_cancellation_that_arrives_after_the_visitor_is_refused_and_the_mesh_shows_the_truth() {
+    let mut groups = groups();
+    invite(&mut groups.mesh, "v", "Vera").unwrap();
+    groups.relay();
+    act(&mut groups.mesh, "v", CANCEL).unwrap();
+    act(&mut groups.site, "v", CHECK_IN).unwrap();
+    groups.relay();
+    let (copy, journey) = visit(&groups.mesh, "v");
+    assert_eq!((copy.state, journey.has_step(StepKind::RequestRefused)), (VisitState::Inside, true));
+}
+
+#[test]
+fn a_visitor_is_registered_once() {
+    let mut groups = groups();
+    invite(&mut groups.mesh, "invited", "Müller, Anna-Lena").unwrap();
+    assert_eq!(&*invite(&mut groups.mesh, "again", "anna lena mueller").unwrap_err().code, "conflict");
+    groups.relay();
+    walk_in(&mut groups.site, "second", "ANNA LENA MULLER").unwrap();
+    assert_eq!((groups.site.state.visits.len(), visit(&groups.site, "invited").0.state), (1, VisitState::Inside));
+
+    // The invitation is still on its way.
+    invite(&mut groups.mesh, "late", "Ben Okafor").unwrap();
+    walk_in(&mut groups.site, "at-the-desk", "Ben Okafor").unwrap();
+    groups.relay();
+    assert!(visit(&groups.mesh, "late").1.has_step(StepKind::Superseded));
+    assert_eq!(groups.mesh.state.open_journeys().count(), 2);
+}
+
+#[test]
+fn a_visitor_is_recognised_by_the_name_and_one_more_detail() {
+    let mut groups = groups();
+    let mut first = booking("José Núñez", VisitKind::Invited, groups.mesh.at, HOUR);
+    first.visitor.phone = Some("+44 7700 900123".into());
+    apply(&mut groups.mesh, VisitCommand::Invite { id: "v".into(), booking: first, repeats: Vec::new(), by: Actor::system() }).unwrap();
+    let is_known = |name: &str, phone: &str| {
+        known_visitor(&groups.mesh.state, &Visitor { name: name.into(), phone: Some(phone.into()), ..Visitor::default() }).is_some()
+    };
+    assert_eq!(
+        [is_known("nunez, jose", "07700900123"), is_known("José Núñez", "07700900999"), is_known("Ana Núñez", "07700900123")],
+        [true, false, false]
+    );
+    assert_ne!(name_key("王伟"), name_key("李娜"));
+}
+
+#[test]
+fn visits_are_kept_as_long_as_the_organisation_says() {
+    let mut groups = groups();
+    walk_in(&mut groups.site, "v", "Vera").unwrap();
+    act(&mut groups.site, "v", CHECK_OUT).unwrap();
+    groups.relay();
+    groups.advance(20 * DAY);
+    assert_eq!((groups.mesh.state.visits.len(), groups.site.state.visits.len()), (1, 0));
+    let resources = read("kind: organisation\nvisits_kept_days: 21\n").unwrap();
+    groups.mesh.apply(crate::declare::validation::deploy(&groups.mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
+    groups.advance(DAY - 1);
+    assert_eq!(groups.mesh.state.visits.len(), 1);
+    groups.advance(1);
+    assert_eq!(groups.mesh.state.visits.len(), 0);
+}
+
+#[test]
+fn daily_hours_follow_the_clocks_of_the_building() {
+    let mut mesh = Harness::of(State::new(GroupId::mesh()), &[]);
+    let resources: Vec<Resource> = read("kind: site\nname: hq\ntime_zone: Europe/London\n").unwrap();
+    mesh.apply(crate::declare::validation::deploy(&mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
+    let hours = |from: &str, until: &str| {
+        let journey = Some(Box::new(Journey { is_daily: true, ..Journey::default() }));
+        Hours::of(
+            &mesh.state,
+            &Visit { site: Some("hq".into()), from: Some(at(from)), until: Some(at(until)), journey, ..Visit::new(mesh.at) },
+        )
+    };
+    // Clocks go forward on 28 March.
+    let days = hours("2027-03-26T09:00:00Z", "2027-03-29T16:00:00Z");
+    assert_eq!(days.period(at("2027-03-27T17:00:00Z")), Some((at("2027-03-28T08:00:00Z"), at("2027-03-28T16:00:00Z"))));
+    assert_eq!([0, 59, 60].map(|minutes| days.includes(at("2027-03-28T07:00:00Z"), minutes * 60_000)), [false, false, true]);
+    let nights = hours("2027-03-26T22:00:00Z", "2027-03-29T05:00:00Z");
+    assert_eq!(nights.period(at("2027-03-28T03:00:00Z")), Some((at("2027-03-27T22:00:00Z"), at("2027-03-28T05:00:00Z"))));
+    assert_eq!(nights.closing_after(at("2027-03-27T23:00:00Z"), 0), at("2027-03-28T05:00:00Z"), "nobody is gone at midnight");
+}
+
+/// Whatever happens on both sides, they agree after the relay, no pass outlives its visit, and every visit ends.
+#[test]
+fn random_actions_on_both_sides_converge() {
+    for seed in 0..40 {
+        let (mut random, mut groups) = (StdRng::seed_from_u64(seed), groups());
+        (groups.mesh.check_replica, groups.site.check_replica) = (seed == 0, seed == 0);
+        for number in 0..60 {
+            groups.advance(random.random_range(1..HOUR));
+            let group = if random.random() { &mut groups.mesh } else { &mut groups.site };
+            let known: Vec<String> = group.state.visits.keys().map(ToString::to_string).collect();
+            let id = known.get(random.random_range(0..known.len().max(1))).cloned().unwrap_or_default();
+            let (name, terms) = (
+                format!("Guest {}", random.random_range(0..4)),
+                Terms { from: group.at, until: group.at.plus(DAY + HOUR), ..Terms::default() },
+            );
+            // Many of these are impossible, and are rejected.
+            let _ = match random.random_range(0..9) {
+                0 | 1 => invite(group, &format!("v{number}"), &name),
+                2 => walk_in(group, &format!("v{number}"), &name),
+                3 | 4 => act(group, &id, CHECK_IN),
+                5 => act(group, &id, VisitAction::CheckOut { returns: random.random() }),
+                6 => act(group, &id, CANCEL),
+                _ => act(group, &id, VisitAction::Change(Terms { is_daily: random.random(), ..terms })),
+            };
+            if random.random_ratio(1, 6) {
+                groups.relay();
+                assert_agreement(&groups, seed);
+            }
+        }
+        for _ in 0..4 {
+            groups.relay();
+            groups.advance(DAY);
+        }
+        groups.relay();
+        assert_agreement(&groups, seed);
+        assert!(groups.site.state.visits.values().all(|visit| visit.state.has_ended()), "seed {seed}");
+        assert!(groups.site.state.instances.is_empty() && groups.site.state.visit_waits.is_empty(), "seed {seed}");
+    }
+}
+
+fn assert_agreement(groups: &GroupPair, seed: u64) {
+    let summary = |group: &Harness| -> Vec<_> {
+        let of = |(id, visit): (&InstanceId, &Visit)| {
+            let journey = visit.journey.as_deref().unwrap();
+            (id.clone(), visit.state, visit.terms_with(journey), journey.steps.clone(), journey.is_unconfirmed())
+        };
+        group.state.visits.iter().map(of).collect()
+    };
+    assert_eq!(summary(&groups.mesh), summary(&groups.site), "seed {seed}");
+    let site = &groups.site.state;
+    for credential in site.credentials.values().filter(|credential| credential.revoked_at.is_none()) {
+        assert!(site.visit_of_pass(&credential.id).is_some_and(|(_, visit)| !visit.state.has_ended()), "seed {seed}");
+    }
+}

@@ -1,0 +1,186 @@
+//! Applies one committed entry: passes the command, or each timer that is due, to its handler, then runs tokens until all of them wait.
+
+use super::command::{Accepted, Command, Entry, FlowSelector, Reply, WorkItemAction};
+use super::context::ApplyContext;
+use super::state::instance::{NextStep, Wait};
+use super::state::suspect::CurrentWork;
+use super::state::{State, Timer, TimerKind};
+use super::{ApplyOutput, dedupe};
+use crate::access::control::DoorHandling;
+use crate::access::{muster, presence, visit, watch_list};
+use crate::declare::{deletion, deploy, pending_change, secret};
+use crate::flows::interpreter::{Interpreter, NewInstance, operator_action};
+use crate::flows::{effect_lifecycle, function, policy, reading_changes, schedule, versions, work_item};
+use crate::mesh::{client_audit, connectivity, relay, roster, semantics, site_group, skipped_entry, uplink};
+use crate::people::{erasure, feed, identity};
+use spalla_shared::id::Actor;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// Yielded tokens that one `ResumeYielded` resumes. The rest waits for the next one, in order.
+pub const RESUMED_TOKENS_MAX: usize = 256;
+/// Timers fired by one log entry. The others stay due, and the leader proposes the next entry at once.
+pub const TIMERS_PER_ENTRY_MAX: usize = 1024;
+
+pub(super) fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
+    let now = entry.at.max(state.clock);
+    state.clock = now;
+    state.applied = entry.index;
+    state.current_work = CurrentWork::default();
+    let mut context = ApplyContext::new(state, entry.index, now);
+    let mut interpreter = Interpreter::new(&mut context);
+    let reply = dispatch(&mut interpreter, &entry.command);
+    interpreter.run_until_idle();
+    if reply.is_err() {
+        context.state.counters.rejected += 1;
+    }
+    ApplyOutput { reply, effects: context.effects, records: context.records }
+}
+
+fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
+    let context = &mut *interpreter.context;
+    match command {
+        Command::Deploy { resources, checked, by } => {
+            let reply = deploy::deploy(context, resources, *checked, by);
+            schedule::refresh(context);
+            reply
+        }
+        Command::StartInstance { flow, input, key, by, on_behalf_of } => {
+            start_instance(interpreter, flow, input, key, (by, on_behalf_of.as_ref()))
+        }
+        Command::Event { event, historical } => {
+            // In a site group only flows receive the event. While the mesh group is reachable, it handles access, passages and alarms;
+            // otherwise the site group gets a `SiteCommand::OfflineEvent`.
+            // An event from another system never decides access.
+            let is_from_webhook = event.is_from_webhook();
+            let is_site = context.state.group.site().is_some();
+            let doors = if is_site || is_from_webhook { DoorHandling::Ignore } else { DoorHandling::Decide(None) };
+            let reply = interpreter.handle_event(event, *historical, doors);
+            // Gateways propose the events of their devices to each group that needs them, but those of webhooks only to one.
+            if is_from_webhook && matches!(reply, Ok(Accepted::Event { .. })) {
+                relay::enqueue_event(interpreter.context, event, None);
+            }
+            reply
+        }
+        Command::DeviceConnection { device, node, session, online } => {
+            connectivity::handle_device_connection(context, device, *node, *session, *online)
+        }
+        Command::NodeUp { node, site, boot, version, api } => {
+            connectivity::handle_node_up(context, *node, site, *boot, version, api.as_ref())
+        }
+        Command::EffectAttempt { effect, node } => effect_lifecycle::handle_attempt(context, *effect, *node),
+        Command::EffectDone { effect, outcome, node } => effect_lifecycle::handle_outcome(context, *effect, outcome, *node),
+        Command::TimersDue => {
+            fire_due_timers(interpreter);
+            Ok(Accepted::Applied)
+        }
+        Command::ResumeYielded => {
+            let ready = &mut interpreter.context.state.ready;
+            let resumed: Vec<_> = ready.drain(..ready.len().min(RESUMED_TOKENS_MAX)).collect();
+            interpreter.queue.extend(resumed);
+            Ok(Accepted::Applied)
+        }
+        Command::WorkItem { id, action: WorkItemAction::DecideChange { choice, comment, checked }, by, key } => {
+            pending_change::decide(context, id, (choice, comment.as_ref()), *checked, by, key)
+        }
+        Command::WorkItem { id, action, by, key } => work_item::handle(context, id, action, by, key),
+        Command::Operator { instance, action, by } => operator_action::handle(interpreter, instance, action, by),
+        Command::Flow { flow, action, by } => versions::handle(context, flow, *action, by),
+        Command::Uplink(command) => uplink::handle(context, command),
+        Command::Relay(command) => relay::receive::handle(interpreter, command),
+        Command::Site(command) => site_group::handle(interpreter, command),
+        Command::ReportSemantics { node, semantics } => semantics::report(context, *node, *semantics),
+        Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
+        Command::EnableSemantics { version } => semantics::enable(context, *version),
+        Command::Identity(command) => identity::handle(context, command),
+        Command::Secret(command) => secret::handle(context, command),
+        Command::Member(command) => roster::handle(context, command),
+        Command::Change(command) => pending_change::handle(context, command),
+        Command::AntiPassback(command) => presence::handle(context, command),
+        Command::ReportOutages { lost, restored } => connectivity::handle_outages(context, lost, restored),
+        Command::VisitorLeft { instance, by } => visit::register::handle_left(context, instance, by),
+        Command::Muster(command) => muster::handle(context, command),
+        Command::Feed(command) => feed::handle(context, command),
+        Command::SkipEntry(skipped) => skipped_entry::handle(interpreter, skipped),
+        Command::Erase { erasure, by } => erasure::handle(context, erasure, by),
+        Command::Delete { resource, checked, by } => deletion::handle(context, resource, *checked, by),
+        Command::Visit(command) => visit::entry::handle(context, command),
+        Command::WatchList(command) => watch_list::handle(context, command),
+    }
+}
+
+/// `by`: who starts the flow, and on whose behalf.
+fn start_instance(
+    interpreter: &mut Interpreter,
+    flow: &FlowSelector,
+    input: &Value,
+    key: &Arc<str>,
+    (by, on_behalf_of): (&Actor, Option<&Actor>),
+) -> Reply {
+    let key = (!key.is_empty()).then(|| dedupe::start_key(key));
+    if let Some(key) = &key
+        && let Some(instance) = dedupe::find(interpreter.context, key).and_then(|seen| seen.instance.clone())
+    {
+        return Ok(Accepted::Started { instance });
+    }
+    let found = versions::select(interpreter.context.state, &flow.namespace, &flow.name, flow.version.as_deref())?;
+    let new = NewInstance {
+        flow: found,
+        input: input.clone(),
+        site: None,
+        by: by.clone(),
+        parent: None,
+        depth: 0,
+        events_from: None,
+        late: false,
+        policy_history: policy::history_of_start(interpreter.context.state, on_behalf_of),
+    };
+    let instance = interpreter.start_instance(new)?;
+    if let Some(key) = key {
+        dedupe::insert(interpreter.context, key, Some(instance.clone()));
+    }
+    Ok(Accepted::Started { instance })
+}
+
+/// Fires the timers that are due, in order of time.
+fn fire_due_timers(interpreter: &mut Interpreter) {
+    let now = interpreter.context.now;
+    for _ in 0..TIMERS_PER_ENTRY_MAX {
+        let timers = &mut interpreter.context.state.timers;
+        if timers.first().is_none_or(|timer| timer.due > now) {
+            break;
+        }
+        let Some(timer) = timers.pop_first() else { break };
+        interpreter.context.state.current_work = CurrentWork { instance: None, timer: Some(timer.clone()) };
+        fire_timer(interpreter, timer);
+        // Complete the consequences of each timer first: they may cancel the next one.
+        interpreter.run_until_idle();
+    }
+    interpreter.context.state.remove_expired_early_events(now);
+}
+
+fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
+    match timer.kind {
+        TimerKind::Token { instance, token: number, generation } => {
+            let state = &interpreter.context.state;
+            let token = state.instances.get(&instance).and_then(|instance| instance.tokens.get(&number));
+            // A different generation means that the wait is over.
+            let Some(token) = token.filter(|token| token.generation == generation) else { return };
+            let Wait::Timer { next, .. } = &token.wait else { return };
+            let next: NextStep = (**next).clone();
+            interpreter.resume(&instance, number, |token| matches!(token.wait, Wait::Timer { .. }), next);
+        }
+        TimerKind::Timeout { instance, timeout } => interpreter.handle_timeout(&instance, timeout),
+        TimerKind::EffectDeadline { effect } => effect_lifecycle::handle_deadline(interpreter.context, effect),
+        TimerKind::Schedule { flow } => interpreter.fire_schedule(*flow, timer.due),
+        TimerKind::GrantExpiry { grant } => function::access::handle_grant_end(interpreter.context, &grant),
+        TimerKind::VisitRemoval { instance } => visit::register::handle_removal(interpreter.context, &instance),
+        TimerKind::VisitDue { visit } => visit::clock::handle_due(interpreter.context, &visit),
+        TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),
+        TimerKind::ReadingLasted(watched) => {
+            if let Some(event) = reading_changes::lasted(interpreter.context, &watched, timer.due) {
+                interpreter.deliver_event(&event, true);
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Which semantics version introduced a command. A build that cannot decode a log entry stops, so a command may enter the log only when all
+//! gateways know it.
+
+use super::command::{
+    AntiPassbackCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, OperatorAction, Rejection,
+    RelayCommand, SecretCommand, SiteCommand, UplinkCommand, WorkItemAction,
+};
+use super::state::State;
+use super::state::pending_change::FlowAction;
+use crate::mesh::semantics::require;
+use spalla_shared::semantics::{BASELINE, JOURNEYS, MESH_SECRETS};
+
+/// Commands that the first builds did not know.
+const SECOND: u32 = 2;
+
+impl Command {
+    /// The version whose builds can decode this command. Each new variant, also of a nested type, belongs into a new version.
+    pub fn since(&self) -> u32 {
+        match self {
+            Self::Deploy { checked, .. } => checked.semantics,
+            Self::Delete { checked, .. } => checked.semantics.max(SECOND),
+            Self::WorkItem { action, .. } => match action {
+                WorkItemAction::Choose { .. } | WorkItemAction::Complete { .. } | WorkItemAction::Claim => BASELINE,
+                WorkItemAction::DecideChange { .. } => SECOND,
+            },
+            Self::AuditClients { entries, .. } => entries.iter().map(|entry| entry.action.since()).max().unwrap_or(BASELINE),
+            Self::Site(command) => match command {
+                SiteCommand::Mirror { semantics, .. } => *semantics,
+                SiteCommand::RenewOfflineLease { .. } | SiteCommand::OfflineEvent { .. } | SiteCommand::RemoveNodes { .. } => BASELINE,
+            },
+            Self::Operator { action, .. } => match action {
+                OperatorAction::Cancel { .. }
+                | OperatorAction::Suspend
+                | OperatorAction::Resume
+                | OperatorAction::Retry
+                | OperatorAction::Skip { .. }
+                | OperatorAction::SetContext { .. } => BASELINE,
+            },
+            Self::Flow { action, .. } => match action {
+                FlowAction::Enable | FlowAction::Disable | FlowAction::Remove => BASELINE,
+            },
+            Self::Uplink(command) => match command {
+                UplinkCommand::Acknowledge { .. } | UplinkCommand::AcquireLease { .. } | UplinkCommand::ReleaseLease { .. } => BASELINE,
+            },
+            Self::Relay(command) => match command {
+                RelayCommand::Deliver { .. } | RelayCommand::Acknowledge { .. } => BASELINE,
+            },
+            Self::Member(command) => match command {
+                MemberCommand::AddInitialMembers { .. }
+                | MemberCommand::Invite { .. }
+                | MemberCommand::Join { .. }
+                | MemberCommand::Remove { .. }
+                | MemberCommand::Recover { .. }
+                | MemberCommand::StartIncarnation { .. } => BASELINE,
+            },
+            Self::Secret(command) => match command {
+                SecretCommand::Declare { checked, .. } => checked.semantics.max(MESH_SECRETS),
+                SecretCommand::SetKeys { .. } | SecretCommand::Reseal { .. } => MESH_SECRETS,
+            },
+            Self::AntiPassback(command) => match command {
+                AntiPassbackCommand::SiteUnreachable { .. }
+                | AntiPassbackCommand::SiteCaughtUp { .. }
+                | AntiPassbackCommand::Forgive { .. } => BASELINE,
+            },
+            Self::StartInstance { .. }
+            | Self::Event { .. }
+            | Self::DeviceConnection { .. }
+            | Self::NodeUp { .. }
+            | Self::EffectAttempt { .. }
+            | Self::EffectDone { .. }
+            | Self::TimersDue
+            | Self::ResumeYielded
+            | Self::ReportSemantics { .. }
+            | Self::EnableSemantics { .. } => BASELINE,
+            Self::Identity(IdentityCommand::AddApiToken { token, .. }) => {
+                token.allows.iter().map(|verb| spalla_shared::semantics::since("role", &format!("allows={verb}"))).fold(SECOND, u32::max)
+            }
+            Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
+            Self::Identity(_)
+            | Self::ReportOutages { .. }
+            | Self::VisitorLeft { .. }
+            | Self::Muster(_)
+            | Self::Feed(_)
+            | Self::SkipEntry(_)
+            | Self::Erase { .. } => SECOND,
+            Self::Visit(_) | Self::WatchList(_) => JOURNEYS,
+        }
+    }
+
+    /// Fails with `unsupported` while a gateway of the group runs a build that cannot decode this command.
+    pub fn check_known(&self, state: &State) -> Result<(), Rejection> {
+        let since = self.since();
+        let knows = |reported: Option<&u32>| reported.copied().unwrap_or(BASELINE) >= since;
+        if since <= state.semantics || state.nodes.keys().all(|node| knows(state.supported_semantics.get(node))) {
+            return Ok(());
+        }
+        require(state, since)
+    }
+}
+
+impl ClientAuditAction {
+    fn since(self) -> u32 {
+        match self {
+            Self::LoginDenied | Self::PublishDenied | Self::SubscribeDenied | Self::DeviceCommandSent => BASELINE,
+            Self::RequestDenied | Self::CredentialTokenRead | Self::AuditExported | Self::AuditArchived | Self::HistoryDeleted => SECOND,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::Node;
+    use spalla_shared::id::{Actor, GroupId, InstanceId, NodeId, SiteId};
+    use spalla_shared::time::Timestamp;
+
+    #[test]
+    fn a_new_command_waits_until_no_gateway_runs_an_older_build() {
+        let mut state = State::new(GroupId::mesh());
+        let new = Command::VisitorLeft { instance: InstanceId::new("1"), by: Actor::system() };
+        let old = Command::TimersDue;
+        assert!(new.check_known(&state).is_ok(), "a new mesh");
+        for node in [1, 2] {
+            let started = Node { site: SiteId::new("hq"), boot: 1, version: "1".into(), api: None, up_at: Timestamp(0) };
+            state.nodes.insert(NodeId(node), started);
+        }
+        state.supported_semantics.insert(NodeId(1), SECOND);
+        let refused = new.check_known(&state).expect_err("gateway 2 runs an older build");
+        assert!(&*refused.code == "unsupported" && refused.message.contains("gateway 2"), "{refused:?}");
+        assert!(old.check_known(&state).is_ok());
+        state.supported_semantics.insert(NodeId(2), SECOND);
+        assert!(new.check_known(&state).is_ok(), "all gateways know it, although the version is not in force yet");
+    }
+}

@@ -1,0 +1,131 @@
+//! The state and the collected outputs while one entry is applied. Every handler of the engine receives it.
+
+use super::entry_budget::EntryBudget;
+use super::record::{Record, RecordBody};
+use super::state::changes::Topic;
+use super::state::effect::{Effect, EffectClass, Owner, Request};
+use super::state::index::OwnedItem;
+use super::state::precedence::Priority;
+use super::state::{State, Timer, TimerKind};
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, EffectId, InstanceId, derived_u64};
+use spalla_shared::problem::Problem;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+pub struct ApplyContext<'a> {
+    pub state: &'a mut State,
+    pub index: u64,
+    /// Time of the entry, clamped so that it never runs backwards.
+    pub now: Timestamp,
+    pub effects: Vec<Effect>,
+    pub records: Vec<Record>,
+    /// Results for waiting owners. The interpreter delivers them before the entry ends.
+    pub wakeups: VecDeque<(Owner, Result<Value, Problem>)>,
+    /// Events that this entry produced (`emit`, lifecycle, access decisions). Flows receive them within the same entry.
+    pub events: VecDeque<Event>,
+    /// Visits whose flow the interpreter starts before the entry ends.
+    pub visits_without_flow: VecDeque<InstanceId>,
+    /// For the expressions in policies.
+    pub(super) policy_budget: EntryBudget,
+    ordinal: u32,
+}
+
+impl<'a> ApplyContext<'a> {
+    pub fn new(state: &'a mut State, index: u64, now: Timestamp) -> Self {
+        Self {
+            state,
+            index,
+            now,
+            effects: Vec::new(),
+            records: Vec::new(),
+            wakeups: VecDeque::new(),
+            events: VecDeque::new(),
+            visits_without_flow: VecDeque::new(),
+            policy_budget: EntryBudget::new(),
+            ordinal: 0,
+        }
+    }
+
+    /// A number that is unique within this entry.
+    pub fn next_ordinal(&mut self) -> u32 {
+        self.ordinal += 1;
+        self.ordinal
+    }
+
+    /// An id of 16 hex digits: unique in the mesh, and the same on every replica.
+    pub fn new_id(&mut self, purpose: &str) -> String {
+        let ordinal = self.next_ordinal();
+        format!("{:016x}", derived_u64(&self.state.group, self.index, ordinal, purpose))
+    }
+
+    /// Opens an effect: stores it with its deadline timer, and returns it with the outputs of this entry.
+    pub fn open_effect(&mut self, owner: Owner, class: EffectClass, deadline: Timestamp, request: Request) -> EffectId {
+        self.open_effect_with(owner, class, deadline, request, None)
+    }
+
+    /// `priority`: see [`Effect::priority`].
+    pub fn open_effect_with(
+        &mut self,
+        owner: Owner,
+        class: EffectClass,
+        deadline: Timestamp,
+        request: Request,
+        priority: Option<Priority>,
+    ) -> EffectId {
+        let id = EffectId { index: self.index, ordinal: self.next_ordinal() };
+        let key: Arc<str> = format!("{}.{id}", self.state.group).into();
+        let effect = Effect { id, key, owner, issued_at: self.now, deadline, class, request, attempt: None, priority };
+        self.state.timers.insert(Timer { due: deadline, kind: TimerKind::EffectDeadline { effect: id } });
+        self.state.index.add(&effect.owner, OwnedItem::Effect(id));
+        self.state.effects.insert(id, effect.clone());
+        self.effects.push(effect);
+        id
+    }
+
+    /// Removes an open effect and its deadline timer.
+    pub fn close_effect(&mut self, id: EffectId) -> Option<Effect> {
+        let effect = self.state.effects.remove(&id)?;
+        self.state.index.remove(&effect.owner, OwnedItem::Effect(id));
+        self.state.timers.remove(&Timer { due: effect.deadline, kind: TimerKind::EffectDeadline { effect: id } });
+        Some(effect)
+    }
+
+    /// Queues a result for its owner.
+    pub fn wake(&mut self, owner: Owner, result: Result<Value, Problem>) {
+        self.wakeups.push_back((owner, result));
+    }
+
+    /// Notifies clients that show this topic.
+    pub fn changed(&mut self, topic: Topic) {
+        self.state.changes.set(topic, self.index);
+    }
+
+    pub fn record(&mut self, body: RecordBody) {
+        match &body {
+            RecordBody::Audit(record) => Topic::of_action(&record.action).iter().for_each(|topic| self.changed(*topic)),
+            RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::Task(_) => self.changed(Topic::Instances),
+        }
+        let ordinal = u32::try_from(self.records.len()).unwrap_or(u32::MAX);
+        self.records.push(Record { index: self.index, ordinal, at: self.now, body });
+    }
+
+    /// Adds an event to the outbox for the cloud, and returns its sequence number there.
+    pub fn send_to_cloud(&mut self, class: OutboxClass, event: Event) -> u64 {
+        if class == OutboxClass::Alarm {
+            self.changed(Topic::Alarms);
+        }
+        self.state.outbox.push(class, event, self.now, &self.state.group)
+    }
+
+    /// Appends a record to the audit chain, and queues it for the cloud.
+    pub fn audit(&mut self, actor: Actor, action: &str, subject: impl AsRef<str>, data: Value) {
+        let record = self.state.audit.append(self.now, actor, action, subject.as_ref(), data);
+        let event = super::state::audit::to_event(&record, self.now, &self.state.group);
+        self.send_to_cloud(OutboxClass::Audit, event);
+        self.record(RecordBody::Audit(record));
+    }
+}

@@ -1,0 +1,30 @@
+//! A secret exists only while a declared resource sends it to the destination for which it was entered.
+
+use crate::context::ApplyContext;
+use crate::state::State;
+use crate::state::secret::SealedSecret;
+use spalla_shared::id::Actor;
+use spalla_shared::resource::MailServer;
+use spalla_shared::value::Value;
+
+/// Removes the secrets that are no longer sent to the destination for which they were entered.
+pub(crate) fn remove(context: &mut ApplyContext, by: &Actor) {
+    for name in context.state.secrets.stored.keys().cloned().collect::<Vec<_>>() {
+        if context.state.secrets.stored.get(&name).is_some_and(|stored| !is_used(context.state, &name, &stored.sealed)) {
+            context.state.secrets.stored.remove(&name);
+            context.audit(by.clone(), "secret.removed", &name, Value::empty_object());
+        }
+    }
+}
+
+pub(crate) fn is_used(state: &State, name: &str, sealed: &SealedSecret) -> bool {
+    destination(state, name).as_deref() == Some(&*sealed.destination)
+}
+
+/// Where the declared resources send the secret `name`. `None`: nothing uses it. Each kind of resource with secrets has a line here.
+fn destination(state: &State, name: &str) -> Option<String> {
+    match name {
+        MailServer::SECRET => state.mail_server()?.destination(),
+        _ => None,
+    }
+}

@@ -1,0 +1,20 @@
+//! Fault injection: runs a flow once without faults, then again for every fault at every place, and checks invariants after each run.
+//! Effects fail, never complete or complete twice; events are delivered twice; the flow is suspended, cancelled or failed over at each
+//! step. No fault may leave a resource allocated.
+//!
+//! `workload` (start and events of the flow) -> `runner` (one run with one fault) -> `campaign` (all runs and the report)
+
+mod campaign;
+mod fault;
+mod generate;
+mod runner;
+mod summary;
+mod workload;
+
+pub use campaign::{Failure, Report, inject_faults};
+pub use fault::Fault;
+pub use runner::Run;
+pub use workload::Workload;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,56 @@
+//! Reads the state of a world: held units, executing gateways, assignees and resources that were not released.
+
+use super::setup::OTHER_HOLDER;
+use crate::State;
+use crate::state::effect::{Effect, Executor};
+use crate::state::pool::Lease;
+use spalla_shared::id::NodeId;
+use spalla_shared::resource::Person;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Units that instances hold, by pool. Pools without held units are omitted.
+pub fn held_units(state: &State) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
+    let of_instances = |leases: &BTreeMap<Arc<str>, Lease>| -> Vec<Arc<str>> {
+        leases.iter().filter(|(_, lease)| *lease.holder != *OTHER_HOLDER).map(|(unit, _)| unit.clone()).collect()
+    };
+    let all = state.pools.iter().map(|(name, pool)| (name.clone(), of_instances(&pool.leases)));
+    all.filter(|(_, units)| !units.is_empty()).collect()
+}
+
+/// The gateway that executes an effect; `None` while the device is not connected.
+pub fn executing_node(state: &State, effect: &Effect) -> Option<NodeId> {
+    match effect.executor(state) {
+        Executor::Node(node) => Some(node),
+        Executor::Leader => Some(state.nodes.keys().next().copied().unwrap_or(NodeId(1))),
+        Executor::Unavailable => None,
+    }
+}
+
+/// Whether `to` (`user:…` or `role:…`) refers to this person.
+pub fn is_assignee(person: &Person, to: &str) -> bool {
+    match to.split_once(':') {
+        Some(("user", id)) => *person.id == *id,
+        Some(("role", role)) => person.roles.iter().any(|own| **own == *role),
+        _ => false,
+    }
+}
+
+/// Describes the resources that are still in use. Must be empty after all instances have ended.
+pub fn unreleased_resources(state: &State) -> Vec<String> {
+    let mut unreleased = Vec::new();
+    let mut add = |count: usize, what: &str| {
+        if count > 0 {
+            unreleased.push(format!("{count} {what}"));
+        }
+    };
+    add(state.work_items.len(), "open work items");
+    add(state.grants.len(), "grants");
+    add(state.credentials.values().filter(|credential| credential.revoked_at.is_none()).count(), "credentials that are not revoked");
+    add(held_units(state).values().map(Vec::len).sum(), "allocated units");
+    add(state.pools.values().map(|pool| pool.queue.len()).sum(), "requests in a pool queue");
+    add(state.effects.values().filter(|effect| effect.owner.instance().is_some()).count(), "open effects");
+    add(state.listeners.len(), "event subscriptions");
+    add(state.device_commands.group_calls.len(), "group calls");
+    unreleased
+}

@@ -1,0 +1,155 @@
+//! The functions that flows call (`device.command`, `human.approval`, …), and the clean-up of everything that an instance owns.
+//!
+//! ```text
+//! interpreter -> call -> done: the result
+//!                     -> waiting: effect, work item or place in a queue; the result arrives later through `ApplyContext::wakeups`
+//! ```
+//! It never moves a token; only the interpreter does.
+
+pub(crate) mod access;
+mod arguments;
+mod connection;
+pub(crate) mod device;
+mod device_list;
+mod external;
+mod human;
+mod journey;
+mod resource;
+mod visit;
+mod visit_booking;
+mod visit_pass;
+
+use super::caller::Caller;
+use super::effect_lifecycle;
+use super::pool::{self, LeaseSelector};
+use crate::access::presence;
+use crate::context::ApplyContext;
+use crate::state::effect::Owner;
+use arguments::Arguments;
+use spalla_shared::id::InstanceId;
+use spalla_shared::problem::Problem;
+use spalla_shared::value::Value;
+
+/// The immediate result of calling a function.
+#[derive(Clone, Debug, PartialEq)]
+pub enum CallOutcome {
+    Done(Result<Value, Problem>),
+    /// The result follows later. Waits for an `effect`, a `work-item`, a `pool` or a `visit`.
+    Waiting(&'static str),
+}
+
+type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
+
+/// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
+const FUNCTIONS: [(&str, Function); 28] = [
+    ("access.grant", access::grant),
+    ("access.revoke", access::revoke_grant),
+    ("audit.note", external::note),
+    ("credential.issue", access::issue),
+    ("credential.revoke", access::revoke),
+    ("device.command", device::command),
+    ("device.list", device_list::list),
+    ("device.read", device::read),
+    ("human.approval", human::approval),
+    ("human.task", human::task),
+    ("notify.broadcast", external::broadcast),
+    ("notify.send", external::notify),
+    ("presence.snapshot", presence_snapshot),
+    ("resource.allocate", resource::allocate),
+    ("resource.release", resource::release),
+    ("resource.releaseAll", resource::release_all),
+    ("sheet.appendRow", external::append_row),
+    ("sheet.findRow", external::find_row),
+    ("visit.change", visit_booking::change),
+    ("visit.invite", visit_booking::invite),
+    ("visit.notify", journey::notify),
+    ("visit.open", visit_booking::open),
+    ("visit.park", visit_pass::park),
+    ("visit.pass", visit_pass::pass),
+    ("visit.record", journey::record),
+    ("visit.screen", journey::screen),
+    ("visit.update", visit::update),
+    ("visit.wait", journey::wait),
+];
+
+/// Calls `function` (its canonical name without a version, or an operation of a connection) with the arguments `with`.
+pub fn call(context: &mut ApplyContext, owner: Owner, caller: &Caller, function: &str, with: &Value) -> CallOutcome {
+    let outcome = match FUNCTIONS.iter().find(|(name, _)| *name == function) {
+        Some((_, run)) => run(context, owner, caller, Arguments(with)),
+        None => connection::call(context, owner, caller, function, with),
+    };
+    outcome.unwrap_or_else(|problem| CallOutcome::Done(Err(problem)))
+}
+
+/// Ends everything that `owner` waits for: open effects (including those of a group call), its place in a queue, its work item. Releases a
+/// unit that was allocated to the owner if the result has not been delivered yet.
+pub fn withdraw(context: &mut ApplyContext, owner: &Owner) {
+    context.state.device_commands.group_calls.remove(owner);
+    if let Some(instance) = owner.instance() {
+        end_effects(context, instance, |waiting| waiting.belongs_to(owner));
+        pool::cancel_requests(context, instance, |waiting| waiting == owner);
+        super::work_item::withdraw(context, instance, |waiting| waiting == owner);
+        crate::access::visit::register::end_waits(context.state, instance, |waiting, _| waiting == owner);
+    }
+    let pending = context.wakeups.len();
+    context.wakeups.retain(|(waiting, _)| waiting != owner);
+    if context.wakeups.len() < pending {
+        pool::release_all(context, &LeaseSelector::Owner(owner));
+    }
+}
+
+/// Releases everything that `instance` owns or waits for. Called when the instance ends, whatever its final status.
+pub fn release_instance(context: &mut ApplyContext, instance: &InstanceId) {
+    let is_owned = |owner: &Owner| owner.instance() == Some(instance);
+    end_group_calls(context, instance);
+    end_effects(context, instance, is_owned);
+    pool::cancel_requests(context, instance, is_owned);
+    super::work_item::withdraw(context, instance, is_owned);
+    context.wakeups.retain(|(owner, _)| !is_owned(owner));
+    pool::release_all(context, &LeaseSelector::Instance(instance));
+    access::revoke_of_instance(context, instance);
+    crate::access::visit::register::end_instance(context, instance);
+}
+
+fn end_group_calls(context: &mut ApplyContext, instance: &InstanceId) {
+    let token_owner = |number| Owner::Token { instance: instance.clone(), token: number, generation: number };
+    let calls = &mut context.state.device_commands.group_calls;
+    let ended: Vec<Owner> = calls.range(token_owner(0)..=token_owner(u32::MAX)).map(|(owner, _)| owner.clone()).collect();
+    for owner in ended {
+        calls.remove(&owner);
+    }
+}
+
+/// Withdraws the effects of `instance` whose owner matches `is_owned`. These owners also stop waiting for equal commands of other owners.
+fn end_effects(context: &mut ApplyContext, instance: &InstanceId, is_owned: impl Fn(&Owner) -> bool) {
+    for (device, key) in context.state.index.shared_commands() {
+        let Some(recent) = context.state.device_commands.recent.get_mut(&device).and_then(|recent| recent.get_mut(&key)) else { continue };
+        recent.waiters.retain(|owner| !is_owned(owner));
+        if recent.waiters.is_empty() {
+            context.state.index.remove_shared_command(&device, &key);
+        }
+    }
+    let mut open = context.state.index.effects_of(instance);
+    open.retain(|effect| context.state.effects.get(effect).is_some_and(|effect| is_owned(&effect.owner)));
+    for effect in open {
+        effect_lifecycle::withdraw(context, effect);
+    }
+}
+
+fn presence_snapshot(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let (site, zone) = (with.text_or_none("site")?, with.text_or_none("zone")?);
+    if site.is_none() && zone.is_none() {
+        return Err(arguments::invalid_argument("site", "is missing: set `site` or `zone`"));
+    }
+    let people = presence::people_inside(context, site.as_deref(), zone.as_deref());
+    Ok(CallOutcome::Done(Ok(Value::object([("people", Value::array(people))]))))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn catalog_and_engine_have_the_same_functions() {
+        let catalog: Vec<&str> = spalla_shared::flow::catalog::functions().iter().map(|function| &*function.name).collect();
+        assert_eq!(super::FUNCTIONS.map(|(name, _)| name).as_slice(), catalog);
+    }
+}

@@ -1,0 +1,259 @@
+//! The functions `credential.issue`, `credential.revoke`, `access.grant` and `access.revoke`.
+
+use super::CallOutcome;
+use super::arguments::{Arguments, invalid_argument};
+use crate::context::ApplyContext;
+use crate::flows::caller::Caller;
+use crate::flows::policy::{self, Subject};
+use crate::local_time::{self, AppliedTimeZone};
+use crate::state::credential::{Credential, Grant};
+use crate::state::effect::{Owner, Request};
+use crate::state::index::OwnedItem;
+use crate::state::{Timer, TimerKind};
+use spalla_shared::device::CommandClass;
+use spalla_shared::id::{Actor, CredentialId, DeviceId, GrantId, InstanceId};
+use spalla_shared::problem::Problem;
+use spalla_shared::resource::policy::PolicyAction;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// Credentials and grants of one group, including ended ones that are still kept.
+const CREDENTIALS_MAX: usize = 50_000;
+const GRANTS_MAX: usize = 50_000;
+/// Ended credentials are removed each time this many credentials were added.
+const SWEEP_EVERY: usize = 1024;
+/// How long an ended credential is kept, so that a denied access is recorded as `revoked` or `expired`, not as `unknown-credential`.
+const ENDED_KEPT_MS: u64 = 24 * 60 * 60 * 1000;
+const SIGN_DEADLINE_MS: u64 = 30_000;
+const DOORS_MAX: usize = 1_000;
+
+pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let Credential { id, holder, kind, valid_from, valid_until, claims, .. } = create_credential(context, &owner, caller, with)?;
+    let request = Request::SignCredential { credential: id, holder, kind, valid_from, valid_until, claims };
+    let deadline = context.now.plus(SIGN_DEADLINE_MS).min(caller.deadline.unwrap_or(spalla_shared::time::Timestamp::MAX));
+    context.open_effect(owner, CommandClass::Neutral, deadline, request);
+    Ok(CallOutcome::Waiting("effect"))
+}
+
+/// `with`: the arguments of `credential.issue`.
+pub(super) fn create_credential(
+    context: &mut ApplyContext,
+    owner: &Owner,
+    caller: &Caller,
+    with: Arguments,
+) -> Result<Credential, Problem> {
+    let holder = with.text("holder")?;
+    let kind = with.text_or_none("kind")?.unwrap_or_else(|| "qr".into());
+    if !matches!(&*kind, "qr" | "card" | "pin") {
+        return Err(invalid_argument("kind", "must be `qr`, `card` or `pin`"));
+    }
+    let rules = flow_time_zone(context, caller).rules;
+    let valid_from = with.local_instant("validFrom", &rules)?.unwrap_or(context.now);
+    let valid_until = with
+        .local_instant("validUntil", &rules)?
+        .ok_or_else(|| invalid_argument("validUntil", "is missing: every credential needs an end"))?;
+    if valid_until <= valid_from.max(context.now) {
+        return Err(invalid_argument("validUntil", "must be after `validFrom` and in the future"));
+    }
+    let subject = Subject { holder: Some(holder.clone()), validity: Some((valid_from, valid_until)), ..Subject::default() };
+    policy::check(context, caller, PolicyAction::Credential, with.0, subject, false)?;
+    sweep(context);
+    if context.state.credentials.len() >= CREDENTIALS_MAX {
+        return Err(Problem::spalla("limit", 429, format!("the limit of {CREDENTIALS_MAX} credentials is reached")));
+    }
+    let id = CredentialId::new(context.new_id("credential"));
+    let credential = Credential {
+        id: id.clone(),
+        owner: owner.clone(),
+        holder: holder.clone(),
+        kind: kind.clone(),
+        valid_from,
+        valid_until,
+        claims: with.value("claims"),
+        revoked_at: None,
+    };
+    context.state.index.add(owner, OwnedItem::Credential(id.clone()));
+    context.state.credentials.insert(id.clone(), credential.clone());
+    let data = Value::object([
+        ("holder", Value::String(holder.clone())),
+        ("kind", Value::String(kind.clone())),
+        ("validFrom", Value::from(valid_from.to_rfc3339())),
+        ("validUntil", Value::from(valid_until.to_rfc3339())),
+    ]);
+    context.audit(Actor::flow(&caller.instance), "credential.issued", id.as_str(), data);
+    Ok(credential)
+}
+
+/// Removes credentials that ended more than [`ENDED_KEPT_MS`] ago.
+fn sweep(context: &mut ApplyContext) {
+    let now = context.now;
+    let credentials = &mut context.state.credentials;
+    if credentials.len() % SWEEP_EVERY == SWEEP_EVERY - 1 || credentials.len() >= CREDENTIALS_MAX {
+        let index = &mut context.state.index;
+        credentials.retain(|id, credential| {
+            let ended_at = credential.revoked_at.unwrap_or(credential.valid_until).min(credential.valid_until);
+            let is_kept = now < ended_at.plus(ENDED_KEPT_MS);
+            if !is_kept {
+                index.remove(&credential.owner, OwnedItem::Credential(id.clone()));
+            }
+            is_kept
+        });
+    }
+}
+
+pub fn revoke(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let id = credential_id(with)?;
+    if !context.state.credentials.contains_key(&id) {
+        return Err(Problem::spalla("not-found", 404, format!("there is no credential `{id}`")));
+    }
+    revoke_credential(context, &id, &Actor::flow(&caller.instance));
+    Ok(CallOutcome::Done(Ok(Value::object([("credentialId", Value::from(id.as_str()))]))))
+}
+
+pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let credential_id = credential_id(with)?;
+    let credential = context.state.credentials.get(&credential_id);
+    let Some(credential) = credential.filter(|credential| credential.revoked_at.is_none()) else {
+        return Err(Problem::spalla("not-found", 404, format!("there is no valid credential `{credential_id}`")));
+    };
+    let (area, doors) = area_or_doors(context, with)?;
+    let rules = local_time::of_doors(context.state, &doors).unwrap_or_else(|| flow_time_zone(context, caller)).rules;
+    let from = with.local_instant("from", &rules)?.unwrap_or(credential.valid_from);
+    let until = with.local_instant("until", &rules)?.unwrap_or(credential.valid_until);
+    if until <= from.max(context.now) {
+        return Err(invalid_argument("until", "must be after `from` and in the future"));
+    }
+    let holder = context.state.credentials.get(&credential_id).map(|credential| credential.holder.clone());
+    let subject = Subject { holder, area: area.clone(), doors: doors.clone(), validity: Some((from, until)), ..Subject::default() };
+    policy::check(context, caller, PolicyAction::Grant, with.0, subject, false)?;
+    if context.state.grants.len() >= GRANTS_MAX {
+        return Err(Problem::spalla("limit", 429, format!("the limit of {GRANTS_MAX} grants is reached")));
+    }
+    let id = GrantId::new(context.new_id("grant"));
+    let data = Value::object([
+        ("credential", Value::from(credential_id.as_str())),
+        ("area", area.clone().map_or(Value::Null, Value::String)),
+        ("doors", door_names(&doors)),
+        ("from", Value::from(from.to_rfc3339())),
+        ("until", Value::from(until.to_rfc3339())),
+    ]);
+    context.state.index.add_grant(&owner, &credential_id, &id);
+    let grant = Grant { id: id.clone(), owner, credential: credential_id, area, doors, from, until };
+    context.state.timers.insert(Timer { due: until, kind: TimerKind::GrantExpiry { grant: id.clone() } });
+    context.state.grants.insert(id.clone(), grant);
+    context.audit(Actor::flow(&caller.instance), "access.grant", id.as_str(), data);
+    Ok(CallOutcome::Done(Ok(Value::object([("grantId", Value::from(id.as_str()))]))))
+}
+
+/// Revokes one `grant`, or the grants on a `credential`, optionally limited to an `area` or to `doors`.
+pub fn revoke_grant(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let by_id = with.text_or_none("grant")?;
+    let ids: Vec<GrantId> = match by_id {
+        Some(id) => vec![GrantId::new(&id)],
+        None => {
+            let credential = credential_id(with)?;
+            let area = with.text_or_none("area")?;
+            let doors = with.texts("doors")?;
+            let matches = |grant: &&Grant| {
+                area.as_ref().is_none_or(|area| grant.area.as_ref() == Some(area))
+                    && (doors.is_empty() || doors.iter().any(|door| grant.doors.iter().any(|granted| *granted.as_str() == **door)))
+            };
+            context.state.grants_for(&credential).filter(matches).map(|grant| grant.id.clone()).collect()
+        }
+    };
+    let removed: Vec<Value> = ids
+        .iter()
+        .filter(|id| end_grant(context, id, Actor::flow(&caller.instance), "access.revoked"))
+        .map(|id| Value::from(id.as_str()))
+        .collect();
+    let first = removed.first().cloned().unwrap_or_default();
+    Ok(CallOutcome::Done(Ok(Value::object([("grantId", first), ("revoked", Value::Int(removed.len() as i64))]))))
+}
+
+/// Revokes the credentials that an instance issued, and all its grants, including those on credentials of other instances.
+pub fn revoke_of_instance(context: &mut ApplyContext, instance: &InstanceId) {
+    let owned: Vec<OwnedItem> = context.state.index.items_of(instance).cloned().collect();
+    for id in owned.iter().filter_map(|owned| if let OwnedItem::Credential(id) = owned { Some(id) } else { None }) {
+        revoke_credential(context, id, &Actor::flow(instance));
+    }
+    for id in owned.iter().filter_map(|owned| if let OwnedItem::Grant(id) = owned { Some(id) } else { None }) {
+        end_grant(context, id, Actor::flow(instance), "access.revoked");
+    }
+}
+
+/// Handles the timer of a grant's end. The credential stays valid.
+pub fn handle_grant_end(context: &mut ApplyContext, id: &GrantId) {
+    if context.state.grants.get(id).is_some_and(|grant| grant.until <= context.now) {
+        end_grant(context, id, Actor::system(), "access.ended");
+    }
+}
+
+/// Revokes the credentials of a person, with all their grants.
+pub fn revoke_of_holder(context: &mut ApplyContext, person: &str, by: &Actor) {
+    let is_held = |holder: &str| holder.strip_prefix("user:").unwrap_or(holder) == person;
+    let held: Vec<CredentialId> = context
+        .state
+        .credentials
+        .values()
+        .filter(|credential| is_held(&credential.holder))
+        .map(|credential| credential.id.clone())
+        .collect();
+    for id in &held {
+        revoke_credential(context, id, by);
+    }
+}
+
+pub(crate) fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, by: &Actor) {
+    let now = context.now;
+    let Some(credential) = context.state.credentials.get_mut(id) else { return };
+    if credential.revoked_at.is_some() {
+        return;
+    }
+    credential.revoked_at = Some(now);
+    context.state.index.remove(&credential.owner, OwnedItem::Credential(id.clone()));
+    context.audit(by.clone(), "credential.revoked", id.as_str(), Value::empty_object());
+    let grants: Vec<GrantId> = context.state.index.grants_for(id).cloned().collect();
+    for grant in grants {
+        end_grant(context, &grant, by.clone(), "access.revoked");
+    }
+}
+
+fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, action: &str) -> bool {
+    let Some(grant) = context.state.grants.remove(id) else { return false };
+    context.state.index.remove_grant(&grant.owner, &grant.credential, id);
+    context.state.timers.remove(&Timer { due: grant.until, kind: TimerKind::GrantExpiry { grant: id.clone() } });
+    let data = Value::object([("credential", Value::from(grant.credential.as_str()))]);
+    context.audit(by, action, id.as_str(), data);
+    true
+}
+
+fn flow_time_zone(context: &ApplyContext, caller: &Caller) -> AppliedTimeZone {
+    local_time::of_instance(context.state, &caller.instance)
+}
+
+fn credential_id(with: Arguments) -> Result<CredentialId, Problem> {
+    Ok(CredentialId::new(with.text("credential")?))
+}
+
+type AreaAndDoors = (Option<Arc<str>>, Vec<DeviceId>);
+
+fn area_or_doors(context: &ApplyContext, with: Arguments) -> Result<AreaAndDoors, Problem> {
+    if let Some(name) = with.text_or_none("area")? {
+        let Some(area) = context.state.areas.get(&name) else {
+            return Err(Problem::spalla("not-found", 404, format!("there is no area `{name}`")));
+        };
+        return Ok((Some(name), area.doors.clone()));
+    }
+    let doors: Vec<DeviceId> = with.texts("doors")?.iter().map(DeviceId::new).collect();
+    if doors.is_empty() || doors.len() > DOORS_MAX {
+        return Err(invalid_argument("doors", &format!("must have 1 to {DOORS_MAX} doors if there is no `area`")));
+    }
+    match doors.iter().find(|door| !context.state.devices.contains_key(*door)) {
+        Some(missing) => Err(Problem::spalla("unknown-device", 404, format!("there is no device `{missing}`"))),
+        None => Ok((None, doors)),
+    }
+}
+
+fn door_names(doors: &[DeviceId]) -> Value {
+    Value::array(doors.iter().map(|door| Value::from(door.as_str())).collect())
+}

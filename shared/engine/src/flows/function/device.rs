@@ -1,0 +1,459 @@
+//! The functions `device.command` and `device.read`: turn calls of a flow into effects on devices.
+//!
+//! ```text
+//! arguments -> DeviceCommand -> refused by a hold? -> equal to a recent command? -> deadline -> effect
+//! ```
+//! [`issue`] is the only place that opens a command effect, also for access decisions. It checks precedence, duplicates and deadlines.
+
+use super::CallOutcome;
+use super::arguments::{Arguments, invalid_argument};
+use crate::access::interlock;
+use crate::context::ApplyContext;
+use crate::flows::caller::Caller;
+use crate::flows::effect_lifecycle;
+use crate::flows::policy::{self, Subject};
+use crate::state::State;
+use crate::state::device_command::{AckMode, GroupCall, GroupMember, RecentCommand};
+use crate::state::effect::{AckStage, Owner, Request};
+use crate::state::precedence::{self, CommandRequest, Hold, Holds, Mode, Priority};
+use sha2::{Digest, Sha256};
+use spalla_shared::device::{AckSpec, Bound, CommandClass, CommandSpec, OPENING_EXPIRY_MAX_MS};
+use spalla_shared::id::{Actor, DeviceId, EffectId};
+use spalla_shared::problem::Problem;
+use spalla_shared::resource::policy::PolicyAction;
+use spalla_shared::semantics::{DEVICE_SELECTION, EMERGENCIES};
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Longest deadline of a command that is not an opening. A lockdown waits this long for a door to reconnect.
+pub const DEADLINE_MAX_MS: u64 = 24 * 60 * 60 * 1000;
+/// Size limit of the arguments in bytes. Many devices can buffer only one packet.
+const ARGS_SIZE_MAX: usize = 16 * 1024;
+/// Devices of a `group:` target, or in `targets`.
+pub const GROUP_LEN_MAX: usize = 1_000;
+/// Recent commands kept per device, and owners that wait for the same command.
+pub const RECENT_LEN_MAX: usize = 256;
+/// How long the `dedupe` key of a flow is kept.
+const DEDUPE_TTL_MS: u64 = 10 * 60 * 1000;
+/// A short deadline, because the site's gateway returns the last known value and does not wait for the device.
+const READ_DEADLINE_MS: u64 = 5_000;
+const MAX_AGE_DEFAULT_MS: u64 = 5 * 60 * 1000;
+
+/// One command to one device.
+#[derive(Clone, Debug)]
+pub struct DeviceCommand {
+    pub name: Arc<str>,
+    pub args: Value,
+    pub priority: Priority,
+    pub by: Actor,
+    /// `namespace/name` of the flow that issued the command.
+    pub flow: Option<Arc<str>>,
+    pub dedupe: Option<Arc<str>>,
+    /// What the flow reacts to, see [`Instance::request_id`](crate::state::instance::Instance::request_id). `None`: an access
+    /// decision, whose arguments name the credential.
+    pub request_id: Option<Arc<str>>,
+    /// Time limit for the acknowledgement.
+    pub within_ms: Option<u64>,
+    /// Latest deadline, whatever the other limits are.
+    pub expires_at: Option<Timestamp>,
+}
+
+impl DeviceCommand {
+    fn precedence_request(&self, mode: Option<Mode>) -> CommandRequest<'_> {
+        CommandRequest { command: &self.name, mode, priority: self.priority, flow: self.flow.as_deref() }
+    }
+
+    /// People must get out: no interlock refuses the command.
+    fn is_evacuation(&self) -> bool {
+        self.priority >= Priority::Fire || *self.name == *precedence::EVACUATION_COMMAND
+    }
+}
+
+pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let is_list = context.state.semantics >= DEVICE_SELECTION && with.get("target").is_none() && with.get("targets").is_some();
+    let target = if is_list { None } else { Some(with.text("target")?) };
+    let command = with.text("command")?;
+    let ack = with.inside("ack");
+    let mode = match ack.text_or_none("mode")?.as_deref() {
+        None | Some("all") => AckMode::All,
+        Some("one") => AckMode::One,
+        Some(_) => return Err(invalid_argument("ack.mode", "must be `one` or `all`")),
+    };
+    let args = with.value("args");
+    if args.size() > ARGS_SIZE_MAX {
+        return Err(invalid_argument("args", &format!("is larger than {ARGS_SIZE_MAX} bytes")));
+    }
+    let plan = context.state.plans.get(&caller.flow).map(AsRef::as_ref);
+    let command = DeviceCommand {
+        priority: Priority::of(context.state.semantics, plan, &command),
+        name: command,
+        args,
+        by: Actor::flow(&caller.instance),
+        flow: Some(format!("{}/{}", caller.flow.namespace, caller.flow.name).into()),
+        dedupe: with.text_or_none("dedupe")?,
+        request_id: request_id(context.state, &owner),
+        within_ms: ack.duration_ms("within")?,
+        expires_at: earliest(expiry(context, with)?, caller.deadline),
+    };
+    let Some(target) = target else {
+        let members: BTreeSet<DeviceId> = with.texts("targets")?.iter().map(DeviceId::new).collect();
+        if !(1..=GROUP_LEN_MAX).contains(&members.len()) {
+            return Err(invalid_argument("targets", &format!("must have 1 to {GROUP_LEN_MAX} devices, has {}", members.len())));
+        }
+        let members: Vec<DeviceId> = members.into_iter().collect();
+        check_policies(context, caller, &members, &command, with.0)?;
+        return issue_to_group(context, owner, members, mode, &command);
+    };
+    let Some(name) = target.strip_prefix("group:") else {
+        check_policies(context, caller, &[DeviceId::new(&target)], &command, with.0)?;
+        return Ok(issue(context, owner, &DeviceId::new(&target), &command));
+    };
+    let members: Vec<DeviceId> = context
+        .state
+        .devices
+        .iter()
+        .filter(|(_, device)| device.device.groups.iter().any(|group| **group == *name))
+        .map(|(id, _)| id.clone())
+        .collect();
+    match members.len() {
+        0 => Err(Problem::spalla("unknown-device", 404, format!("there is no device in group `{name}`"))),
+        1..=GROUP_LEN_MAX => {
+            check_policies(context, caller, &members, &command, with.0)?;
+            issue_to_group(context, owner, members, mode, &command)
+        }
+        count => Err(Problem::spalla("limit", 429, format!("group `{name}` has {count} devices; the limit is {GROUP_LEN_MAX}"))),
+    }
+}
+
+/// A command to a group is denied as a whole.
+fn check_policies(
+    context: &mut ApplyContext,
+    caller: &Caller,
+    devices: &[DeviceId],
+    command: &DeviceCommand,
+    arguments: &Value,
+) -> Result<(), Problem> {
+    let is_evacuation = command.is_evacuation();
+    let ends_lockdown = |device: &&DeviceId| {
+        context.state.device_commands.holds.get(*device).is_some_and(|holds| {
+            let mut remaining = holds.clone();
+            precedence::end_holds(&mut remaining, &command.precedence_request(None));
+            holds.contains_key(&Priority::Lockdown) && !remaining.contains_key(&Priority::Lockdown)
+        })
+    };
+    if policy::is_governed(context.state, PolicyAction::EndLockdown) {
+        let doors: Vec<DeviceId> = devices.iter().filter(ends_lockdown).cloned().collect();
+        if !doors.is_empty() {
+            let subject = Subject { doors, ..Subject::default() };
+            policy::check(context, caller, PolicyAction::EndLockdown, arguments, subject, is_evacuation)?;
+        }
+    }
+    if context.state.policies.is_empty() {
+        return Ok(());
+    }
+    let opens =
+        |device: &&DeviceId| context.state.command_spec(device, &command.name).is_ok_and(|spec| spec.class == CommandClass::Opening);
+    let doors: Vec<DeviceId> = devices.iter().filter(opens).cloned().collect();
+    if doors.is_empty() {
+        return Ok(());
+    }
+    let names: Vec<Arc<str>> = doors.iter().map(|door| door.as_str().into()).collect();
+    let opened_doors = policy::opened_doors(context.state, &caller.instance, &names);
+    let subject = Subject { doors, opened_doors, ..Subject::default() };
+    policy::check(context, caller, PolicyAction::Opening, arguments, subject, is_evacuation)?;
+    policy::record_openings(context, &caller.instance, &names);
+    Ok(())
+}
+
+/// The argument `expires`: a duration from now, or a point in time.
+fn expiry(context: &ApplyContext, with: Arguments) -> Result<Option<Timestamp>, Problem> {
+    match with.duration_ms("expires") {
+        Ok(millis) => Ok(millis.map(|millis| context.now.plus(millis))),
+        Err(_) => with.instant("expires"),
+    }
+}
+
+fn request_id(state: &State, owner: &Owner) -> Option<Arc<str>> {
+    let Owner::Token { instance, token, .. } = owner else { return None };
+    Some(state.instances.get(instance).map_or_else(|| instance.as_str().into(), |instance| instance.request_id(*token)))
+}
+
+fn earliest(left: Option<Timestamp>, right: Option<Timestamp>) -> Option<Timestamp> {
+    left.into_iter().chain(right).min()
+}
+
+/// Sends a command to each device of a group. The caller receives one combined result.
+fn issue_to_group(
+    context: &mut ApplyContext,
+    owner: Owner,
+    devices: Vec<DeviceId>,
+    mode: AckMode,
+    command: &DeviceCommand,
+) -> Result<CallOutcome, Problem> {
+    let Owner::Token { instance, token, generation } = &owner else {
+        return Err(Problem::standard("configuration", 400, "only a flow can send a command to a device group"));
+    };
+    let members = devices.iter().map(|device| GroupMember { device: device.clone(), result: None }).collect();
+    context.state.device_commands.group_calls.insert(owner.clone(), GroupCall { mode, members });
+    for (member, device) in (0u32..).zip(&devices) {
+        let member_owner = Owner::GroupMember { instance: instance.clone(), token: *token, generation: *generation, member };
+        if let CallOutcome::Done(result) = issue(context, member_owner, device, command) {
+            effect_lifecycle::set_member_result(context, &owner, member, result);
+        }
+    }
+    Ok(match effect_lifecycle::take_group_result(context, &owner) {
+        Some(result) => CallOutcome::Done(result),
+        None => CallOutcome::Waiting("effect"),
+    })
+}
+
+/// Sends a command to one device.
+pub fn issue(context: &mut ApplyContext, owner: Owner, device: &DeviceId, command: &DeviceCommand) -> CallOutcome {
+    let spec = match context.state.command_spec(device, &command.name) {
+        Ok(spec) => spec.clone(),
+        Err(problem) => return CallOutcome::Done(Err(problem)),
+    };
+    let mode = match spec.class {
+        CommandClass::Opening => Some(Mode::Open),
+        CommandClass::Securing => Some(Mode::Shut),
+        CommandClass::Neutral => None,
+    };
+    if let Some(problem) = check_holds(context, device, mode, command) {
+        return CallOutcome::Done(Err(problem));
+    }
+    if context.state.device_commands.holds.get(device).is_some_and(|holds| overrides_lockdown(holds, command.priority)) {
+        audit_override(context, device, command);
+    }
+    // For an access decision this was checked before, with the data of the mesh group.
+    if mode == Some(Mode::Open)
+        && !command.is_evacuation()
+        && !matches!(owner, Owner::Door { .. })
+        && let Some(reason) = interlock::conflict(context.state, context.now, device, None)
+    {
+        let data = Value::object([("command", Value::String(command.name.clone())), ("interlock", Value::from(&*reason))]);
+        context.audit(command.by.clone(), "device.refused", device.as_str(), data);
+        return CallOutcome::Done(Err(Problem::spalla(
+            "refused",
+            409,
+            format!("{device} stays locked, because its interlock allows one open door: {reason}"),
+        )));
+    }
+    let is_late = owner.instance().and_then(|instance| context.state.instances.get(instance)).is_some_and(|instance| instance.late);
+    if is_late && spec.class == CommandClass::Opening {
+        let detail = format!(
+            "`{}` is not sent: another group requested this flow while the link was down, and doors do not open late",
+            command.name
+        );
+        return CallOutcome::Done(Err(Problem::spalla("historical", 409, detail)));
+    }
+    let key = dedupe_key(&spec, command);
+    if let Some(key) = &key
+        && let Some(outcome) = join_recent_command(context, &owner, device, key)
+    {
+        return outcome;
+    }
+    let attached = context.state.devices.get(device).is_some_and(|device| device.attached.is_some());
+    if spec.class == CommandClass::Opening && !attached {
+        return CallOutcome::Done(Err(Problem::spalla(
+            "device-offline",
+            503,
+            format!("{device} is offline; opening commands do not wait for it"),
+        )));
+    }
+    let deadline = deadline(context.now, &spec, command);
+    if deadline <= context.now {
+        return CallOutcome::Done(Err(Problem::timeout(format!("`{}` for {device} expired before it was sent", command.name))));
+    }
+    update_holds(context, device, &spec, mode, command);
+    let ack_stage = match spec.ack {
+        AckSpec::Done => AckStage::Done,
+        AckSpec::Accepted => AckStage::Accepted,
+        AckSpec::None => AckStage::Delivered,
+    };
+    let request = Request::DeviceCommand { device: device.clone(), command: command.name.clone(), args: command.args.clone(), ack_stage };
+    let is_access_decision = matches!(owner, Owner::Door { .. });
+    let priority = (is_access_decision && context.state.semantics >= EMERGENCIES).then_some(command.priority);
+    let effect = context.open_effect_with(owner, spec.class, deadline, request, priority);
+    if let Some(key) = key {
+        add_recent_command(context, device, key, effect, &spec, command);
+    }
+    CallOutcome::Waiting("effect")
+}
+
+/// The time from which the command is no longer sent, and its result is ignored.
+///
+/// For an opening it is the time for which the flow waits, or else the profile's expiry time (each 10 s at most) plus the time for the
+/// confirmation. In any case an opening is not sent after the profile's expiry time.
+fn deadline(now: Timestamp, spec: &CommandSpec, command: &DeviceCommand) -> Timestamp {
+    let millis = match (spec.class, command.within_ms) {
+        (CommandClass::Opening, Some(within)) => within.min(OPENING_EXPIRY_MAX_MS),
+        (CommandClass::Opening, None) => spec.expiry_ms().min(OPENING_EXPIRY_MAX_MS) + spec.confirm_ms(),
+        (_, Some(within)) => within.min(DEADLINE_MAX_MS),
+        (_, None) => spec.expiry_ms().min(DEADLINE_MAX_MS),
+    };
+    let deadline = now.plus(millis);
+    command.expires_at.map_or(deadline, |expires| deadline.min(expires))
+}
+
+fn check_holds(context: &mut ApplyContext, device: &DeviceId, mode: Option<Mode>, command: &DeviceCommand) -> Option<Problem> {
+    let holds = context.state.device_commands.holds.get(device)?;
+    let (held, hold) = precedence::refusal(holds, &command.precedence_request(mode))?;
+    let detail = format!("{device} is held {} by {} ({})", if hold.mode == Mode::Open { "open" } else { "shut" }, held.name(), hold.by);
+    let data = Value::object([
+        ("command", Value::String(command.name.clone())),
+        ("priority", Value::from(command.priority.name())),
+        ("heldBy", Value::from(held.name())),
+    ]);
+    context.audit(command.by.clone(), "device.refused", device.as_str(), data);
+    Some(Problem::spalla("refused", 409, detail))
+}
+
+/// Whether an emergency opens a door that a lockdown holds shut. `holds`: those of the door.
+pub fn overrides_lockdown(holds: &Holds, priority: Priority) -> bool {
+    priority == Priority::Emergency && holds.get(&Priority::Lockdown).is_some_and(|hold| hold.mode == Mode::Shut)
+}
+
+pub fn audit_override(context: &mut ApplyContext, device: &DeviceId, command: &DeviceCommand) {
+    let data = Value::object([("command", Value::String(command.name.clone()))]);
+    context.audit(command.by.clone(), "device.lockdown-overridden", device.as_str(), data);
+}
+
+/// Removes the holds that the command ends, and adds the hold that it creates. Commands that open permanently create a hold from priority
+/// `schedule` up, securing commands from `interlock` up: a door that was locked by schedule still opens for a grant. Opposed commands of
+/// lower priority that were not sent yet are refused, so that a late lock command cannot act against a fire release.
+fn update_holds(context: &mut ApplyContext, device: &DeviceId, spec: &CommandSpec, mode: Option<Mode>, command: &DeviceCommand) {
+    if let Some(holds) = context.state.device_commands.holds.get_mut(device) {
+        precedence::end_holds(holds, &command.precedence_request(mode));
+        if holds.is_empty() {
+            context.state.device_commands.holds.remove(device);
+        }
+    }
+    let ended_by = match (&spec.bound, mode) {
+        _ if precedence::is_release(&command.name) => return,
+        (Some(Bound::Mode { ended_by }), Some(Mode::Open)) if command.priority >= Priority::Schedule => Some(ended_by.clone()),
+        (_, Some(Mode::Shut)) if command.priority >= Priority::Interlock => None,
+        _ => return,
+    };
+    let Some(mode) = mode else { return };
+    let hold = Hold { mode, by: command.by.clone(), flow: command.flow.clone(), since: context.now, ended_by };
+    let holds = context.state.device_commands.holds.entry(device.clone()).or_default();
+    holds.insert(command.priority, hold);
+    let opposed = if mode == Mode::Open { CommandClass::Securing } else { CommandClass::Opening };
+    let overruled: Vec<EffectId> = context
+        .state
+        .effects
+        .values()
+        .filter(|effect| effect.class == opposed && effect.attempt.is_none())
+        .filter(|effect| matches!(&effect.request, Request::DeviceCommand { device: to, .. } if to == device))
+        .filter(|effect| effect.priority(context.state) < command.priority)
+        .map(|effect| effect.id)
+        .collect();
+    for effect in overruled {
+        effect_lifecycle::refuse(context, effect, &format!("{device} is now held by {}", command.priority.name()));
+    }
+}
+
+/// Two commands to a device are equal if they have the same key: the flow's `dedupe`, or else, for a momentary opening, the command, its
+/// arguments and the request. A second person or vehicle is another request and gets a full opening. The key contains a digest of the
+/// arguments, because these may be large.
+fn dedupe_key(spec: &CommandSpec, command: &DeviceCommand) -> Option<Arc<str>> {
+    match (&command.dedupe, &spec.bound) {
+        (Some(dedupe), _) => Some(format!("dedupe\u{1f}{}\u{1f}{dedupe}", command.name).into()),
+        (None, Some(Bound::Device { .. })) if spec.class == CommandClass::Opening => {
+            let key = content_key(&command.name, &command.args);
+            Some(command.request_id.as_ref().map_or(key.clone(), |request| format!("{key}\u{1f}{request}").into()))
+        }
+        _ => None,
+    }
+}
+
+fn content_key(command: &str, args: &Value) -> Arc<str> {
+    let digest = hex::encode(Sha256::digest(args.to_json()));
+    format!("{command}\u{1f}{digest}").into()
+}
+
+/// Whether an equal momentary opening for a credential is still open, or was completed just before `at`.
+pub fn was_just_sent(state: &State, device: &DeviceId, command: &str, args: &Value, at: Timestamp) -> bool {
+    let recent = state.device_commands.recent.get(device).and_then(|commands| commands.get(&content_key(command, args)));
+    recent.is_some_and(|recent| recent.effect.is_some() || at < recent.until)
+}
+
+/// The outcome of a command that repeats a recent one, or `None` if there is no recent one. If that one is still open, `owner` now waits for
+/// its result.
+fn join_recent_command(context: &mut ApplyContext, owner: &Owner, device: &DeviceId, key: &Arc<str>) -> Option<CallOutcome> {
+    let now = context.now;
+    let recent = context.state.device_commands.recent.get_mut(device)?.get_mut(key)?;
+    if recent.effect.is_some() {
+        if recent.waiters.len() >= RECENT_LEN_MAX {
+            let detail = format!("{RECENT_LEN_MAX} callers wait for the same command to {device} already");
+            return Some(CallOutcome::Done(Err(Problem::spalla("limit", 429, detail))));
+        }
+        recent.waiters.push(owner.clone());
+        context.state.index.add_shared_command(device, key);
+        return Some(CallOutcome::Waiting("effect"));
+    }
+    // A flow that was started by a person or device since then is a new request. One that already waited, or a sub-flow, is not.
+    let instance = owner.instance().and_then(|instance| context.state.instances.get(instance));
+    let unknown_since = Timestamp(recent.until.millis() - effect_lifecycle::UNKNOWN_OPENING_TTL_MS as i64);
+    let is_new = instance.is_none_or(|new| !new.started_by.as_str().starts_with("flow:") && unknown_since <= new.started_at);
+    let is_new_request = recent.unknown_to.is_some() && recent.unknown_to.as_ref() != owner.instance() && is_new;
+    if recent.until <= now || is_new_request {
+        return None;
+    }
+    Some(CallOutcome::Done(match &recent.output {
+        Some(output) => Ok(output.clone()),
+        None => Err(Problem::spalla("refused", 409, format!("an equal command was just sent to {device}, and its outcome is unknown"))),
+    }))
+}
+
+fn add_recent_command(
+    context: &mut ApplyContext,
+    device: &DeviceId,
+    key: Arc<str>,
+    effect: EffectId,
+    spec: &CommandSpec,
+    command: &DeviceCommand,
+) {
+    let now = context.now;
+    let millis = match (&command.dedupe, &spec.bound) {
+        (None, Some(Bound::Device { pulse_ms })) if command.request_id.is_some() => *pulse_ms,
+        // A card that is presented again while the door is about to close opens it again.
+        (None, Some(Bound::Device { pulse_ms })) => *pulse_ms / 2,
+        _ => DEDUPE_TTL_MS,
+    };
+    let commands = context.state.device_commands.recent.entry(device.clone()).or_default();
+    commands.retain(|_, recent| recent.effect.is_some() || now < recent.until);
+    if commands.len() >= RECENT_LEN_MAX {
+        // The only consequence is that an equal command would be sent again.
+        let completed = commands.iter().filter(|(_, recent)| recent.effect.is_none());
+        let oldest = completed.min_by_key(|(_, recent)| recent.until).map(|(key, _)| key.clone());
+        match oldest {
+            Some(oldest) => commands.remove(&oldest),
+            None => return,
+        };
+    }
+    commands
+        .insert(key, RecentCommand { effect: Some(effect), waiters: Vec::new(), output: None, unknown_to: None, until: now.plus(millis) });
+}
+
+pub fn read(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let device = DeviceId::new(with.text("target")?);
+    let property = with.text("property")?;
+    let Some(known) = context.state.devices.get(&device) else {
+        return Err(Problem::spalla("unknown-device", 404, format!("there is no device `{device}`")));
+    };
+    let profile = context.state.profiles.get(&known.device.profile);
+    let Some(spec) = profile.and_then(|profile| profile.capabilities.iter().find_map(|capability| capability.state.get(&property))) else {
+        return Err(Problem::spalla("unknown-property", 404, format!("{device} ({}) has no property `{property}`", known.device.profile)));
+    };
+    let max_age_ms = with.duration_ms("maxAge")?.or(spec.stale_after_ms).unwrap_or(MAX_AGE_DEFAULT_MS);
+    let deadline = earliest(Some(context.now.plus(READ_DEADLINE_MS)), caller.deadline).unwrap_or(context.now);
+    let request = Request::ReadDevice { device, property, max_age_ms };
+    context.open_effect(owner, CommandClass::Neutral, deadline, request);
+    Ok(CallOutcome::Waiting("effect"))
+}
+
+#[cfg(test)]
+mod tests;

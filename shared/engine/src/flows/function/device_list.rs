@@ -1,0 +1,45 @@
+//! The function `device.list`: finds devices by what they are and can do, so that a flow needs neither their names nor a group.
+
+use super::CallOutcome;
+use super::arguments::Arguments;
+use crate::context::ApplyContext;
+use crate::flows::caller::Caller;
+use crate::state::effect::Owner;
+use spalla_shared::id::SiteId;
+use spalla_shared::problem::Problem;
+use spalla_shared::value::Value;
+use std::collections::BTreeSet;
+
+/// Ids in one result, which must fit into the data of a task: about 128 KiB.
+const DEVICES_MAX: usize = 4_000;
+
+pub fn list(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let (site, group, command) = (with.text_or_none("site")?, with.text_or_none("group")?, with.text_or_none("command")?);
+    let (only_doors, state) = (with.flag("doors"), &*context.state);
+    let (mut devices, mut unsupported, mut sites) = (Vec::new(), Vec::new(), BTreeSet::<SiteId>::new());
+    for device in state.devices.values().map(|known| &known.device) {
+        let profile = state.profiles.get(&device.profile);
+        let is_selected = site.as_ref().is_none_or(|site| *device.id.site().as_str() == **site)
+            && group.as_ref().is_none_or(|group| device.groups.contains(group))
+            && (!only_doors || profile.is_some_and(|profile| profile.can_open()));
+        if !is_selected {
+            continue;
+        }
+        sites.insert(device.id.site());
+        if command.as_ref().is_none_or(|command| profile.is_some_and(|profile| profile.command(command).is_some())) {
+            devices.push(Value::from(device.id.as_str()));
+        } else if only_doors || group.is_some() {
+            unsupported.push(Value::from(device.id.as_str()));
+        }
+    }
+    let count = devices.len() + unsupported.len();
+    if count > DEVICES_MAX {
+        return Err(Problem::spalla("limit", 429, format!("{count} devices match; the limit is {DEVICES_MAX}: add `site` or `group`")));
+    }
+    let sites = Value::array(sites.iter().map(|site| Value::from(site.as_str())).collect());
+    Ok(CallOutcome::Done(Ok(Value::object([
+        ("devices", Value::array(devices)),
+        ("unsupported", Value::array(unsupported)),
+        ("sites", sites),
+    ]))))
+}

@@ -1,0 +1,75 @@
+//! The functions `human.approval` and `human.task`: create a work item and wait until a person has completed it.
+
+use super::CallOutcome;
+use super::arguments::{Arguments, invalid_argument};
+use crate::context::ApplyContext;
+use crate::flows::caller::Caller;
+use crate::flows::work_item;
+use crate::state::effect::Owner;
+use crate::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::id::Actor;
+use spalla_shared::problem::Problem;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+const CHOICES_MAX: usize = 32;
+const CHECKLIST_MAX: usize = 256;
+const QUORUM_MAX: u32 = 32;
+
+pub fn approval(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let question = with.text("question")?;
+    let mut choices = with.texts("choices")?;
+    if choices.is_empty() {
+        choices = vec!["approve".into(), "reject".into()];
+    }
+    if choices.len() > CHOICES_MAX {
+        return Err(invalid_argument("choices", &format!("has more than {CHOICES_MAX} entries")));
+    }
+    let quorum = with.count("quorum", 1, 1..=QUORUM_MAX)?;
+    create_work_item(context, owner, caller, with, WorkItemKind::Approval { question, choices, quorum })
+}
+
+pub fn task(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let title = with.text("title")?;
+    let checklist = with.texts("checklist")?;
+    if checklist.len() > CHECKLIST_MAX {
+        return Err(invalid_argument("checklist", &format!("has more than {CHECKLIST_MAX} lines")));
+    }
+    let form = with.value("form");
+    if !form.is_null() && form.as_object().is_none() {
+        return Err(invalid_argument("form", "must be a JSON Schema, or an object of field names and types"));
+    }
+    create_work_item(context, owner, caller, with, WorkItemKind::Task { title, checklist, form })
+}
+
+fn create_work_item(
+    context: &mut ApplyContext,
+    owner: Owner,
+    caller: &Caller,
+    with: Arguments,
+    kind: WorkItemKind,
+) -> Result<CallOutcome, Problem> {
+    let to: Arc<str> = with.text("to")?;
+    let has_prefix = |prefix: &str| to.strip_prefix(prefix).is_some_and(|name| !name.is_empty());
+    if !has_prefix("user:") && !has_prefix("role:") {
+        return Err(invalid_argument("to", "must be `user:<id>` or `role:<name>`"));
+    }
+    if context.state.work_items.len() >= work_item::WORK_ITEMS_MAX {
+        return Err(Problem::spalla("limit", 429, format!("the limit of {} open work items is reached", work_item::WORK_ITEMS_MAX)));
+    }
+    let id = spalla_shared::id::WorkItemId::new(context.new_id("work-item"));
+    let (action, text) = match &kind {
+        WorkItemKind::Approval { question, .. } => ("approval", question.clone()),
+        WorkItemKind::Task { title, .. } => ("task", title.clone()),
+    };
+    let data = Value::object([
+        ("kind", Value::from(action)),
+        ("to", Value::String(to.clone())),
+        ("text", Value::String(text)),
+        ("instance", Value::from(caller.instance.as_str())),
+    ]);
+    context.audit(Actor::flow(&caller.instance), "work-item.created", id.as_str(), data);
+    let item = WorkItem { id, owner, to, kind, data: with.value("data"), created_at: context.now, claimed_by: None, votes: Vec::new() };
+    work_item::open(context, item);
+    Ok(CallOutcome::Waiting("work-item"))
+}

@@ -1,0 +1,131 @@
+//! Operator actions on an instance: cancel, suspend, resume, set its context, and retry or skip the task with the incident.
+
+use super::{CONTEXT_SIZE_MAX, Cursor, Interpreter, VALUE_SIZE_MAX, check_size};
+use crate::command::{Accepted, OperatorAction, Rejection, Reply};
+use crate::flows::trace;
+use crate::record::InstanceStatus;
+use crate::state::instance::{Frame, NextStep, Wait};
+use spalla_shared::flow::plan::Then;
+use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::problem::Problem;
+use spalla_shared::value::Value;
+
+/// Rejected with `not-found`, `conflict` (no incident, not suspended) or `limit` (a value is too large).
+pub fn handle(interpreter: &mut Interpreter, id: &InstanceId, action: &OperatorAction, by: &Actor) -> Reply {
+    let Some(instance) = interpreter.instance(id) else {
+        return Err(Rejection::new("not-found", format!("instance {id} is not running: it has ended, or its id is wrong")));
+    };
+    let status = instance.status;
+    let (name, data) = match action {
+        OperatorAction::Cancel { reason } => ("cancel", Value::String(reason.clone())),
+        OperatorAction::Suspend if status == InstanceStatus::Suspended => return Ok(Accepted::Duplicate),
+        OperatorAction::Suspend => ("suspend", Value::Null),
+        OperatorAction::Resume if status != InstanceStatus::Suspended => {
+            return Err(Rejection::new("conflict", format!("instance {id} is not suspended")));
+        }
+        OperatorAction::Resume => ("resume", Value::Null),
+        OperatorAction::Retry | OperatorAction::Skip { .. } if instance.incident.is_none() => {
+            return Err(Rejection::new("conflict", format!("instance {id} has no incident")));
+        }
+        OperatorAction::Retry => ("retry", Value::Null),
+        OperatorAction::Skip { output } => {
+            check_value_size(output, VALUE_SIZE_MAX, "output")?;
+            ("skip", output.clone())
+        }
+        OperatorAction::SetContext { context } => {
+            check_value_size(context, CONTEXT_SIZE_MAX, "$context")?;
+            ("set-context", context.clone())
+        }
+    };
+    interpreter.context.audit(by.clone(), &format!("operator.{name}"), id.as_str(), data);
+    trace::record_operator_action(interpreter.context, id, name, by);
+    match action {
+        OperatorAction::Cancel { .. } => interpreter.end_instance(id, InstanceStatus::Cancelled, Value::Null, None),
+        OperatorAction::Suspend => suspend(interpreter, id),
+        OperatorAction::Resume => resume(interpreter, id),
+        OperatorAction::Retry => retry(interpreter, id),
+        OperatorAction::Skip { output } => skip(interpreter, id, output),
+        OperatorAction::SetContext { context } => {
+            if let Some(instance) = interpreter.instance_mut(id) {
+                instance.context = context.clone();
+            }
+        }
+    }
+    Ok(Accepted::Applied)
+}
+
+fn check_value_size(value: &Value, size_max: usize, what: &str) -> Result<(), Rejection> {
+    check_size(value, size_max, what).map_err(|problem| Rejection::new("limit", problem.detail.as_deref().unwrap_or("too large")))
+}
+
+/// Stops the instance from stepping. Its effects and timers continue, and their results are kept until it resumes.
+fn suspend(interpreter: &mut Interpreter, id: &InstanceId) {
+    if let Some(instance) = interpreter.instance_mut(id) {
+        instance.status = InstanceStatus::Suspended;
+    }
+    interpreter.emit_instance_event(id, "suspended", Value::Null);
+    trace_current_tasks(interpreter, id, "suspended");
+}
+
+fn resume(interpreter: &mut Interpreter, id: &InstanceId) {
+    let Some(instance) = interpreter.instance_mut(id) else { return };
+    instance.status = InstanceStatus::Running;
+    let expired = std::mem::take(&mut instance.expired_timeouts);
+    let ready: Vec<u32> =
+        instance.tokens.iter().filter(|(_, token)| matches!(token.wait, Wait::Ready(_))).map(|(number, _)| *number).collect();
+    interpreter.emit_instance_event(id, "resumed", Value::Null);
+    trace_current_tasks(interpreter, id, "resumed");
+    for timeout in expired {
+        interpreter.handle_timeout(id, timeout);
+    }
+    interpreter.queue.extend(ready.into_iter().map(|number| (id.clone(), number)));
+}
+
+/// Adds `event` to the trace for the current task of each token.
+fn trace_current_tasks(interpreter: &mut Interpreter, id: &InstanceId, event: &str) {
+    let Some(instance) = interpreter.instance(id) else { return };
+    let frames = instance.tokens.values().filter_map(|token| token.top_task());
+    let tasks: Vec<_> = frames.map(|frame| (frame.reference.clone(), frame.name.clone())).collect();
+    for (reference, name) in tasks {
+        interpreter.trace_frame(id, reference, name, event, Value::Null);
+    }
+}
+
+/// Takes out the token with the oldest incident.
+fn take_incident_token(interpreter: &mut Interpreter, id: &InstanceId) -> Option<Cursor> {
+    let number = interpreter.instance(id)?.incident.as_ref()?.token;
+    let mut cursor = interpreter.take_token(id, number)?;
+    cursor.token.generation = interpreter.next_serial(id);
+    Some(cursor)
+}
+
+/// Restarts the task with the incident from its raw input.
+fn retry(interpreter: &mut Interpreter, id: &InstanceId) {
+    let Some(mut cursor) = take_incident_token(interpreter, id) else { return };
+    interpreter.trace(&cursor, "retrying", Value::Null);
+    let next = match cursor.top() {
+        Some(frame) => {
+            let next = NextStep::Enter { task: frame.task, input: frame.raw_input.clone() };
+            let keep = cursor.token.frames.len() - 1;
+            interpreter.remove_frames(&mut cursor, keep);
+            next
+        }
+        None => {
+            NextStep::Fail { problem: Box::new(Problem::standard("runtime", 500, "the token has no current task to retry")), raised: false }
+        }
+    };
+    interpreter.resume_with(cursor, next);
+}
+
+/// Continues after the task with the incident, as if it had returned `output`.
+fn skip(interpreter: &mut Interpreter, id: &InstanceId, output: &Value) {
+    let Some(mut cursor) = take_incident_token(interpreter, id) else { return };
+    let plan = cursor.plan.clone();
+    let then = cursor.top().and_then(|frame| plan.task(frame.task)).map_or(Then::Continue, |task| task.then.clone());
+    interpreter.trace(&cursor, "skipped", output.clone());
+    if matches!(cursor.token.frames.last(), Some(Frame::Task(_))) {
+        let keep = cursor.token.frames.len() - 1;
+        interpreter.remove_frames(&mut cursor, keep);
+    }
+    interpreter.resume_after(cursor, &then, output.clone());
+}

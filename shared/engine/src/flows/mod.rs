@@ -1,0 +1,14 @@
+//! Running flows: the interpreter, the functions that flows call, and what they wait for.
+
+pub mod caller;
+pub mod cron;
+pub mod effect_lifecycle;
+pub mod function;
+pub(crate) mod interpreter;
+pub mod policy;
+pub mod pool;
+pub(crate) mod reading_changes;
+pub mod schedule;
+pub mod trace;
+pub(crate) mod versions;
+pub mod work_item;

@@ -1,0 +1,290 @@
+//! Work items for people: approvals, and manual tasks with a checklist and a form. They can be claimed, voted on and completed.
+
+use super::{policy, trace};
+use crate::command::{Accepted, Rejection, Reply, WorkItemAction};
+use crate::context::ApplyContext;
+use crate::dedupe;
+use crate::state::State;
+use crate::state::effect::Owner;
+use crate::state::index::OwnedItem;
+use crate::state::instance::Approval;
+use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
+use spalla_shared::event::DATA_SIZE_MAX;
+use spalla_shared::id::{Actor, InstanceId, WorkItemId};
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// Open work items of a group.
+pub const WORK_ITEMS_MAX: usize = 10_000;
+const COMMENT_LEN_MAX: usize = 4096;
+
+/// Applies an action to an open work item. A repeated `key` has no effect. Rejected with `not-found`, `forbidden`, `invalid` or `conflict`.
+pub fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &WorkItemAction, by: &Actor, key: &Arc<str>) -> Reply {
+    let key = dedupe::work_item_key(key);
+    if dedupe::find(context, &key).is_some() {
+        return Ok(Accepted::Duplicate);
+    }
+    let Some(item) = context.state.work_items.get(id) else {
+        return Err(Rejection::new(
+            "not-found",
+            format!("there is no open work item {id}: it was completed or withdrawn, or the id is wrong"),
+        ));
+    };
+    if context.state.change_of(id).is_some() && !matches!(action, WorkItemAction::Claim) {
+        return Err(Rejection::new("invalid", "this work item is a change of rules, which the gateway must validate again with each vote"));
+    }
+    if !may_act(context.state, item, by) {
+        return Err(Rejection::new("forbidden", format!("the work item is assigned to {}; {by} cannot act on it", item.to)));
+    }
+    let accepted = match (action, &item.kind) {
+        (WorkItemAction::Claim, _) => claim(context, id, by),
+        (WorkItemAction::Choose { choice, comment }, WorkItemKind::Approval { choices, quorum, .. }) => {
+            check_comment(comment.as_ref())?;
+            if !choices.contains(choice) {
+                return Err(Rejection::new(
+                    "invalid",
+                    format!("`{choice}` is not a choice of this approval; choose one of: {}", choices.join(", ")),
+                ));
+            }
+            let (quorum, instance) = (*quorum as usize, item.owner.instance().cloned());
+            if let Some(instance) = &instance {
+                policy::check_vote(context, instance, by, choice)?;
+            }
+            choose(context, id, Vote { by: by.clone(), choice: choice.clone(), comment: comment.clone(), at: context.now }, quorum)
+        }
+        (WorkItemAction::Complete { answers, comment }, WorkItemKind::Task { form, .. }) => {
+            check_comment(comment.as_ref())?;
+            if item.claimed_by.as_ref().is_some_and(|claimed| claimed != by) {
+                return Err(Rejection::new("conflict", "another person has claimed this work item"));
+            }
+            if answers.size() > DATA_SIZE_MAX {
+                return Err(Rejection::new("invalid", format!("the answers are larger than {DATA_SIZE_MAX} bytes")));
+            }
+            check_form(form, answers).map_err(|why| Rejection::new("invalid", why))?;
+            complete(context, id, by, answers.clone(), comment.as_ref())
+        }
+        (WorkItemAction::DecideChange { .. }, _) => Err(Rejection::new("invalid", "this work item is not a change of rules")),
+        (WorkItemAction::Choose { .. }, WorkItemKind::Task { .. }) => {
+            Err(Rejection::new("invalid", "this work item is a manual task: complete it instead of choosing"))
+        }
+        (WorkItemAction::Complete { .. }, WorkItemKind::Approval { .. }) => {
+            Err(Rejection::new("invalid", "this work item is an approval: choose one of its choices"))
+        }
+    }?;
+    dedupe::insert(context, key, None);
+    Ok(accepted)
+}
+
+/// Withdraws the open work items of `instance` whose owner matches. Their owners get no result.
+pub fn withdraw(context: &mut ApplyContext, instance: &InstanceId, matches: impl Fn(&Owner) -> bool) {
+    let item = |owned: &OwnedItem| if let OwnedItem::WorkItem(id) = owned { Some(id.clone()) } else { None };
+    let mut withdrawn: Vec<WorkItemId> = context.state.index.items_of(instance).filter_map(item).collect();
+    withdrawn.retain(|id| context.state.work_items.get(id).is_some_and(|item| matches(&item.owner)));
+    for id in withdrawn {
+        close(context, &id);
+        context.audit(Actor::flow(instance), "work-item.withdrawn", id.as_str(), Value::empty_object());
+    }
+}
+
+pub fn open(context: &mut ApplyContext, item: WorkItem) {
+    context.state.index.add(&item.owner, OwnedItem::WorkItem(item.id.clone()));
+    context.state.work_items.insert(item.id.clone(), item);
+}
+
+pub(crate) fn close(context: &mut ApplyContext, id: &WorkItemId) -> Option<WorkItem> {
+    let item = context.state.work_items.remove(id)?;
+    context.state.index.remove(&item.owner, OwnedItem::WorkItem(item.id.clone()));
+    Some(item)
+}
+
+/// People can act on work items assigned to them or to one of their roles. The API has authorised all other actors (the system, API
+/// tokens).
+pub(crate) fn may_act(state: &State, item: &WorkItem, by: &Actor) -> bool {
+    by.as_str().strip_prefix("user:").is_none_or(|person| is_assigned(state, item, person))
+}
+
+/// Whether the work item is assigned to the person or to one of their roles.
+pub fn is_assigned(state: &State, item: &WorkItem, person: &str) -> bool {
+    match item.to.strip_prefix("role:") {
+        Some(role) => state.people.get(person).is_some_and(|person| person.is_active() && person.roles.iter().any(|own| **own == *role)),
+        None => item.to.strip_prefix("user:") == Some(person),
+    }
+}
+
+fn claim(context: &mut ApplyContext, id: &WorkItemId, by: &Actor) -> Reply {
+    let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
+    match &item.claimed_by {
+        Some(claimed) if claimed == by => return Ok(Accepted::Duplicate),
+        Some(claimed) => return Err(Rejection::new("conflict", format!("{claimed} has already claimed this work item"))),
+        None => item.claimed_by = Some(by.clone()),
+    }
+    context.audit(by.clone(), "work-item.claimed", id.as_str(), Value::empty_object());
+    Ok(Accepted::Applied)
+}
+
+/// Each actor votes once. The first choice with `quorum` votes decides.
+fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize) -> Reply {
+    let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
+    if let Some(previous) = item.votes.iter().find(|previous| previous.by == vote.by) {
+        return match previous.choice == vote.choice {
+            true => Ok(Accepted::Duplicate),
+            false => Err(Rejection::new("conflict", format!("{} has already voted `{}`", vote.by, previous.choice))),
+        };
+    }
+    item.votes.push(vote.clone());
+    if let Some(instance) = item.owner.instance().cloned() {
+        let approval = Approval { by: vote.by.clone(), choice: vote.choice.clone(), at: vote.at };
+        policy::record_approval(context, &instance, approval);
+    }
+    let Some(item) = context.state.work_items.get(id) else { return Ok(Accepted::Applied) };
+    let decided = item.votes.iter().filter(|other| other.choice == vote.choice).count() >= quorum;
+    let votes: Vec<Value> = item.votes.iter().map(Vote::to_value).collect();
+    let owner = item.owner.clone();
+    context.audit(vote.by.clone(), "work-item.voted", id.as_str(), vote.to_value());
+    trace::record_result(context, &owner, &vote.by, &vote.choice, None);
+    if !decided {
+        return Ok(Accepted::Applied);
+    }
+    close(context, id);
+    context.audit(vote.by.clone(), "work-item.completed", id.as_str(), Value::object([("choice", Value::String(vote.choice.clone()))]));
+    let mut output = vote.to_value();
+    if quorum > 1
+        && let Value::Object(fields) = &mut output
+    {
+        Arc::make_mut(fields).insert("votes".into(), Value::array(votes));
+    }
+    context.wake(owner, Ok(output));
+    Ok(Accepted::Applied)
+}
+
+fn complete(context: &mut ApplyContext, id: &WorkItemId, by: &Actor, answers: Value, comment: Option<&Arc<str>>) -> Reply {
+    let Some(item) = close(context, id) else { return Ok(Accepted::Applied) };
+    let comment = comment.cloned().map_or(Value::Null, Value::String);
+    let output = Value::object([
+        ("done", Value::Bool(true)),
+        ("answers", answers.clone()),
+        ("by", Value::from(by.as_str())),
+        ("at", Value::from(context.now.to_rfc3339())),
+        ("comment", comment.clone()),
+    ]);
+    context.audit(by.clone(), "work-item.completed", id.as_str(), Value::object([("answers", answers), ("comment", comment)]));
+    trace::record_result(context, &item.owner, by, "done", None);
+    context.wake(item.owner, Ok(output));
+    Ok(Accepted::Applied)
+}
+
+pub(crate) fn check_comment(comment: Option<&Arc<str>>) -> Result<(), Rejection> {
+    match comment {
+        Some(comment) if comment.len() > COMMENT_LEN_MAX => {
+            Err(Rejection::new("invalid", format!("the comment is longer than {COMMENT_LEN_MAX} bytes")))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Checks the answers. A form is a JSON Schema, or a short form of one: field names with their types, `{verified: boolean}`, all required.
+fn check_form(form: &Value, answers: &Value) -> Result<(), String> {
+    let Some(fields) = form.as_object() else { return Ok(()) };
+    let is_short_form =
+        fields.values().all(|kind| matches!(kind.as_str(), Some("boolean" | "string" | "number" | "integer" | "object" | "array")));
+    // `{type: object}` alone is a schema, not a field named `type`.
+    if !is_short_form || form.get("type").and_then(Value::as_str) == Some("object") && fields.len() == 1 {
+        return spalla_shared::schema::validate(form, answers)
+            .map_err(|violations| violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "));
+    }
+    for (name, kind) in fields {
+        let kind = kind.as_str().unwrap_or_default();
+        match answers.get(name) {
+            None => return Err(format!("the answer `{name}` ({kind}) is missing")),
+            Some(Value::Int(_)) if kind == "integer" => {}
+            Some(answer) if answer.type_name() == kind => {}
+            Some(answer) => return Err(format!("the answer `{name}` must be {kind}, not {}", answer.type_name())),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{call, json, outcome_text, take_wakeups, test_state};
+    use crate::flows::function::release_instance;
+    use spalla_shared::time::Timestamp;
+
+    const APPROVAL: &str = r#"{"to":"role:guard","question":"Clear?","choices":["yes","no"],"quorum":2}"#;
+    const TASK: &str = r#"{"to":"user:anna","title":"Check","form":{"verified":"boolean","last4":"string"}}"#;
+
+    fn call_function(context: &mut ApplyContext, function: &str, with: &str) -> WorkItemId {
+        assert_eq!(outcome_text(call(context, "i", function, with)), "waits for work-item");
+        context.state.work_items.keys().next_back().unwrap().clone()
+    }
+    fn choose(context: &mut ApplyContext, id: &WorkItemId, by: &str, choice: &str, key: &str) -> Result<Accepted, String> {
+        let action = WorkItemAction::Choose { choice: choice.into(), comment: None };
+        handle(context, id, &action, &by.into(), &key.into()).map_err(|error| error.code.to_string())
+    }
+    fn complete(context: &mut ApplyContext, id: &WorkItemId, by: &str, answers: &str) -> Result<Accepted, String> {
+        let action = WorkItemAction::Complete { answers: json(answers), comment: None };
+        handle(context, id, &action, &by.into(), &format!("{by}{answers}").into()).map_err(|error| error.code.to_string())
+    }
+
+    #[test]
+    fn approval_needs_a_quorum_and_ignores_repeated_votes() {
+        let mut state = test_state();
+        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
+        let id = call_function(&mut context, "human.approval", APPROVAL);
+        assert_eq!(choose(&mut context, &id, "user:cem", "yes", "k0"), Err("forbidden".into()));
+        assert_eq!(choose(&mut context, &id, "user:nobody", "yes", "k0"), Err("forbidden".into()));
+        assert_eq!(choose(&mut context, &id, "user:anna", "maybe", "k0"), Err("invalid".into()));
+        assert_eq!(choose(&mut context, &id, "user:anna", "yes", "k1"), Ok(Accepted::Applied));
+        assert_eq!(choose(&mut context, &id, "user:anna", "yes", "k1"), Ok(Accepted::Duplicate), "the same request again");
+        assert_eq!(choose(&mut context, &id, "user:anna", "yes", "k2"), Ok(Accepted::Duplicate), "one vote per person");
+        assert_eq!(choose(&mut context, &id, "user:anna", "no", "k3"), Err("conflict".into()));
+        assert!(context.wakeups.is_empty());
+        context.now = Timestamp(1000);
+        assert_eq!(choose(&mut context, &id, "user:ben", "yes", "k4"), Ok(Accepted::Applied));
+        let vote = |by: &str, at: &str| format!(r#""at":"1970-01-01T00:00:0{at}.000Z","by":"user:{by}","choice":"yes","comment":null"#);
+        let output = format!(r#"{{{},"votes":[{{{}}},{{{}}}]}}"#, vote("ben", "1"), vote("anna", "0"), vote("ben", "1"));
+        assert_eq!(take_wakeups(&mut context), [("i".to_owned(), output)]);
+        assert_eq!(choose(&mut context, &id, "user:ben", "yes", "k4"), Ok(Accepted::Duplicate), "also after the approval was decided");
+        assert_eq!(choose(&mut context, &id, "user:ben", "yes", "k5"), Err("not-found".into()));
+    }
+
+    #[test]
+    fn manual_task_needs_a_valid_form_from_its_assignee() {
+        let mut state = test_state();
+        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
+        let id = call_function(&mut context, "human.task", TASK);
+        assert_eq!(complete(&mut context, &id, "user:ben", "{}"), Err("forbidden".into()));
+        assert_eq!(complete(&mut context, &id, "user:anna", r#"{"verified":true}"#), Err("invalid".into()));
+        assert_eq!(complete(&mut context, &id, "user:anna", r#"{"verified":"yes","last4":"1234"}"#), Err("invalid".into()));
+        assert_eq!(choose(&mut context, &id, "user:anna", "yes", "k"), Err("invalid".into()), "a manual task has no choices");
+        let answers = r#"{"last4":"1234","verified":true}"#;
+        assert_eq!(complete(&mut context, &id, "user:anna", answers), Ok(Accepted::Applied));
+        let output = format!(r#"{{"answers":{answers},"at":"1970-01-01T00:00:00.000Z","by":"user:anna","comment":null,"done":true}}"#);
+        assert_eq!(take_wakeups(&mut context), [("i".to_owned(), output)]);
+    }
+
+    #[test]
+    fn claimed_task_is_completed_by_its_claimer() {
+        let mut state = test_state();
+        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
+        let id = call_function(&mut context, "human.task", r#"{"to":"role:guard","title":"Look"}"#);
+        let claim = |context: &mut ApplyContext, by: &str| {
+            handle(context, &id, &WorkItemAction::Claim, &by.into(), &format!("claim-{by}").into()).map_err(|error| error.code.to_string())
+        };
+        assert_eq!(claim(&mut context, "user:anna"), Ok(Accepted::Applied));
+        assert_eq!(claim(&mut context, "user:ben"), Err("conflict".into()));
+        assert_eq!(complete(&mut context, &id, "user:ben", "null"), Err("conflict".into()));
+        assert_eq!(complete(&mut context, &id, "user:anna", "null"), Ok(Accepted::Applied));
+    }
+
+    #[test]
+    fn work_item_is_withdrawn_when_its_instance_ends() {
+        let mut state = test_state();
+        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
+        let id = call_function(&mut context, "human.approval", APPROVAL);
+        release_instance(&mut context, &"i".into());
+        assert_eq!(choose(&mut context, &id, "user:anna", "yes", "k"), Err("not-found".into()));
+        assert!(context.wakeups.is_empty());
+    }
+}

@@ -1,0 +1,11 @@
+//! The gateways and groups of a mesh, and what moves between them and to the cloud.
+
+pub mod client_audit;
+pub mod connectivity;
+pub mod incarnation;
+pub mod relay;
+pub mod roster;
+pub mod semantics;
+pub mod site_group;
+pub mod skipped_entry;
+pub mod uplink;

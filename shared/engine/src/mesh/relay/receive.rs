@@ -1,0 +1,136 @@
+//! `Command::Relay`: receives the items of another group, and removes items that the other group has committed.
+
+use crate::access::control;
+use crate::access::control::DoorHandling;
+use crate::access::visit::copies;
+use crate::command::{Accepted, Rejection, RelayCommand, Reply};
+use crate::context::ApplyContext;
+use crate::flows::interpreter::{Interpreter, NewInstance, start_problem};
+use crate::flows::{policy, versions};
+use crate::mesh::relay;
+use crate::state::effect::Owner;
+use crate::state::relay::{DELIVERY_LEN_MAX, FlowRequest, RelayItem, RelayPayload};
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::value::Value;
+
+/// An item that is older than this when it is received counts as late. The same limit applies to device events.
+pub const LATE_AFTER_MS: u64 = 10_000;
+
+pub(crate) fn handle(interpreter: &mut Interpreter, command: &RelayCommand) -> Reply {
+    match command {
+        RelayCommand::Deliver { from, items, upto_seq } => receive(interpreter, from, items, *upto_seq),
+        RelayCommand::Acknowledge { by, upto_seq } => {
+            let Some(outbox) = interpreter.context.state.relay.outboxes.get_mut(by) else { return Ok(Accepted::Duplicate) };
+            if *upto_seq > outbox.newest_seq {
+                let message = format!("group `{by}` acknowledged item {upto_seq}, but the newest item is {}", outbox.newest_seq);
+                return Err(Rejection::new("invalid", message));
+            }
+            if *upto_seq <= outbox.acknowledged_seq {
+                return Ok(Accepted::Duplicate);
+            }
+            outbox.acknowledge(*upto_seq);
+            Ok(Accepted::Applied)
+        }
+    }
+}
+
+fn receive(interpreter: &mut Interpreter, from: &GroupId, items: &[RelayItem], upto_seq: u64) -> Reply {
+    if items.len() > DELIVERY_LEN_MAX {
+        return Err(Rejection::new("limit", format!("a delivery has {} items; the limit is {DELIVERY_LEN_MAX}", items.len())));
+    }
+    let received = interpreter.context.state.relay.received.get(from).copied().unwrap_or(0);
+    if upto_seq <= received {
+        return Ok(Accepted::Duplicate);
+    }
+    let mut newest = received;
+    for item in items.iter().filter(|item| item.seq <= upto_seq) {
+        if item.seq > newest {
+            newest = item.seq;
+            receive_item(interpreter, from, item);
+            interpreter.run_until_idle();
+        }
+    }
+    interpreter.context.state.relay.received.insert(from.clone(), upto_seq);
+    Ok(Accepted::Applied)
+}
+
+/// The clocks of two groups may differ. If the sender's clock is ahead, an item that looks recent may be old, so it counts as late too.
+fn is_late(context: &ApplyContext, item: &RelayItem) -> bool {
+    let ahead = item.at.since(context.now) > LATE_AFTER_MS;
+    ahead || context.now.since(item.at) > LATE_AFTER_MS
+}
+
+fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem) {
+    let late = is_late(interpreter.context, item);
+    match &item.payload {
+        RelayPayload::FlowEvent { event } => {
+            if relay::is_decision_of_site(interpreter.context.state, event) {
+                control::record_decision_of_site(interpreter.context, from, event);
+                if !relay::has_listener(interpreter.context.state, event) {
+                    return;
+                }
+            }
+            // A rejected event (too large) or a duplicate is not relayed further, and is not retried.
+            if !matches!(interpreter.handle_event(&mark_late(event, late), late, DoorHandling::Ignore), Ok(Accepted::Duplicate) | Err(_)) {
+                // The mesh group relays the events of one site to the others.
+                if interpreter.context.state.group.site().is_none() {
+                    relay::enqueue_event(interpreter.context, event, Some(from));
+                }
+            }
+        }
+        RelayPayload::DeviceEvent { event, historical } => {
+            drop(interpreter.handle_event(&mark_late(event, late), late || *historical, DoorHandling::RecordReport));
+        }
+        RelayPayload::StartFlow(request) => start_flow(interpreter, from, request, late),
+        RelayPayload::FlowResult { owner, result, policy_history } => {
+            if let (Some(instance), Some(history)) = (owner.instance(), policy_history) {
+                policy::add_history(interpreter.context, instance, history);
+            }
+            interpreter.context.wake(owner.clone(), result.clone());
+        }
+        RelayPayload::VisitRequest { id, request, visit } => copies::receive_request(interpreter.context, id, request.as_deref(), visit),
+        RelayPayload::VisitCopy { id, visit } => copies::receive_copy(interpreter.context, from, id, visit),
+    }
+}
+
+/// The event, marked with the extension `historical` if it is late, so that flows can see this.
+fn mark_late(event: &Event, is_late: bool) -> Event {
+    let mut event = event.clone();
+    if is_late {
+        event.extensions.insert("historical".into(), Value::Bool(true));
+    }
+    event
+}
+
+fn start_flow(interpreter: &mut Interpreter, from: &GroupId, request: &FlowRequest, late: bool) {
+    let FlowRequest { flow, input, by, parent, depth, policy_history } = request;
+    let parent = parent.as_ref().and_then(|owner| match owner {
+        Owner::Token { instance, token, generation } => {
+            Some(Owner::RemoteToken { group: from.clone(), instance: instance.clone(), token: *token, generation: *generation })
+        }
+        _ => None,
+    });
+    let found = versions::select(interpreter.context.state, &flow.namespace, &flow.name, flow.version.as_deref());
+    let started = found.and_then(|found| {
+        let new = NewInstance {
+            flow: found,
+            input: input.clone(),
+            site: from.site(),
+            by: by.clone(),
+            parent: parent.clone(),
+            depth: *depth,
+            events_from: None,
+            late,
+            policy_history: policy_history.clone(),
+        };
+        interpreter.start_instance(new)
+    });
+    let Err(rejection) = started else { return };
+    let context = &mut *interpreter.context;
+    let data = Value::object([("from", Value::from(from.as_str())), ("code", Value::String(rejection.code.clone()))]);
+    context.audit(Actor::new(format!("group:{from}")), "relay.rejected", format!("{}/{}", flow.namespace, flow.name), data);
+    if let Some(owner) = parent {
+        relay::enqueue_flow_result(context, owner, Err(start_problem(&flow.name, &rejection)), None);
+    }
+}

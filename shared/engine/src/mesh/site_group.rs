@@ -1,0 +1,147 @@
+//! Commands of site groups: mirroring resources of the mesh group, and deciding access in its place while it is unreachable.
+//!
+//! Resources are declared in the mesh group; a site group gets a copy of those that its site needs. Each group decides about the credentials
+//! that it has issued. While the mesh group is unreachable, the site group decides from the last known state of the mesh, for a limited time (the offline lease).
+
+use super::{connectivity, relay, semantics};
+use crate::access::control::DoorHandling;
+use crate::access::{interlock, presence};
+use crate::command::{Accepted, AccessSnapshot, Rejection, Reply, SiteCommand};
+use crate::context::ApplyContext;
+use crate::declare::{deletion, deploy};
+use crate::dedupe;
+use crate::flows::interpreter::Interpreter;
+use crate::flows::schedule;
+use crate::people::erasure;
+use crate::state::State;
+use crate::state::credential::Grant;
+use crate::state::relay::RelayPayload;
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::{DATA_SIZE_MAX, Event};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{Actor, CredentialId, GroupId, NodeId};
+use spalla_shared::resource::{Resource, ResourceKey};
+use spalla_shared::semantics::JOURNEYS;
+use spalla_shared::value::Value;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Longest offline lease.
+pub const OFFLINE_LEASE_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+
+/// Rejected with `invalid` if the group is not a site group, and with the codes of a deploy.
+pub(crate) fn handle(interpreter: &mut Interpreter, command: &SiteCommand) -> Reply {
+    let context = &mut *interpreter.context;
+    if context.state.group.site().is_none() {
+        return Err(Rejection::new("invalid", format!("group `{}` is not a site group", context.state.group)));
+    }
+    match command {
+        SiteCommand::Mirror { resources, semantics, flows, upto, deleted, erasures } => {
+            semantics::require(context.state, *semantics)?;
+            let by = Actor::new(format!("group:{}", GroupId::mesh()));
+            let is_new = |erasure: &&Erasure| !context.state.erasures.contains_key(&erasure.pseudonym);
+            let new: Vec<&Erasure> = erasures.iter().filter(is_new).collect();
+            new.into_iter().for_each(|erasure| erasure::erase(context, erasure, &by));
+            mirror(context, resources, deleted, flows.as_deref(), *upto)
+        }
+        SiteCommand::RenewOfflineLease { lease_ms } => {
+            let now = context.now;
+            let mirror = context.state.mesh_mirror.get_or_insert_default();
+            mirror.last_contact_at = Some(now);
+            mirror.lease_ms = (*lease_ms).min(OFFLINE_LEASE_MAX_MS);
+            Ok(Accepted::Applied)
+        }
+        SiteCommand::RemoveNodes { nodes } => remove_nodes(context, nodes),
+        SiteCommand::OfflineEvent { event, historical, access } => handle_offline(interpreter, event, *historical, access.as_deref()),
+    }
+}
+
+fn mirror(
+    context: &mut ApplyContext,
+    resources: &[Resource],
+    deleted: &[ResourceKey],
+    flows: Option<&[(FlowKey, bool)]>,
+    upto: Option<u64>,
+) -> Reply {
+    let by = Actor::new(format!("group:{}", GroupId::mesh()));
+    let reply = deploy::declare_all(context, resources, &by)?;
+    deleted.iter().for_each(|resource| deletion::delete(context, resource, &by));
+    if let Some(flows) = flows {
+        let mirrored: BTreeMap<&FlowKey, bool> = flows.iter().map(|(key, enabled)| (key, *enabled)).collect();
+        let has_instances = |context: &ApplyContext, key: &FlowKey| context.state.instances.values().any(|instance| instance.flow == *key);
+        let removed: Vec<FlowKey> = context.state.flows.keys().filter(|key| !mirrored.contains_key(key)).cloned().collect();
+        for key in removed {
+            // A flow with running instances is only disabled; a later mirror removes it.
+            if !has_instances(context, &key) {
+                context.state.flows.remove(&key);
+                context.state.plans.remove(&key);
+            } else if let Some(flow) = context.state.flows.get_mut(&key) {
+                flow.enabled = false;
+            }
+        }
+        for (key, flow) in &mut context.state.flows {
+            flow.enabled = mirrored.get(key).copied().unwrap_or(false);
+        }
+    }
+    schedule::refresh(context);
+    if let Some(upto) = upto {
+        context.state.mesh_mirror.get_or_insert_default().mirrored_index = upto;
+    }
+    Ok(reply)
+}
+
+/// Removes nodes that have left the mesh from a site group, so that their devices and their semantics no longer count there.
+fn remove_nodes(context: &mut ApplyContext, nodes: &[NodeId]) -> Reply {
+    let mut changed = false;
+    for node in nodes {
+        if context.state.nodes.contains_key(node) || context.state.supported_semantics.contains_key(node) {
+            connectivity::remove_node(context, *node);
+            context.audit(Actor::system(), "gateway.removed", format!("node:{node}"), Value::Null);
+            changed = true;
+        }
+    }
+    Ok(if changed { Accepted::Applied } else { Accepted::Duplicate })
+}
+
+/// Handles a device event that the mesh group cannot receive now, and queues the event for it.
+fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool, known: Option<&AccessSnapshot>) -> Reply {
+    let new = dedupe::find(interpreter.context, &dedupe::event_key(event)).is_none();
+    if new && event.data.size() <= DATA_SIZE_MAX {
+        // Queued before the events that it causes, so that the mesh group receives them in order.
+        relay::enqueue(interpreter.context, &GroupId::mesh(), RelayPayload::DeviceEvent { event: event.clone(), historical });
+    }
+    let empty = AccessSnapshot::default();
+    interpreter.handle_event(event, historical, DoorHandling::Decide(Some(known.unwrap_or(&empty))))
+}
+
+/// Grants per snapshot: far more than a credential has for one door.
+const SNAPSHOT_GRANTS_MAX: usize = 64;
+
+/// The part of `mesh`, a gateway's newest state of the mesh group, that is needed to decide about a credential presented at a reader.
+/// `own_holder`: who holds it, if the site group has issued it. `is_connected`: the mesh group is reachable.
+pub fn access_snapshot(mesh: &State, event: &Event, own_holder: Option<&Arc<str>>, is_connected: bool) -> AccessSnapshot {
+    let door = event.source_device().and_then(|reader| mesh.devices.get(&reader)?.device.opens.clone());
+    let id = CredentialId::new(event.data.get("credentialId").and_then(Value::as_str).unwrap_or_default());
+    let covers_door = |grant: &&Grant| {
+        let area_doors = grant.area.as_ref().and_then(|area| mesh.areas.get(area)).map(|area| &area.doors);
+        door.as_ref().is_some_and(|door| area_doors.unwrap_or(&grant.doors).contains(door))
+    };
+    let holder = own_holder.or_else(|| mesh.credentials.get(&id).map(|credential| &credential.holder));
+    AccessSnapshot {
+        credential: mesh.credentials.get(&id).cloned(),
+        grants: mesh.grants_for(&id).filter(covers_door).take(SNAPSHOT_GRANTS_MAX).cloned().collect(),
+        holds: door.as_ref().and_then(|door| mesh.device_commands.holds.get(door).cloned()).unwrap_or_default(),
+        interlocked: door.as_ref().map(|door| interlock::other_doors(mesh, door)).unwrap_or_default(),
+        areas: door.map(|door| presence::area_snapshots(mesh, holder, &door, is_connected)).unwrap_or_default(),
+        is_connected,
+    }
+}
+
+/// The holder of the credential in a device event, if this site group has issued it. The site group then handles the event.
+pub fn own_holder(site: &State, event: &Event) -> Option<Arc<str>> {
+    let id = event.data.get("credentialId").and_then(Value::as_str).filter(|_| site.semantics >= JOURNEYS)?;
+    site.credentials.get(&CredentialId::new(id)).map(|credential| credential.holder.clone())
+}
+
+#[cfg(test)]
+mod tests;

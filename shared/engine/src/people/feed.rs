@@ -1,0 +1,323 @@
+//! Applies what the feeds of connections have read. The cursor of a feed and the changes of a page are one log entry, so that a new leader
+//! continues where the last one stopped, and no change is lost or reported twice.
+//!
+//! ```text
+//! leader reads a page -> FeedCommand::Page -> people, or events for flows
+//!                                          -> last page: records that are missing -> too many? a person must confirm
+//! ```
+
+use super::lifecycle;
+use crate::command::{Accepted, FeedChange, FeedCommand, Rejection, Reply};
+use crate::context::ApplyContext;
+use crate::mesh::{relay, semantics};
+use crate::state::State;
+use crate::state::feed::{FeedState, KnownRecord, feed_key};
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::connector::{Connection, Feed, RECORDS_MAX, RecordKind};
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::resource::Person;
+use spalla_shared::semantics::CONNECTIONS;
+use spalla_shared::value::Value;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Type of the alarm if a feed would remove too many records.
+const DELETIONS_HELD: &str = "spalla.feed.confirmation-needed";
+
+/// Rejected with `not-found`, `invalid`, `limit` or `unsupported`.
+pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply {
+    semantics::require(context.state, CONNECTIONS)?;
+    if context.state.group != GroupId::mesh() {
+        return Err(Rejection::new("invalid", "only the mesh group reads feeds"));
+    }
+    let (connection, name) = command.feed();
+    let feed = Declared::find(context.state, connection, name)?;
+    match command {
+        FeedCommand::Page { run, part, is_full, started_at, changes, page, cursor, is_last, .. } => {
+            let state = context.state.feeds.entry(feed.key.clone()).or_default();
+            let starts = !state.is_running && *run == state.run + 1 && *part == 0;
+            let continues = state.is_running && (*run, *part) == (state.run, state.part);
+            if !starts && !continues {
+                return Ok(Accepted::Duplicate);
+            }
+            check_len(state, changes)?;
+            if starts {
+                (state.run, state.is_running, state.is_full, state.is_requested) = (*run, true, *is_full, false);
+                (state.started_at, state.new_cursor) = (*started_at, Value::Null);
+            }
+            state.part = part + 1;
+            state.page = page.clone();
+            if !cursor.is_null() {
+                state.new_cursor = cursor.clone();
+            }
+            feed.apply_changes(context, changes);
+            if *is_last {
+                feed.complete(context);
+            }
+            Ok(Accepted::Applied)
+        }
+        FeedCommand::Failed { problem, .. } => {
+            let now = context.now;
+            let state = context.state.feeds.entry(feed.key.clone()).or_default();
+            // The address of a page can expire: the next run starts with the first one.
+            let was_running = state.end_run();
+            if state.problem.as_ref().is_some_and(|(_, known)| known == problem) {
+                return Ok(if was_running { Accepted::Applied } else { Accepted::Duplicate });
+            }
+            let since = state.problem.as_ref().map_or(now, |(since, _)| *since);
+            state.problem = Some((since, problem.clone()));
+            context.audit(Actor::system(), "feed.failed", &feed.key, Value::object([("problem", Value::String(problem.clone()))]));
+            Ok(Accepted::Applied)
+        }
+        FeedCommand::Run { is_full, by, .. } => {
+            let state = context.state.feeds.entry(feed.key.clone()).or_default();
+            state.end_run();
+            state.is_requested = true;
+            if *is_full {
+                state.full_at = None;
+                state.cursor = Value::Null;
+            }
+            context.audit(by.clone(), "feed.requested", &feed.key, Value::object([("full", Value::Bool(*is_full))]));
+            Ok(Accepted::Applied)
+        }
+        FeedCommand::ConfirmDeletions { by, .. } => {
+            let state = context.state.feeds.entry(feed.key.clone()).or_default();
+            if !std::mem::take(&mut state.needs_confirmation) {
+                return Err(Rejection::new(
+                    "not-found",
+                    "nothing waits for a confirmation: the missing records were found again, or removed",
+                ));
+            }
+            context.audit(by.clone(), "feed.deletions-confirmed", &feed.key, Value::empty_object());
+            feed.delete_missing(context);
+            Ok(Accepted::Applied)
+        }
+    }
+}
+
+/// Checked before anything changes, so that a feed that is too large cannot fill the state page by page.
+fn check_len(state: &FeedState, changes: &[FeedChange]) -> Result<(), Rejection> {
+    let is_new = |change: &&FeedChange| matches!(change, FeedChange::Changed { id, .. } if !state.records.contains_key(id));
+    if state.len() + changes.iter().filter(is_new).count() > RECORDS_MAX {
+        return Err(Rejection::new("limit", format!("the feed has more than {RECORDS_MAX} records; limit its query")));
+    }
+    Ok(())
+}
+
+/// The next run reads everything, because the connection or its connector has changed.
+pub(crate) fn restart(state: &mut State, connection: &str) {
+    let prefix = feed_key(connection, "");
+    for (_, feed) in state.feeds.range_mut(prefix.clone()..).take_while(|(key, _)| key.starts_with(&*prefix)) {
+        feed.end_run();
+        (feed.is_requested, feed.cursor, feed.full_at) = (true, Value::Null, None);
+    }
+}
+
+/// A feed as it is declared.
+struct Declared {
+    key: Arc<str>,
+    connection: Arc<Connection>,
+    feed: Feed,
+}
+
+impl Declared {
+    fn find(state: &State, connection: &str, name: &str) -> Result<Self, Rejection> {
+        let declared = state.connections.get(connection).filter(|connection| connection.feeds.iter().any(|feed| **feed == *name));
+        let feed =
+            declared.and_then(|connection| Some((connection.clone(), state.connector(&connection.connector)?.feeds.get(name)?.clone())));
+        let Some((connection, feed)) = feed else {
+            return Err(Rejection::new("not-found", format!("connection `{connection}` has no feed `{name}` that is switched on")));
+        };
+        Ok(Self { key: feed_key(&connection.name, name), connection, feed })
+    }
+
+    fn is_people(&self) -> bool {
+        self.feed.into == Some(RecordKind::Person)
+    }
+
+    fn apply_changes(&self, context: &mut ApplyContext, changes: &[FeedChange]) {
+        let people = &context.state.people;
+        let Some(state) = context.state.feeds.get_mut(&self.key) else { return };
+        let run = state.run;
+        let is_first_run = state.completed_at.is_none();
+        let records = Arc::make_mut(&mut state.records);
+        if records.len() + changes.len() > RECORDS_MAX {
+            records.retain(|_, known| !known.is_deleted);
+        }
+        let mut reported = Vec::new();
+        for change in changes {
+            match change {
+                FeedChange::Unchanged { id } => {
+                    if let Some(known) = records.get_mut(id) {
+                        (known.run, known.is_missing) = (run, false);
+                    }
+                    state.missing.remove(id);
+                }
+                FeedChange::Changed { id, digest, data } => {
+                    state.missing.remove(id);
+                    let known =
+                        records.insert(id.clone(), KnownRecord { digest: *digest, run, ..KnownRecord::default() }).unwrap_or_default();
+                    if let Some(record) = records.get_mut(id) {
+                        record.roles.clone_from(&known.roles);
+                    }
+                    let is_new = known.run == 0 || known.is_deleted;
+                    // A full run corrects what a file or a new table of roles has changed meanwhile.
+                    if is_new || known.digest != *digest || self.is_people() {
+                        reported.push((id, if is_new { "created" } else { "updated" }, data, known));
+                    }
+                }
+                FeedChange::Deleted { id } => {
+                    // Someone who has left before the first run must lose their access, too.
+                    if self.is_people() && !records.contains_key(id) && people.get(id).is_some_and(Person::is_active) {
+                        records.insert(id.clone(), KnownRecord::default());
+                    }
+                    if let Some(known) = records.get_mut(id).filter(|known| !known.is_deleted) {
+                        known.run = run;
+                        state.missing.insert(id.clone());
+                    }
+                }
+            }
+        }
+        for (id, change, data, known) in reported {
+            if self.is_people() {
+                let roles = lifecycle::update_from(context, &self.connection, id, data, &known.roles, known.is_deleted);
+                let state = context.state.feeds.get_mut(&self.key);
+                if let Some(record) = state.and_then(|state| Arc::make_mut(&mut state.records).get_mut(id)) {
+                    record.roles = roles;
+                }
+            } else {
+                self.report(context, id, change, data, is_first_run);
+            }
+        }
+    }
+
+    fn report(&self, context: &mut ApplyContext, id: &Arc<str>, change: &str, data: &Value, is_first_run: bool) {
+        // What existed before the connection is no news for flows.
+        let Some(kind) = self.feed.emit.as_ref().filter(|_| !is_first_run || self.feed.emit_existing) else { return };
+        let mut fields = data.as_object().cloned().unwrap_or_default();
+        fields.insert("change".into(), Value::from(change));
+        let event = Event {
+            id: context.new_id("event").into(),
+            source: format!("{}{}", Event::CONNECTION_SOURCE, self.connection.name).into(),
+            kind: kind.clone(),
+            subject: Some(id.clone()),
+            time: context.now,
+            data: Value::Object(Arc::new(fields)),
+            extensions: BTreeMap::new(),
+        };
+        relay::enqueue_event(context, &event, None);
+        context.events.push_back(event);
+    }
+
+    fn complete(&self, context: &mut ApplyContext) {
+        let now = context.now;
+        let Some(state) = context.state.feeds.get_mut(&self.key) else { return };
+        let (run, is_full) = (state.run, state.is_full);
+        let mut is_empty_answer = false;
+        if is_full {
+            // Without a limit, it is normal that a feed becomes empty: no more visits today.
+            is_empty_answer =
+                self.feed.max_deletions_percent.is_some() && !state.records.values().any(|known| !known.is_deleted && known.run == run);
+            let mut is_first_miss = false;
+            for (id, known) in Arc::make_mut(&mut state.records).iter_mut().filter(|(_, known)| !known.is_deleted && known.run != run) {
+                if std::mem::replace(&mut known.is_missing, true) {
+                    state.missing.insert(id.clone());
+                } else {
+                    is_first_miss = true;
+                }
+            }
+            state.full_at = Some(now).filter(|_| !is_first_miss);
+            state.is_requested |= is_first_miss;
+        }
+        state.end_run();
+        (state.completed_at, state.problem) = (Some(now), None);
+        if !state.new_cursor.is_null() {
+            state.cursor = std::mem::take(&mut state.new_cursor);
+        }
+        if state.is_requested && is_full {
+            // The second run looks for the same records.
+            state.cursor = Value::Null;
+        }
+        if state.missing.is_empty() {
+            state.needs_confirmation = false;
+            return;
+        }
+        let percent = usize::from(self.feed.max_deletions_percent.unwrap_or(100));
+        let max = (state.len() * percent / 100).max(1);
+        if state.missing.len() <= max && !is_empty_answer {
+            state.needs_confirmation = false;
+            return self.delete_missing(context);
+        }
+        if !std::mem::replace(&mut state.needs_confirmation, true) {
+            let data = Value::object([
+                ("connection", Value::String(self.connection.name.clone())),
+                ("missing", Value::Int(state.missing.len() as i64)),
+                ("records", Value::Int(state.len() as i64)),
+            ]);
+            self.raise_alarm(context, data);
+        }
+    }
+
+    fn raise_alarm(&self, context: &mut ApplyContext, data: Value) {
+        context.audit(Actor::system(), "feed.confirmation-needed", &self.key, data.clone());
+        let alarm = Event {
+            id: format!("{}:{}", self.key, context.index).into(),
+            source: format!("{}{}", Event::CONNECTION_SOURCE, self.connection.name).into(),
+            kind: DELETIONS_HELD.into(),
+            subject: Some(self.key.clone()),
+            time: context.now,
+            data,
+            extensions: BTreeMap::new(),
+        };
+        context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
+        context.events.push_back(alarm);
+    }
+
+    fn delete_missing(&self, context: &mut ApplyContext) {
+        let Some(state) = context.state.feeds.get_mut(&self.key) else { return };
+        let missing = std::mem::take(&mut state.missing);
+        let records = Arc::make_mut(&mut state.records);
+        for id in &missing {
+            if let Some(known) = records.get_mut(id) {
+                known.is_deleted = true;
+            }
+        }
+        for id in missing {
+            match self.feed.into {
+                // They can have moved from one system to another.
+                Some(RecordKind::Person) if is_known_elsewhere(context.state, &self.key, &id) => {}
+                Some(RecordKind::Person) => lifecycle::deactivate(context, &id, &Actor::connection(&self.connection.name)),
+                None => self.report(context, &id, "deleted", &Value::object([("id", Value::String(id.clone()))]), false),
+            }
+        }
+    }
+}
+
+/// Whether another feed of people has the record.
+fn is_known_elsewhere(state: &State, key: &str, id: &str) -> bool {
+    let has_record = |feed: &FeedState| feed.records.get(id).is_some_and(|known| !known.is_deleted);
+    let is_people = |key: &str| {
+        let (connection, name) = key.split_once('/').unwrap_or_default();
+        let declared = state.connections.get(connection).filter(|connection| connection.feeds.iter().any(|feed| **feed == *name));
+        let feed = declared.and_then(|connection| state.connector(&connection.connector)?.feeds.get(name));
+        feed.is_some_and(|feed| feed.into == Some(RecordKind::Person))
+    };
+    state.feeds.iter().any(|(other, feed)| **other != *key && has_record(feed) && is_people(other))
+}
+
+impl FeedState {
+    /// Returns whether a run was under way.
+    fn end_run(&mut self) -> bool {
+        (self.part, self.page) = (0, Value::Null);
+        std::mem::take(&mut self.is_running)
+    }
+
+    /// When the next run starts. `now` if someone asked for one.
+    pub fn next_run_at(&self, every_ms: u64, now: spalla_shared::time::Timestamp) -> spalla_shared::time::Timestamp {
+        match self.completed_at {
+            Some(completed) if !self.is_requested && !self.is_running => completed.plus(every_ms),
+            _ => now,
+        }
+    }
+}

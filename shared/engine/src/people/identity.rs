@@ -1,0 +1,238 @@
+//! Logins of people, API tokens and signing keys. The gateways hash passwords and tokens, and check permissions, before they propose.
+
+mod machine_login;
+mod passkey;
+mod provider_login;
+
+use crate::command::{Accepted, IdentityCommand, Rejection, Reply};
+use crate::context::ApplyContext;
+use crate::mesh::semantics;
+use crate::state::identity::{ApiToken, LoginCode, SigningKey};
+use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::resource::Person;
+use spalla_shared::semantics::{PROVIDER_LOGINS, REVOCATION_OF_SIGNING_KEYS};
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+pub use machine_login::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
+pub use passkey::{PASSKEYS_PER_PERSON_MAX, find_passkey};
+pub use provider_login::linked_account;
+
+/// Keys per gateway: the current one and earlier ones, which still verify credentials. The oldest is dropped.
+pub const KEYS_PER_NODE_MAX: usize = 4;
+pub const API_TOKENS_MAX: usize = 1_000;
+pub const LOGIN_CODES_MAX: usize = 10_000;
+/// Longest validity of a login code.
+pub const LOGIN_CODE_MAX_MS: i64 = 7 * 86_400_000;
+/// The role of the first account.
+const OPERATOR: &str = "operator";
+/// Sessions that ended early. Beyond this number, all sessions of the person end instead.
+const ENDED_SESSIONS_MAX: usize = 10_000;
+
+/// Rejected with `invalid`, `limit`, `conflict`, `not-found`, or `forbidden` (a login code that is not valid).
+pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> Reply {
+    let now = context.now;
+    let identity = &mut context.state.identity;
+    identity.login_codes.retain(|_, code| code.expires_at > now);
+    identity.api_tokens.retain(|_, token| token.expires_at > now);
+    identity.ended_sessions.retain(|_, until| *until > now);
+    identity.machine_logins.retain(|_, login| login.expires_at > now);
+    match command {
+        IdentityCommand::AddSigningKey { node, key } => add_signing_key(context, *node, key),
+        IdentityCommand::RevokeSigningKeys { node, keep, by } => revoke_signing_keys(context, *node, keep, by),
+        IdentityCommand::AddLoginCode { code, person, until, by } => {
+            let login_code = LoginCode { person: person.clone(), expires_at: *until, by: by.clone() };
+            add_login_code(context, code, login_code)
+        }
+        IdentityCommand::UseLoginCode { code, password_hash } => use_login_code(context, code, password_hash.as_ref()),
+        IdentityCommand::AddFirstOperator { person, password_hash } => add_first_operator(context, person, password_hash),
+        IdentityCommand::SetPassword { person, password_hash, by } => set_password(context, person, password_hash.as_ref(), by),
+        IdentityCommand::EndSessions { person, by } => {
+            let Some(account) = context.state.identity.accounts.get_mut(person) else { return Ok(Accepted::Duplicate) };
+            account.epoch += 1;
+            context.audit(by.clone(), "sessions.ended", format!("user:{person}"), Value::empty_object());
+            Ok(Accepted::Applied)
+        }
+        IdentityCommand::EndSession { session, person, until } => end_session(context, session, person, *until),
+        IdentityCommand::AddApiToken { hash, token } => add_api_token(context, hash, token),
+        IdentityCommand::RemoveApiToken { name, by } => {
+            let tokens = &mut context.state.identity.api_tokens;
+            let before = tokens.len();
+            tokens.retain(|_, token| token.name != *name);
+            if tokens.len() == before {
+                return Err(Rejection::new("not-found", format!("there is no API token `{name}`: it was removed or has expired")));
+            }
+            context.audit(by.clone(), "token.removed", name, Value::empty_object());
+            Ok(Accepted::Applied)
+        }
+        IdentityCommand::AddMachineLogin { code, login } => machine_login::add(context, code, login),
+        IdentityCommand::AnswerMachineLogin { code, person, allow } => machine_login::answer(context, code, person, *allow),
+        IdentityCommand::UseMachineLogin { code } => machine_login::take(context, code),
+        IdentityCommand::AddPasskey { person, passkey } => passkey::add(context, person, passkey),
+        IdentityCommand::RemovePasskey { person, id } => passkey::remove(context, person, id),
+        IdentityCommand::LogInWithProvider { subject, person, name, roles } => {
+            provider_login::handle(context, subject, person, name, roles)
+        }
+    }
+}
+
+/// Credentials and sessions that the gateway signed are no longer valid.
+pub(crate) fn remove_signing_keys(context: &mut ApplyContext, node: NodeId) {
+    context.state.identity.signing_keys.retain(|_, key| key.node != node);
+}
+
+fn add_signing_key(context: &mut ApplyContext, node: NodeId, key: &Arc<str>) -> Reply {
+    let keys = &mut context.state.identity.signing_keys;
+    if keys.get(key).is_some_and(|known| known.node == node) {
+        return Ok(Accepted::Duplicate);
+    }
+    if context.state.roster.is_removed(node) {
+        return Err(Rejection::new("forbidden", format!("gateway {node} was removed from the mesh")));
+    }
+    if keys.contains_key(key) {
+        return Err(Rejection::new("conflict", "another gateway uses this signing key; each gateway needs a key of its own"));
+    }
+    let mut own: Vec<(Timestamp, Arc<str>)> =
+        keys.iter().filter(|(_, own)| own.node == node).map(|(key, own)| (own.since, key.clone())).collect();
+    own.sort();
+    for (_, oldest) in own.iter().rev().skip(KEYS_PER_NODE_MAX - 1) {
+        keys.remove(oldest);
+    }
+    keys.insert(key.clone(), SigningKey { node, since: context.now });
+    let data = Value::object([("key", Value::from(key.get(..16).unwrap_or_default()))]);
+    context.audit(Actor::node(node), "signing-key.added", format!("node:{node}"), data);
+    Ok(Accepted::Applied)
+}
+
+fn revoke_signing_keys(context: &mut ApplyContext, node: NodeId, keep: &Arc<str>, by: &Actor) -> Reply {
+    semantics::require(context.state, REVOCATION_OF_SIGNING_KEYS)?;
+    let keys = &mut context.state.identity.signing_keys;
+    if keys.get(keep).is_none_or(|key| key.node != node) {
+        return Err(Rejection::new("not-found", format!("the signing key to keep is not registered for gateway {node}")));
+    }
+    keys.retain(|key, own| own.node != node || key == keep);
+    context.audit(by.clone(), "signing-key.revoked", format!("node:{node}"), Value::empty_object());
+    Ok(Accepted::Applied)
+}
+
+fn add_login_code(context: &mut ApplyContext, code: &Arc<str>, login_code: LoginCode) -> Reply {
+    let valid_ms = login_code.expires_at.millis().saturating_sub(context.now.millis());
+    if valid_ms <= 0 || valid_ms > LOGIN_CODE_MAX_MS {
+        return Err(Rejection::new("invalid", format!("a login code must expire within {} days", LOGIN_CODE_MAX_MS / 86_400_000)));
+    }
+    require_person(context, &login_code.person)?;
+    let codes = &mut context.state.identity.login_codes;
+    if codes.contains_key(code) {
+        return Ok(Accepted::Duplicate);
+    }
+    if codes.len() >= LOGIN_CODES_MAX {
+        return Err(Rejection::new("limit", format!("{LOGIN_CODES_MAX} login codes are open already: wait until some are used or expire")));
+    }
+    let (by, subject) = (login_code.by.clone(), format!("user:{}", login_code.person));
+    let data = Value::object([("until", Value::from(login_code.expires_at.to_rfc3339()))]);
+    codes.insert(code.clone(), login_code);
+    context.audit(by, "login-code.created", subject, data);
+    Ok(Accepted::Applied)
+}
+
+fn use_login_code(context: &mut ApplyContext, code: &Arc<str>, password_hash: Option<&Arc<str>>) -> Reply {
+    let Some(used) = context.state.identity.login_codes.remove(code) else {
+        return Err(Rejection::new("forbidden", "this login code is not valid: it was used or has expired; ask an operator for a new one"));
+    };
+    let actor = Actor::user(&used.person);
+    match password_hash {
+        Some(_) => set_password(context, &used.person, password_hash, &actor),
+        None => {
+            let account = context.state.identity.account_mut(&used.person);
+            account.is_blocked = false;
+            let epoch = account.epoch;
+            context.audit(actor.clone(), "login-code.used", actor.as_str(), Value::empty_object());
+            Ok(Accepted::Account { person: used.person, epoch })
+        }
+    }
+}
+
+/// The account that the setup code of a new mesh creates.
+fn add_first_operator(context: &mut ApplyContext, person: &Arc<str>, password_hash: &Arc<str>) -> Reply {
+    if !context.state.identity.accounts.is_empty() {
+        return Err(Rejection::new(
+            "forbidden",
+            "the setup code was used already: this mesh has user accounts; ask an operator for a login code",
+        ));
+    }
+    // The person may be declared already.
+    let new = Person { id: person.clone(), ..Person::default() };
+    let operator = context.state.people.entry(person.clone()).or_insert(new);
+    if !operator.roles.iter().any(|role| &**role == OPERATOR) {
+        operator.roles.push(OPERATOR.into());
+    }
+    context.state.declared_index = context.index;
+    set_password(context, person, Some(password_hash), &Actor::user(person))
+}
+
+/// Ends all sessions of the person.
+fn set_password(context: &mut ApplyContext, person: &Arc<str>, password_hash: Option<&Arc<str>>, by: &Actor) -> Reply {
+    require_person(context, person)?;
+    let blocks_provider = context.state.semantics >= PROVIDER_LOGINS;
+    let account = context.state.identity.account_mut(person);
+    account.password_hash = password_hash.cloned();
+    account.is_blocked = password_hash.is_none() && blocks_provider;
+    if password_hash.is_none() {
+        account.provider = None;
+        account.passkeys.clear();
+    }
+    account.epoch += 1;
+    let epoch = account.epoch;
+    if password_hash.is_none() {
+        context.state.identity.login_codes.retain(|_, code| code.person != *person);
+    }
+    let action = if password_hash.is_some() { "password.set" } else { "password.removed" };
+    context.audit(by.clone(), action, format!("user:{person}"), Value::empty_object());
+    Ok(Accepted::Account { person: person.clone(), epoch })
+}
+
+fn end_session(context: &mut ApplyContext, session: &Arc<str>, person: &Arc<str>, until: Timestamp) -> Reply {
+    let identity = &mut context.state.identity;
+    if identity.ended_sessions.len() >= ENDED_SESSIONS_MAX {
+        identity.account_mut(person).epoch += 1;
+    } else {
+        identity.ended_sessions.insert(session.clone(), until);
+    }
+    Ok(Accepted::Applied)
+}
+
+fn add_api_token(context: &mut ApplyContext, hash: &Arc<str>, token: &ApiToken) -> Reply {
+    let tokens = &mut context.state.identity.api_tokens;
+    if tokens.contains_key(hash) {
+        return Ok(Accepted::Duplicate);
+    }
+    if tokens.values().any(|other| other.name == token.name) {
+        return Err(Rejection::new(
+            "conflict",
+            format!("there is already an API token `{}`; remove it first, or choose another name", token.name),
+        ));
+    }
+    if tokens.len() >= API_TOKENS_MAX {
+        return Err(Rejection::new("limit", format!("there are {API_TOKENS_MAX} API tokens, the maximum: remove one first")));
+    }
+    tokens.insert(hash.clone(), token.clone());
+    let allows = Value::array(token.allows.iter().map(|verb| Value::from(verb.as_str())).collect());
+    let data = Value::object([("allows", allows), ("until", Value::from(token.expires_at.to_rfc3339()))]);
+    context.audit(token.by.clone(), "token.created", &token.name, data);
+    Ok(Accepted::Applied)
+}
+
+fn require_person(context: &ApplyContext, person: &Arc<str>) -> Result<(), Rejection> {
+    match context.state.people.get(person) {
+        Some(known) if !known.is_active() => {
+            let message = format!("{person} has left and cannot get a login; first declare the person with `active: true`");
+            Err(Rejection::new("conflict", message))
+        }
+        Some(_) => Ok(()),
+        None => Err(Rejection::new("not-found", format!("there is no person `{person}`; declare the person first"))),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,137 @@
+//! People: their declaration, and what ends when someone leaves.
+
+use crate::context::ApplyContext;
+use crate::flows::function::access;
+use crate::state::changes::Topic;
+use crate::state::identity::ApiToken;
+use spalla_shared::connector::Connection;
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::Person;
+use spalla_shared::value::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Gets the work items that no other role is for.
+const OPERATOR: &str = "operator";
+
+/// Declares a person. A declaration that does not state whether the person is active keeps it as it is: applying a file again must not give
+/// somebody back their access. Returns whether anything changed.
+pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -> bool {
+    let known = context.state.people.get(&person.id);
+    let person = Person { active: person.active.or_else(|| known?.active), ..person.clone() };
+    if known == Some(&person) {
+        return false;
+    }
+    let leaves = !person.is_active() && known.is_none_or(Person::is_active);
+    let (id, roles) = (person.id.clone(), person.roles.clone());
+    context.state.people.insert(id.clone(), person);
+    if leaves {
+        end_access(context, &id, &roles, by);
+    }
+    true
+}
+
+/// Updates a person with a record of a connection: what the record contains, and the roles that the connection assigns to its groups.
+/// Everything else remains as people have declared it. `earlier`: the roles that the connection gave before. `returns`: the record was deleted
+/// before; someone who was deactivated by hand stays so. Returns the roles that the connection gives now.
+pub(crate) fn update_from(
+    context: &mut ApplyContext,
+    connection: &Connection,
+    id: &Arc<str>,
+    record: &Value,
+    earlier: &[Arc<str>],
+    returns: bool,
+) -> Vec<Arc<str>> {
+    let known = context.state.people.get(id).cloned();
+    let mut person = known.clone().unwrap_or_else(|| Person { id: id.clone(), ..Person::default() });
+    let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(Arc::<str>::from);
+    if let Some(name) = record.get("name").and_then(text) {
+        person.name = name;
+    }
+    for (key, value) in record.get("contact").and_then(Value::as_object).into_iter().flatten() {
+        match text(value) {
+            Some(value) => _ = person.contact.insert(key.clone().into(), value),
+            None => _ = person.contact.remove(key.as_str()),
+        }
+    }
+    if let Some(cards) = record.get("cards").and_then(Value::as_array) {
+        let numbers = cards.iter().filter(|card| !card.is_null()).map(Value::to_text);
+        // The card of somebody else must change hands there first.
+        let is_taken =
+            |card: &Arc<str>| context.state.people.values().any(|other| other.id != *id && other.is_active() && other.has_card(card));
+        person.cards = numbers.filter(|card| card.chars().any(|digit| digit.is_ascii_alphanumeric()) && !is_taken(card)).collect();
+    }
+    let groups = record.get("groups").and_then(Value::as_array).unwrap_or_default();
+    let given: BTreeSet<&Arc<str>> = groups.iter().filter_map(|group| connection.roles.get(group.as_str()?)).flatten().collect();
+    person.roles.retain(|role| !earlier.contains(role) || given.contains(role));
+    for role in &given {
+        if !person.roles.contains(role) {
+            person.roles.push((*role).clone());
+        }
+    }
+    let given = given.into_iter().cloned().collect();
+    if returns && known.as_ref().is_some_and(|known| !known.is_active()) {
+        person.active = Some(true);
+    }
+    let by = Actor::connection(&connection.name);
+    if declare(context, &person, &by) {
+        declared(context, id, by, if known.is_some() { "person.updated" } else { "person.added" });
+    }
+    given
+}
+
+/// The person is no longer in the system that a connection reads.
+pub(crate) fn deactivate(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
+    let Some(person) = context.state.people.get(id).cloned() else { return };
+    if declare(context, &Person { active: Some(false), ..person }, by) {
+        declared(context, id, by.clone(), "person.deactivated");
+    }
+}
+
+fn declared(context: &mut ApplyContext, id: &Arc<str>, by: Actor, action: &str) {
+    context.audit(by, action, Actor::user(id).as_str(), Value::empty_object());
+    context.changed(Topic::Resources);
+    // Copies the change to the groups of the sites.
+    context.state.declared_index = context.index;
+}
+
+/// Removes the person's account with everything that belongs to it. The last known position remains: whoever is inside must be on the list for
+/// an evacuation.
+pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
+    let Some(person) = context.state.people.get(id).cloned() else { return };
+    end_access(context, id, &person.roles, by);
+    context.state.identity.remove_account(id);
+    for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id)) {
+        Arc::make_mut(&mut feed.records).remove(id);
+        feed.missing.remove(id);
+    }
+}
+
+/// Ends everything with which the person could enter or act, and passes their work items on.
+fn end_access(context: &mut ApplyContext, person: &Arc<str>, roles: &[Arc<str>], by: &Actor) {
+    let actor = Actor::user(person);
+    access::revoke_of_holder(context, person, by);
+    let identity = &mut context.state.identity;
+    if let Some(account) = identity.accounts.get_mut(person) {
+        account.epoch += 1;
+        account.password_hash = None;
+        account.is_blocked = true;
+    }
+    identity.login_codes.retain(|_, code| code.person != *person);
+    let is_own = |token: &ApiToken| token.by == actor || identity.creator_of_token(&token.by) == Some(&actor);
+    let own: Vec<Arc<str>> = identity.api_tokens.iter().filter(|(_, token)| is_own(token)).map(|(hash, _)| hash.clone()).collect();
+    own.iter().for_each(|hash| drop(identity.api_tokens.remove(hash)));
+    let changes: BTreeSet<WorkItemId> =
+        context.state.pending_changes.values().flat_map(|change| change.work_items.iter().cloned()).collect();
+    for item in context.state.work_items.values_mut() {
+        if item.claimed_by.as_ref() == Some(&actor) {
+            item.claimed_by = None;
+        }
+        if *item.to == *actor.as_str() {
+            // Changes of rules are not for everybody with the first role of the person.
+            let role = roles.first().filter(|_| !changes.contains(&item.id));
+            item.to = format!("role:{}", role.map_or(OPERATOR, |role| role)).into();
+        }
+    }
+    context.changed(Topic::WorkItems);
+}

@@ -1,0 +1,7 @@
+//! People: their records, logins and permissions, the feeds that report them, and their erasure.
+
+pub mod erasure;
+pub(crate) mod feed;
+pub mod identity;
+pub(crate) mod lifecycle;
+pub mod permission;

@@ -1,0 +1,163 @@
+//! What people and tokens may do: roles allow verbs, everywhere or at some sites. The gateway that receives a request decides; `apply` never
+//! does, because builds may differ in their default roles.
+
+use crate::State;
+use spalla_shared::id::SiteId;
+use spalla_shared::resource::Role;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+/// The roles that every mesh has. Declaring a role with the same name replaces it.
+const DEFAULT_ROLES: [(&str, &str, &[Verb]); 9] = [
+    ("operator", "Operator", &Verb::ALL),
+    ("guard", "Guard", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes, Verb::Open, Verb::Lockdown, Verb::Watchlist]),
+    ("reception", "Reception", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes]),
+    ("host", "Host", &[Verb::Approve, Verb::Invite]),
+    ("kiosk", "Tablet at the entrance", &[Verb::Kiosk]),
+    ("engineer", "Site engineer", &[Verb::View, Verb::Approve, Verb::Devices]),
+    ("author", "Flow author", &[Verb::View, Verb::Start, Verb::Approve, Verb::Flows]),
+    ("auditor", "Auditor", &[Verb::View, Verb::Audit, Verb::Export]),
+    ("display", "Display", &[Verb::View]),
+];
+
+/// The role `name`: declared, or one of the default roles. Any other name only assigns work items, so it allows [`Verb::Approve`].
+pub fn role(state: &State, name: &str) -> Role {
+    if let Some(declared) = state.roles.get(name) {
+        return declared.clone();
+    }
+    let default = DEFAULT_ROLES.iter().find(|(known, ..)| *known == name);
+    let (title, allows) = default.map_or((name, &[Verb::Approve][..]), |(_, title, allows)| (title, allows));
+    Role { name: name.into(), title: title.into(), allows: allows.to_vec(), sites: Vec::new() }
+}
+
+/// All declared and default roles, by name.
+pub fn roles(state: &State) -> Vec<Role> {
+    let names: BTreeSet<&str> = DEFAULT_ROLES.iter().map(|(name, ..)| *name).chain(state.roles.keys().map(AsRef::as_ref)).collect();
+    names.into_iter().map(|name| role(state, name)).collect()
+}
+
+/// Whether the person is the login of a tablet: it has roles, and they allow nothing but [`Verb::Kiosk`].
+pub fn is_only_kiosk(state: &State, person: &str) -> bool {
+    let roles = state.people.get(person).map_or(&[][..], |person| &person.roles);
+    !roles.is_empty() && roles.iter().all(|name| role(state, name).allows == [Verb::Kiosk])
+}
+
+/// The object of a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// One building.
+    Site(SiteId),
+    /// The whole mesh: only a role without a limit to sites is sufficient.
+    Everywhere,
+    /// Any building: one site is sufficient, for example to see a list.
+    Anywhere,
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Site(site) => write!(f, "at site `{site}`"),
+            Self::Everywhere => f.write_str("at all sites"),
+            Self::Anywhere => f.write_str("at any site"),
+        }
+    }
+}
+
+/// The sites at which somebody may do something, to filter lists.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Sites {
+    All,
+    Some(BTreeSet<SiteId>),
+}
+
+impl Sites {
+    /// The sites at which any of `roles` allows `verb`.
+    pub fn of(roles: impl IntoIterator<Item = Role>, verb: Verb) -> Self {
+        let mut sites = BTreeSet::new();
+        for role in roles.into_iter().filter(|role| role.allows.contains(&verb)) {
+            if role.sites.is_empty() {
+                return Self::All;
+            }
+            sites.extend(role.sites.iter().map(SiteId::new));
+        }
+        Self::Some(sites)
+    }
+
+    /// `None` is for what belongs to no site: only a role without a limit to sites covers it.
+    pub fn contains(&self, site: Option<&SiteId>) -> bool {
+        match self {
+            Self::All => true,
+            Self::Some(sites) => site.is_some_and(|site| sites.contains(site)),
+        }
+    }
+}
+
+/// Whether `role` allows `verb` at `place`.
+pub fn allows(role: &Role, verb: Verb, place: &Place) -> bool {
+    let covers = match place {
+        Place::Site(site) => role.sites.is_empty() || role.sites.iter().any(|own| **own == *site.as_str()),
+        Place::Everywhere => role.sites.is_empty(),
+        Place::Anywhere => true,
+    };
+    covers && role.allows.contains(&verb)
+}
+
+/// The first of `roles` that allows `verb` at `place`. The error names what is missing, and the roles that would be sufficient.
+pub fn decide(state: &State, roles: &[Arc<str>], verb: Verb, place: &Place) -> Result<Arc<str>, String> {
+    if let Some(allowing) = roles.iter().find(|name| allows(&role(state, name), verb, place)) {
+        return Ok(allowing.clone());
+    }
+    let sufficient: Vec<String> =
+        self::roles(state).iter().filter(|role| allows(role, verb, place)).map(|role| format!("`{}`", role.name)).collect();
+    let own = match roles {
+        [] => "none".to_owned(),
+        roles => roles.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", "),
+    };
+    Err(format!("this needs the permission `{verb}` {place}; own roles: {own}; sufficient roles: {}", sufficient.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_shared::id::GroupId;
+
+    fn decide_for(state: &State, roles: &[&str], verb: Verb, place: &Place) -> Result<Arc<str>, String> {
+        decide(state, &roles.iter().map(|name| Arc::from(*name)).collect::<Vec<_>>(), verb, place)
+    }
+
+    #[test]
+    fn a_role_is_limited_to_its_verbs_and_sites() {
+        let mut state = State::new(GroupId::mesh());
+        let guard = Role { name: "guard-hq".into(), title: "".into(), allows: vec![Verb::View, Verb::Open], sites: vec!["hq".into()] };
+        state.roles.insert(guard.name.clone(), guard);
+        let at = |site: &str| Place::Site(SiteId::new(site));
+        assert!(decide_for(&state, &["guard-hq"], Verb::Open, &at("hq")).is_ok());
+        assert!(decide_for(&state, &["guard-hq"], Verb::Open, &Place::Anywhere).is_ok());
+        let denied = decide_for(&state, &["guard-hq"], Verb::Open, &at("plant")).unwrap_err();
+        assert!(denied.contains("`open` at site `plant`") && denied.contains("`guard`"), "{denied}");
+        assert!(decide_for(&state, &["guard-hq"], Verb::Open, &Place::Everywhere).is_err());
+        assert!(decide_for(&state, &["guard-hq"], Verb::Flows, &at("hq")).is_err());
+        assert_eq!(&*decide_for(&state, &["guard-hq", "guard"], Verb::Open, &at("plant")).unwrap(), "guard");
+    }
+
+    #[test]
+    fn a_role_for_work_items_allows_nothing_else() {
+        let state = State::new(GroupId::mesh());
+        for verb in Verb::ALL {
+            assert_eq!(decide_for(&state, &["fire-warden-hq"], verb, &Place::Anywhere).is_ok(), verb == Verb::Approve, "{verb}");
+            assert!(decide_for(&state, &[], verb, &Place::Anywhere).is_err());
+            assert!(decide_for(&state, &["operator"], verb, &Place::Everywhere).is_ok());
+            assert_eq!(Verb::parse(verb.as_str()), Some(verb));
+        }
+    }
+
+    #[test]
+    fn a_declared_role_replaces_the_default_one() {
+        let mut state = State::new(GroupId::mesh());
+        let strict = Role { name: "guard".into(), title: "".into(), allows: vec![Verb::View], sites: Vec::new() };
+        state.roles.insert("guard".into(), strict);
+        assert!(decide_for(&state, &["guard"], Verb::Open, &Place::Anywhere).is_err());
+    }
+}

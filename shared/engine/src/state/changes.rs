@@ -1,0 +1,87 @@
+//! What changed, for clients that show it: the newest log entry that changed each topic. Not stored. After a snapshot was read, everything
+//! counts as changed.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Topic {
+    Visits,
+    WorkItems,
+    /// Declarations and connections of devices, not their readings.
+    Devices,
+    Instances,
+    Alarms,
+    Resources,
+    /// People inside areas.
+    Areas,
+    /// Marks of a roll call.
+    Muster,
+}
+
+impl Topic {
+    pub const ALL: [Self; 8] =
+        [Self::Visits, Self::WorkItems, Self::Devices, Self::Instances, Self::Alarms, Self::Resources, Self::Areas, Self::Muster];
+
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Visits => "visits",
+            Self::WorkItems => "work-items",
+            Self::Devices => "devices",
+            Self::Instances => "instances",
+            Self::Alarms => "alarms",
+            Self::Resources => "resources",
+            Self::Areas => "areas",
+            Self::Muster => "muster",
+        }
+    }
+
+    /// The topics to which an action in the audit trail belongs.
+    pub(crate) fn of_action(action: &str) -> &'static [Self] {
+        match action {
+            "resource.deployed" | "resource.deleted" => &[Self::Resources, Self::Devices, Self::Areas, Self::Instances],
+            _ => match action.split_once('.').map_or(action, |(subject, _)| subject) {
+                "resource" => &[Self::Resources],
+                "work-item" => &[Self::WorkItems],
+                "change" => &[Self::WorkItems, Self::Resources],
+                "device" | "gateway" => &[Self::Devices],
+                "area" | "site" | "access" => &[Self::Areas],
+                "muster" => &[Self::Muster],
+                _ => &[],
+            },
+        }
+    }
+}
+
+/// Index of the newest entry that changed each topic.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Changes([u64; Topic::ALL.len()]);
+
+impl Changes {
+    pub(crate) fn all_at(index: u64) -> Self {
+        Self([index; Topic::ALL.len()])
+    }
+
+    pub(crate) fn set(&mut self, topic: Topic, index: u64) {
+        // The order of `ALL` is that of the declaration.
+        self.0[topic as usize] = index;
+    }
+
+    /// The topics that entries after `index` changed.
+    pub fn since(&self, index: u64) -> impl Iterator<Item = Topic> {
+        Topic::ALL.into_iter().zip(self.0).filter(move |(_, changed)| *changed > index).map(|(topic, _)| topic)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_topic_has_its_own_index() {
+        let mut changes = Changes::all_at(3);
+        for (topic, index) in Topic::ALL.into_iter().zip(10..) {
+            changes.set(topic, index);
+        }
+        assert_eq!(changes.since(14).collect::<Vec<_>>(), [Topic::Resources, Topic::Areas, Topic::Muster]);
+        assert_eq!(Changes::all_at(3).since(2).count(), Topic::ALL.len());
+        assert_eq!(Changes::all_at(3).since(3).count(), 0);
+    }
+}

@@ -1,0 +1,60 @@
+//! Credentials and grants. `access_control` decides access from them.
+
+use super::State;
+use super::effect::Owner;
+use super::precedence::Priority;
+use serde::{Deserialize, Serialize};
+use spalla_shared::id::{CredentialId, DeviceId, GrantId};
+use spalla_shared::semantics::EMERGENCIES;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Credential {
+    pub id: CredentialId,
+    pub owner: Owner,
+    /// The person who carries it.
+    pub holder: Arc<str>,
+    /// `qr`, `card` or `pin`.
+    pub kind: Arc<str>,
+    pub valid_from: Timestamp,
+    pub valid_until: Timestamp,
+    pub claims: Value,
+    pub revoked_at: Option<Timestamp>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Grant {
+    pub id: GrantId,
+    pub owner: Owner,
+    pub credential: CredentialId,
+    /// Name of the area, if the grant is for an area. The area's current doors then apply instead of `doors`.
+    pub area: Option<Arc<str>>,
+    pub doors: Vec<DeviceId>,
+    pub from: Timestamp,
+    pub until: Timestamp,
+}
+
+impl Credential {
+    /// Whether the credential has the claim `emergency: true` (fire brigade, guards): it opens doors as long as it is valid.
+    pub fn is_emergency(&self) -> bool {
+        self.claims.get("emergency").and_then(Value::as_bool) == Some(true)
+    }
+
+    /// The priority of the openings for this credential. Neither an interlock nor a lockdown stops an emergency credential.
+    pub fn priority(&self, semantics: u32) -> Priority {
+        match self.is_emergency() {
+            true if semantics >= EMERGENCIES => Priority::Emergency,
+            true => Priority::Interlock,
+            false => Priority::Grant,
+        }
+    }
+}
+
+impl State {
+    /// All grants on a credential, independent of their owner.
+    pub fn grants_for<'a>(&'a self, credential: &'a CredentialId) -> impl Iterator<Item = &'a Grant> {
+        self.index.grants_for(credential).filter_map(|id| self.grants.get(id))
+    }
+}

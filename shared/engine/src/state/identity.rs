@@ -1,0 +1,169 @@
+//! Logins of people, API tokens, and the public keys of the gateways. Contains no secrets: passwords and tokens are stored as hashes.
+
+use serde::{Deserialize, Serialize};
+use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Tokens that were created with one another. A bound, because the name of a removed token can be used again.
+const TOKEN_CHAIN_MAX: usize = 16;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Identity {
+    /// By public key: Ed25519, lower-case hex. A gateway signs credentials and sessions with the private key, which never leaves it.
+    #[serde(default)]
+    pub signing_keys: BTreeMap<Arc<str>, SigningKey>,
+    /// By person.
+    #[serde(default)]
+    pub accounts: BTreeMap<Arc<str>, Account>,
+    /// One-time codes with which a person logs in and sets a password, by the SHA-256 of the code, lower-case hex.
+    #[serde(default)]
+    pub login_codes: BTreeMap<Arc<str>, LoginCode>,
+    /// By the SHA-256 of the token, lower-case hex.
+    #[serde(default)]
+    pub api_tokens: BTreeMap<Arc<str>, ApiToken>,
+    /// Sessions that ended before they expired, with the time of their expiry.
+    #[serde(default)]
+    pub ended_sessions: BTreeMap<Arc<str>, Timestamp>,
+    /// Logins of machines without a browser, by the code that a person types into the web interface.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub machine_logins: BTreeMap<Arc<str>, MachineLogin>,
+    /// The epoch of new accounts. Greater than those of all deleted accounts: a session of a deleted person must not be valid again when
+    /// someone is declared with the same id.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub first_epoch: u64,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+impl Identity {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The account of a person; a new one if there is none.
+    pub(crate) fn account_mut(&mut self, person: &Arc<str>) -> &mut Account {
+        let first = Account { epoch: self.first_epoch, ..Account::default() };
+        self.accounts.entry(person.clone()).or_insert(first)
+    }
+
+    pub(crate) fn remove_account(&mut self, person: &str) {
+        if let Some(account) = self.accounts.remove(person) {
+            self.first_epoch = self.first_epoch.max(account.epoch + 1);
+        }
+    }
+
+    /// The person who created the API token `actor`. If another token created it, the person behind that one.
+    pub fn creator_of_token(&self, actor: &Actor) -> Option<&Actor> {
+        let creator = |actor: &Actor| {
+            let name = actor.as_str().strip_prefix("token:")?;
+            self.api_tokens.values().find(|token| *token.name == *name).map(|token| &token.by)
+        };
+        std::iter::successors(creator(actor), |by| creator(by)).take(TOKEN_CHAIN_MAX).last()
+    }
+
+    /// Keys whose hex form starts with `prefix`.
+    pub fn signing_keys_with(&self, prefix: &str) -> impl Iterator<Item = (&Arc<str>, &SigningKey)> {
+        self.signing_keys.range(Arc::from(prefix)..).take_while(move |(key, _)| key.starts_with(prefix))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SigningKey {
+    pub node: NodeId,
+    pub since: Timestamp,
+}
+
+/// The login of a person.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Account {
+    /// argon2 PHC string. `None`: the person cannot log in with a password.
+    #[serde(default)]
+    pub password_hash: Option<Arc<str>>,
+    /// Raised to end all sessions of the person: a session contains the epoch in which it started.
+    #[serde(default)]
+    pub epoch: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<Box<ProviderLink>>,
+    /// An operator has removed the login. The person needs a login code, also if the identity provider still knows them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_blocked: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub passkeys: Vec<Passkey>,
+}
+
+/// A key pair on a device of a person. The private key never leaves the device.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passkey {
+    /// Chosen by the device; lower-case hex, as all binary fields.
+    pub id: Arc<str>,
+    /// Random, the same for all passkeys of a person: devices keep it in place of a name.
+    pub user: Arc<str>,
+    /// The public key and the counter of the device, as the gateway encodes them.
+    pub key: Arc<str>,
+    /// The domain for which browsers use the passkey.
+    pub domain: Arc<str>,
+    /// Chosen by the person.
+    pub name: Arc<str>,
+    pub created_at: Timestamp,
+}
+
+/// The account of a person at the identity provider.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProviderLink {
+    /// The issuer, and the id of the person there.
+    pub subject: Arc<str>,
+    /// From the groups of the person.
+    pub roles: Vec<Arc<str>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LoginCode {
+    pub person: Arc<str>,
+    pub expires_at: Timestamp,
+    pub by: Actor,
+}
+
+/// A token with which a program uses the API.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiToken {
+    /// Unique. Its actor is `token:<name>`.
+    pub name: Arc<str>,
+    pub allows: Vec<Verb>,
+    /// Where the token may be used; empty: everywhere.
+    #[serde(default)]
+    pub sites: Vec<Arc<str>>,
+    pub created_at: Timestamp,
+    pub expires_at: Timestamp,
+    pub by: Actor,
+}
+
+/// A machine without a browser asks a person to log it in (as in RFC 8628).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MachineLogin {
+    /// SHA-256 of the secret with which the machine asks for its session, lower-case hex.
+    pub secret: Arc<str>,
+    /// What the machine calls itself.
+    pub name: Arc<str>,
+    /// Network address from which it sent the request.
+    pub address: Arc<str>,
+    pub requested_at: Timestamp,
+    pub expires_at: Timestamp,
+    pub answer: MachineLoginAnswer,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MachineLoginAnswer {
+    #[default]
+    Pending,
+    Refused,
+    /// `epoch`: of the person's account at that time. Ending their sessions also ends this.
+    Allowed {
+        person: Arc<str>,
+        epoch: u64,
+    },
+}

@@ -1,0 +1,478 @@
+//! The replicated state of one group: held in memory, serialised for snapshots. All collections are ordered, so that replicas encode it
+//! equally.
+//!
+//! Plans (compiled flows) and indexes are not stored: `State::rebuild_plans` builds them after a snapshot was read.
+
+pub mod audit;
+pub mod changes;
+pub mod credential;
+mod declared;
+mod device;
+pub mod device_command;
+pub mod effect;
+pub mod feed;
+mod flow;
+pub mod identity;
+pub mod incarnation;
+pub(crate) mod index;
+pub mod instance;
+pub mod interests;
+pub mod interlock;
+pub mod journey;
+mod listener_index;
+pub mod muster;
+mod organisation;
+pub mod outbox;
+pub mod pending_change;
+pub mod pool;
+pub mod precedence;
+pub mod presence;
+pub mod relay;
+pub mod roster;
+pub mod secret;
+mod settings;
+pub mod suspect;
+mod timer;
+pub mod visit;
+mod visit_index;
+pub mod watch_list;
+pub mod watched_reading;
+pub mod work_item;
+
+pub use device::{Attachment, DeviceState, Outage};
+pub use flow::{Flow, RemovedFlow};
+pub use timer::{Timer, TimerKind};
+
+use audit::AuditChain;
+use changes::Changes;
+use credential::{Credential, Grant};
+use device_command::DeviceCommandState;
+use effect::{Effect, Owner, Request};
+use feed::{FeedKey, FeedState};
+use identity::Identity;
+use incarnation::SwitchPoint;
+use index::Index;
+use instance::Instance;
+use interests::{Interests, RemoteFlow};
+use interlock::InterlockState;
+use journey::Awaited;
+use muster::RollCall;
+use outbox::Outbox;
+use pending_change::PendingChange;
+use pool::PoolState;
+use presence::{AntiPassbackState, LastSeen};
+use relay::RelayState;
+use roster::Roster;
+use secret::Secrets;
+use serde::{Deserialize, Serialize};
+use spalla_shared::connector::{Connection, Connector};
+use spalla_shared::device::Profile;
+use spalla_shared::envelope::{self, DecodeError};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::Event;
+use spalla_shared::flow::plan::{FlowKey, Plan};
+use spalla_shared::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, SiteId, WorkItemId};
+use spalla_shared::resource::{Area, Client, FlowSettings, Organisation, Person, Policy, Role, Site};
+use spalla_shared::semantics;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use spalla_shared::webhook::Webhook;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use suspect::CurrentWork;
+use visit::Visit;
+use watch_list::WatchEntry;
+use watched_reading::WatchedReading;
+use work_item::WorkItem;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct State {
+    pub group: GroupId,
+    pub semantics: u32,
+    /// Index of the newest applied entry.
+    pub applied: u64,
+    /// The newest time of an entry. Never goes back.
+    pub clock: Timestamp,
+    pub nodes: BTreeMap<NodeId, Node>,
+    /// The newest semantics version that each gateway's build supports. A gateway that has not reported one supports only the baseline.
+    #[serde(default)]
+    pub supported_semantics: BTreeMap<NodeId, u32>,
+    /// The gateways of the mesh. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "Roster::is_empty")]
+    pub roster: Roster,
+    /// The incarnation of this site group in [`Roster::incarnations`]; 0 if it was never restarted.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub incarnation: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub switch_point: Option<SwitchPoint>,
+
+    pub flows: BTreeMap<FlowKey, Flow>,
+    /// Removed versions, the oldest first. Instances of them may still run at sites, so their content must not change.
+    #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
+    pub removed_flows: VecDeque<RemovedFlow>,
+    /// The values of the settings of flows, by [`FlowSettings::name`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<Arc<str>, FlowSettings>,
+    /// Compiled flows. Not stored.
+    #[serde(skip)]
+    pub plans: BTreeMap<FlowKey, Arc<Plan>>,
+    /// The newest enabled version of each flow. Derived from `flows`, not stored.
+    #[serde(skip)]
+    pub current_flows: BTreeSet<FlowKey>,
+    /// The events that deployed flows listen to, by type. Derived from `plans`, not stored.
+    #[serde(skip)]
+    pub interests: Arc<Interests>,
+    #[serde(skip)]
+    pub(crate) index: Index,
+    pub profiles: BTreeMap<Arc<str>, Arc<Profile>>,
+    pub devices: BTreeMap<DeviceId, DeviceState>,
+    pub areas: BTreeMap<Arc<str>, Area>,
+    pub people: BTreeMap<Arc<str>, Person>,
+    /// MQTT clients that are not devices, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub clients: BTreeMap<Arc<str>, Client>,
+    /// Buildings with their time zones, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub sites: BTreeMap<Arc<str>, Arc<Site>>,
+    /// The settings of the whole mesh. A site group has them without the logo and the mail server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub organisation: Option<Arc<Organisation>>,
+    /// Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "Secrets::is_empty")]
+    pub secrets: Secrets,
+    /// Declared roles, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub roles: BTreeMap<Arc<str>, Role>,
+    /// Rules above all flows, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub policies: BTreeMap<Arc<str>, Arc<Policy>>,
+    /// Changes that wait for other people, by id. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub pending_changes: BTreeMap<Arc<str>, PendingChange>,
+    /// Logins, API tokens and signing keys. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "Identity::is_empty")]
+    pub identity: Identity,
+    /// Addresses at which other systems report events, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub webhooks: BTreeMap<Arc<str>, Webhook>,
+    /// The newest version of each connector, and earlier ones that open calls use.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub connectors: BTreeMap<Arc<str>, BTreeMap<u32, Arc<Connector>>>,
+    /// Other systems, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub connections: BTreeMap<Arc<str>, Arc<Connection>>,
+    /// Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub feeds: BTreeMap<FeedKey, FeedState>,
+    pub pools: BTreeMap<Arc<str>, PoolState>,
+
+    pub instances: BTreeMap<InstanceId, Arc<Instance>>,
+    /// Open effects: without a result, and not past their deadline.
+    pub effects: BTreeMap<EffectId, Effect>,
+    pub timers: BTreeSet<Timer>,
+    pub work_items: BTreeMap<WorkItemId, WorkItem>,
+    /// By id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub visits: BTreeMap<InstanceId, Visit>,
+    /// Tasks that wait for their visit, by instance.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub visit_waits: BTreeMap<InstanceId, Vec<(Owner, Vec<Awaited>)>>,
+    /// By id. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub watch_list: BTreeMap<Arc<str>, WatchEntry>,
+    /// The roll call after an evacuation. Used in site groups only.
+    #[serde(default, skip_serializing_if = "RollCall::is_unused")]
+    pub roll_call: RollCall,
+    pub credentials: BTreeMap<CredentialId, Credential>,
+    pub grants: BTreeMap<GrantId, Grant>,
+    /// State of device commands: calls to device groups, holds, and recent commands.
+    pub device_commands: DeviceCommandState,
+    /// The last passage of each person, by credential holder.
+    pub presence: BTreeMap<Arc<str>, LastSeen>,
+    /// When the last alarm was raised because `presence` is full.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presence_full_at: Option<Timestamp>,
+    /// Who is inside the areas with an anti-passback rule.
+    #[serde(default, skip_serializing_if = "AntiPassbackState::is_empty")]
+    pub anti_passback: AntiPassbackState,
+    /// What is known about the doors of interlocks.
+    #[serde(default, skip_serializing_if = "InterlockState::is_empty")]
+    pub interlock: InterlockState,
+    /// By device and property.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub watched_readings: BTreeMap<DeviceId, BTreeMap<Arc<str>, WatchedReading>>,
+    /// Tokens that yielded, in order: (instance, token).
+    pub ready: Vec<(InstanceId, u32)>,
+    /// Listening tokens by event type (`""`: any type): (instance, token, subscription).
+    pub listeners: BTreeMap<Arc<str>, BTreeSet<(InstanceId, u32, u32)>>,
+    /// Incomplete sets of events of flows with `schedule.on.all`.
+    pub partial_matches: BTreeMap<FlowKey, Vec<PartialMatch>>,
+    /// Events that arrived before a task listened for them.
+    pub early_events: Vec<EarlyEvent>,
+    /// By deduplication key: `start:…`, `event:source␟id`, `work:…`.
+    pub dedupe_entries: BTreeMap<Arc<str>, DedupeEntry>,
+
+    pub outbox: Outbox,
+    pub audit: AuditChain,
+    /// People who were erased, by pseudonym. Gateways erase them from their files, and from restored backups.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub erasures: BTreeMap<Arc<str>, Erasure>,
+    pub counters: Counters,
+    #[serde(skip)]
+    pub changes: Changes,
+    #[serde(skip)]
+    pub current_work: CurrentWork,
+    /// Indexes of the newest entries that an operator skipped.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub skipped_entries: BTreeSet<u64>,
+
+    /// Index of the newest entry that changed the declared resources or which flows are enabled.
+    pub declared_index: u64,
+    /// Items relayed between this group and others.
+    #[serde(default, skip_serializing_if = "RelayState::is_empty")]
+    pub relay: RelayState,
+    /// In a site group: what it has mirrored from the mesh group, and the offline lease.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mesh_mirror: Option<MeshMirror>,
+    /// The events that flows of other groups listen to. Derived from `plans`, not stored.
+    #[serde(skip)]
+    pub remote_flows: Arc<Vec<RemoteFlow>>,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Node {
+    pub site: SiteId,
+    pub boot: u64,
+    pub version: Arc<str>,
+    /// Base URL of its API, if it accepts remote connections.
+    pub api: Option<Arc<str>>,
+    pub up_at: Timestamp,
+}
+
+/// A set of events that a `schedule.on.all` has received so far.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PartialMatch {
+    /// One per filter; `None` until an event matches it.
+    pub events: Vec<Option<Value>>,
+    /// Values of the correlation keys, set by the events received so far.
+    pub keys: BTreeMap<Arc<str>, Value>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct EarlyEvent {
+    pub event: Event,
+    /// Index of its log entry: instances that started later do not receive it.
+    pub index: u64,
+    /// Size of its data, see [`spalla_shared::value::Value::size`].
+    pub size: u32,
+    /// Instances that have received it: each does so only once.
+    pub consumed_by: BTreeSet<InstanceId>,
+    pub expires_at: Timestamp,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DedupeEntry {
+    pub expires_at: Timestamp,
+    /// The instance that a `start` created.
+    pub instance: Option<InstanceId>,
+}
+
+/// In a site group: what it knows of the mesh group.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct MeshMirror {
+    /// The `declared_index` of the mesh group that the mirrored resources correspond to.
+    pub mirrored_index: u64,
+    /// When the mesh group was last reachable, by the clock of this group.
+    pub last_contact_at: Option<Timestamp>,
+    /// How long after that the site group may decide access.
+    pub lease_ms: u64,
+}
+
+/// Totals since the group was created; equal on all replicas.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counters {
+    pub started: u64,
+    pub completed: u64,
+    pub faulted: u64,
+    pub cancelled: u64,
+    pub late_results: u64,
+    pub duplicate_events: u64,
+    pub dropped_events: u64,
+    pub rejected: u64,
+    pub opening_attempts: u64,
+    pub opening_unknown: u64,
+}
+
+impl State {
+    pub fn new(group: GroupId) -> Self {
+        Self {
+            group,
+            semantics: semantics::BASELINE,
+            applied: 0,
+            clock: Timestamp::default(),
+            nodes: BTreeMap::new(),
+            supported_semantics: BTreeMap::new(),
+            roster: Roster::default(),
+            incarnation: 0,
+            switch_point: None,
+            flows: BTreeMap::new(),
+            removed_flows: VecDeque::new(),
+            settings: BTreeMap::new(),
+            plans: BTreeMap::new(),
+            current_flows: BTreeSet::new(),
+            interests: Arc::default(),
+            index: Index::default(),
+            profiles: BTreeMap::new(),
+            devices: BTreeMap::new(),
+            areas: BTreeMap::new(),
+            people: BTreeMap::new(),
+            clients: BTreeMap::new(),
+            sites: BTreeMap::new(),
+            organisation: None,
+            secrets: Secrets::default(),
+            roles: BTreeMap::new(),
+            policies: BTreeMap::new(),
+            pending_changes: BTreeMap::new(),
+            identity: Identity::default(),
+            webhooks: BTreeMap::new(),
+            connectors: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            feeds: BTreeMap::new(),
+            pools: BTreeMap::new(),
+            instances: BTreeMap::new(),
+            effects: BTreeMap::new(),
+            timers: BTreeSet::new(),
+            work_items: BTreeMap::new(),
+            visits: BTreeMap::new(),
+            visit_waits: BTreeMap::new(),
+            watch_list: BTreeMap::new(),
+            roll_call: RollCall::default(),
+            credentials: BTreeMap::new(),
+            grants: BTreeMap::new(),
+            device_commands: DeviceCommandState::default(),
+            presence: BTreeMap::new(),
+            presence_full_at: None,
+            anti_passback: AntiPassbackState::default(),
+            interlock: InterlockState::default(),
+            watched_readings: BTreeMap::new(),
+            ready: Vec::new(),
+            listeners: BTreeMap::new(),
+            partial_matches: BTreeMap::new(),
+            early_events: Vec::new(),
+            dedupe_entries: BTreeMap::new(),
+            outbox: Outbox::default(),
+            audit: AuditChain::default(),
+            erasures: BTreeMap::new(),
+            counters: Counters::default(),
+            changes: Changes::default(),
+            current_work: CurrentWork::default(),
+            skipped_entries: BTreeSet::new(),
+            declared_index: 0,
+            relay: RelayState::default(),
+            mesh_mirror: None,
+            remote_flows: Arc::default(),
+        }
+    }
+
+    /// Rebuilds everything that is derived from the stored state, after a snapshot was read. `supported`: see [`Self::check_supported`].
+    pub fn rebuild_plans(&mut self, supported: u32) -> Result<(), String> {
+        self.plans =
+            self.flows.iter().filter_map(|(key, flow)| Some((key.clone(), Arc::new(Plan::compile(&flow.document).ok()?)))).collect();
+        self.check_supported(supported)?;
+        self.index = Index::build(self);
+        self.changes = Changes::all_at(self.applied);
+        self.refresh_flows();
+        Ok(())
+    }
+
+    /// Whether a build that supports semantics up to `supported` can apply further entries. If not, the replica must stop: it would
+    /// reach another state than the others.
+    pub fn check_supported(&self, supported: u32) -> Result<(), String> {
+        if self.semantics > supported {
+            return Err(format!(
+                "the mesh uses semantics version {}, this build supports versions up to {supported}; install the version of Spalla that the other gateways run",
+                self.semantics
+            ));
+        }
+        if self.plans.len() < self.flows.len() {
+            let key = self.flows.keys().find(|key| !self.plans.contains_key(key)).map(ToString::to_string).unwrap_or_default();
+            return Err(format!(
+                "this build cannot run the deployed flow {key}; install the version of Spalla that the other gateways run"
+            ));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn remove_expired_early_events(&mut self, now: Timestamp) {
+        let before = self.early_events.len();
+        self.early_events.retain(|early| now < early.expires_at);
+        self.counters.dropped_events += (before - self.early_events.len()) as u64;
+    }
+
+    // Other crates use these three functions instead of `envelope` and `clone`: generic and inlined code for all the types in a state would be
+    // compiled again in each crate.
+
+    /// Encodes the state for a snapshot.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        envelope::encode(self)
+    }
+
+    /// Decodes a snapshot. [`Self::rebuild_plans`] must follow before an entry is applied.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
+        envelope::decode(bytes)
+    }
+
+    /// A copy of the state as it is now. It shares all large values with the original.
+    pub fn snapshot(&self) -> Self {
+        self.clone()
+    }
+
+    /// The change that a work item belongs to, with its id.
+    pub fn change_of(&self, item: &WorkItemId) -> Option<(&Arc<str>, &PendingChange)> {
+        self.pending_changes.iter().find(|(_, change)| change.work_items.contains(item))
+    }
+
+    /// The newest version of a connector.
+    pub fn connector(&self, name: &str) -> Option<&Arc<Connector>> {
+        self.connectors.get(name)?.last_key_value().map(|(_, connector)| connector)
+    }
+
+    /// Declares a version of a connector, and removes earlier ones that no open call uses.
+    pub(crate) fn add_connector(&mut self, connector: &Connector) {
+        let uses = |version: &u32| {
+            self.effects.values().any(|effect| {
+                matches!(&effect.request, Request::Connection(request) if request.connector == connector.name && request.version == *version)
+            })
+        };
+        let versions = self.connectors.entry(connector.name.clone()).or_default();
+        versions.retain(|version, _| uses(version));
+        versions.insert(connector.version, Arc::new(connector.clone()));
+    }
+
+    /// When the next timer is due. The leader then proposes `TimersDue`.
+    pub fn next_due(&self) -> Option<Timestamp> {
+        self.timers.first().map(|timer| timer.due)
+    }
+
+    /// SHA-256 of the encoded state, lower-case hex: equal on replicas that have applied the same log.
+    pub fn digest(&self) -> String {
+        use sha2::{Digest, Sha256};
+        let mut hash = Sha256::new();
+        hash.update(self.to_bytes());
+        hex::encode(hash.finalize())
+    }
+
+    /// Whether `owner` is still waiting for its result: its token has the same generation.
+    pub fn is_waiting(&self, owner: &Owner) -> bool {
+        match owner {
+            Owner::Token { instance, token, generation } | Owner::GroupMember { instance, token, generation, .. } => {
+                self.instances.get(instance).is_some_and(|instance| instance.token_generation(*token) == Some(*generation))
+            }
+            Owner::RemoteToken { .. } | Owner::Door { .. } | Owner::Detached => true,
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Changes that wait for the approval of other people, or that were made in an emergency and wait for a review.
+
+use serde::{Deserialize, Serialize};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::{Resource, ResourceKey};
+use spalla_shared::time::Timestamp;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Change {
+    Resources(Vec<Resource>),
+    Flow { flow: FlowKey, action: FlowAction },
+    Deletion(ResourceKey),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PendingChange {
+    pub change: Change,
+    pub by: Actor,
+    /// The proposer, and the person who created the API token that proposed the change. They have no vote.
+    pub proposers: BTreeSet<Actor>,
+    pub reason: Arc<str>,
+    pub at: Timestamp,
+    /// The open approvals. The change takes effect with the last one.
+    pub work_items: BTreeSet<WorkItemId>,
+    /// The change took effect at once, in an emergency; the work item is its review.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_effect: bool,
+}
+
+/// An approval that a policy asks for.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct RequiredApproval {
+    pub policy: Arc<str>,
+    /// `role:…` or `user:…`.
+    pub to: Arc<str>,
+    /// Number of different people.
+    pub people: u32,
+}
+
+/// An operator's action on one deployed version of a flow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum FlowAction {
+    /// Allows starts. A start by name or by schedule uses the newest enabled version.
+    Enable,
+    /// Prevents new starts. Running instances continue to their end.
+    Disable,
+    /// Deletes the version. Rejected while instances of it are running.
+    Remove,
+}
+
+impl FlowAction {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Enable => "enable",
+            Self::Disable => "disable",
+            Self::Remove => "remove",
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Items relayed between the mesh group and site groups. The sending group numbers its items and keeps them until the receiving group has
+//! committed them.
+
+use super::effect::Owner;
+use super::instance::PolicyHistory;
+use super::journey::VisitRequest;
+use super::visit::Visit;
+use serde::{Deserialize, Serialize};
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::problem::Problem;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+/// Items queued for one group, and their total size in bytes. Enough for weeks without a link at a quiet site. At either limit the oldest
+/// events are dropped and counted, and requests to start a flow are rejected. Flow results and visits are never dropped.
+pub const ITEMS_LEN_MAX: usize = 10_000;
+pub const ITEMS_SIZE_MAX: usize = 16 << 20;
+/// Items in one delivery, which is one log entry.
+pub const DELIVERY_LEN_MAX: usize = 32;
+/// Item numbers skipped between two incarnations of a group: more than one incarnation can send.
+pub(crate) const ITEM_SEQ_GAP: u64 = 1 << 32;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RelayState {
+    pub outboxes: BTreeMap<GroupId, GroupOutbox>,
+    /// Number of the newest item received from each group.
+    pub received: BTreeMap<GroupId, u64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct GroupOutbox {
+    /// Number of the newest item. The first item has number 1.
+    pub newest_seq: u64,
+    /// The other group has committed all items up to this number.
+    pub acknowledged_seq: u64,
+    pub items: VecDeque<RelayItem>,
+    /// Total size of the items in bytes.
+    pub size: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RelayItem {
+    pub seq: u64,
+    pub at: Timestamp,
+    pub payload: RelayPayload,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum RelayPayload {
+    /// An event that a flow emitted, or that an access decision produced.
+    FlowEvent { event: Event },
+    /// A device event from the time when the mesh group was unreachable. The site group has decided access already.
+    DeviceEvent { event: Event, historical: bool },
+    /// Starts a flow in the receiving group.
+    StartFlow(FlowRequest),
+    /// The result of an awaited flow.
+    FlowResult {
+        owner: Owner,
+        result: Result<Value, Problem>,
+        /// What the policies of the waiting flow need to know.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        policy_history: Option<Box<PolicyHistory>>,
+    },
+    /// To the building: a new visit, or an action on one. `visit`: the copy in the mesh group afterwards.
+    VisitRequest { id: InstanceId, request: Option<Box<VisitRequest>>, visit: Box<Visit> },
+    /// To the mesh group: the visit as it is now. Replaces an earlier item for the same visit.
+    VisitCopy { id: InstanceId, visit: Box<Visit> },
+}
+
+/// A request of one group to start a flow in another one.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FlowRequest {
+    pub flow: FlowSelector,
+    pub input: Value,
+    pub by: Actor,
+    /// The task of the requesting group that awaits the flow.
+    pub parent: Option<Owner>,
+    /// Number of parent instances of the flow.
+    pub depth: u32,
+    /// What the policies of the other group need to know.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub policy_history: Option<Box<PolicyHistory>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FlowSelector {
+    pub namespace: Arc<str>,
+    pub name: Arc<str>,
+    /// `None` selects the newest enabled version.
+    pub version: Option<Arc<str>>,
+}
+
+impl RelayState {
+    pub fn is_empty(&self) -> bool {
+        self.outboxes.is_empty() && self.received.is_empty()
+    }
+}
+
+impl GroupOutbox {
+    /// Adds an item. Returns whether it was accepted, and how many older events were dropped to make room for it.
+    pub(crate) fn push(&mut self, at: Timestamp, payload: RelayPayload) -> (bool, u64) {
+        let size = payload.size();
+        let mut dropped_count = 0;
+        if let RelayPayload::VisitCopy { id, .. } = &payload
+            && let Some(earlier) =
+                self.items.iter().rposition(|item| matches!(&item.payload, RelayPayload::VisitCopy { id: of, .. } if of == id))
+            && let Some(replaced) = self.items.remove(earlier)
+        {
+            self.size = self.size.saturating_sub(replaced.payload.size());
+        }
+        while self.is_full(size) {
+            let Some(oldest) = self.items.iter().position(|item| item.payload.is_droppable()) else { break };
+            if let Some(dropped) = self.items.remove(oldest) {
+                self.size = self.size.saturating_sub(dropped.payload.size());
+                dropped_count += 1;
+            }
+        }
+        let accepted = !self.is_full(size) || payload.must_arrive();
+        if accepted {
+            self.newest_seq += 1;
+            self.size += size;
+            self.items.push_back(RelayItem { seq: self.newest_seq, at, payload });
+        }
+        (accepted, dropped_count)
+    }
+
+    /// Whether `count` more visits fit, if need be in the place of events.
+    pub(crate) fn has_room(&self, count: usize) -> bool {
+        self.items.iter().filter(|item| !item.payload.is_droppable()).count() + count <= ITEMS_LEN_MAX
+    }
+
+    fn is_full(&self, added_size: usize) -> bool {
+        self.items.len() >= ITEMS_LEN_MAX || self.size + added_size > ITEMS_SIZE_MAX
+    }
+
+    /// Removes the items that the other group has committed.
+    pub(crate) fn acknowledge(&mut self, upto_seq: u64) {
+        self.acknowledged_seq = self.acknowledged_seq.max(upto_seq);
+        while self.items.front().is_some_and(|item| item.seq <= upto_seq) {
+            if let Some(item) = self.items.pop_front() {
+                self.size = self.size.saturating_sub(item.payload.size());
+            }
+        }
+    }
+
+    /// Continues the numbering for a new incarnation of this group. It starts from one replica, which may lack the newest items, while the
+    /// other group ignores a number that it has seen. `received_seq`: the newest item that the other group has received, 0 if unknown.
+    pub(crate) fn start_incarnation(&mut self, received_seq: u64) {
+        self.newest_seq = self.newest_seq.max(received_seq).saturating_add(ITEM_SEQ_GAP);
+        self.acknowledge(received_seq);
+    }
+}
+
+impl RelayPayload {
+    /// Approximate size in a log entry, bytes.
+    pub(crate) fn size(&self) -> usize {
+        128 + match self {
+            Self::FlowEvent { event } | Self::DeviceEvent { event, .. } => event.data.size() + event.source.len() + event.kind.len(),
+            Self::StartFlow(request) => request.input.size(),
+            Self::FlowResult { result: Ok(value), .. } => value.size(),
+            Self::FlowResult { result: Err(_), .. } => 512,
+            Self::VisitRequest { .. } | Self::VisitCopy { .. } => 1024,
+        }
+    }
+
+    fn must_arrive(&self) -> bool {
+        matches!(self, Self::FlowResult { .. } | Self::VisitRequest { .. } | Self::VisitCopy { .. })
+    }
+
+    fn is_droppable(&self) -> bool {
+        matches!(self, Self::FlowEvent { .. } | Self::DeviceEvent { .. })
+    }
+}

@@ -1,0 +1,51 @@
+//! What happens at a certain time.
+
+use super::watched_reading::WatchedCondition;
+use serde::{Deserialize, Serialize};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{EffectId, GrantId, InstanceId};
+use spalla_shared::time::Timestamp;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Timer {
+    pub due: Timestamp,
+    pub kind: TimerKind,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum TimerKind {
+    /// A `wait`, or the delay of a retry. Resumes the token if its generation has not changed.
+    Token {
+        instance: InstanceId,
+        token: u32,
+        generation: u32,
+    },
+    /// The timeout of a flow, a task, or an attempt of a `try`.
+    Timeout {
+        instance: InstanceId,
+        timeout: u32,
+    },
+    EffectDeadline {
+        effect: EffectId,
+    },
+    /// The next start by `schedule.cron`, `every` or `after`.
+    Schedule {
+        /// Boxed to keep the enum small: few timers are of this kind.
+        flow: Box<FlowKey>,
+    },
+    GrantExpiry {
+        grant: GrantId,
+    },
+    /// A state that a flow wants to last has lasted, unless it has ended.
+    ReadingLasted(Box<WatchedCondition>),
+    /// The end of the retention period of a visit.
+    VisitRemoval {
+        instance: InstanceId,
+    },
+    /// The end of a roll call that was not finished.
+    RollCallExpiry,
+    /// See [`Journey::due`](super::journey::Journey::due).
+    VisitDue {
+        visit: InstanceId,
+    },
+}

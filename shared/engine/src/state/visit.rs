@@ -1,0 +1,194 @@
+//! Visits: people who are expected, inside or gone.
+
+use super::credential::Credential;
+use super::effect::Owner;
+use super::journey::{Journey, KnownVisitor, Terms, VisitKind};
+use serde::{Deserialize, Serialize};
+use spalla_shared::id::{CredentialId, SiteId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum VisitState {
+    /// Not there yet.
+    Expected,
+    /// Has arrived, and waits to be let in.
+    Waiting,
+    Inside,
+    Gone,
+    Refused,
+    /// It was called off, or the flow ended before the visitor was let in.
+    Cancelled,
+    /// Has left, and can come back. Only with a journey.
+    Away,
+    /// Did not come. Only with a journey.
+    Missed,
+}
+
+impl VisitState {
+    pub const ALL: [Self; 8] =
+        [Self::Expected, Self::Waiting, Self::Inside, Self::Away, Self::Gone, Self::Refused, Self::Cancelled, Self::Missed];
+    /// Those that `visit.update` can set.
+    pub const OF_FLOWS: [Self; 6] = [Self::Expected, Self::Waiting, Self::Inside, Self::Gone, Self::Refused, Self::Cancelled];
+
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Expected => "expected",
+            Self::Waiting => "waiting",
+            Self::Inside => "inside",
+            Self::Gone => "gone",
+            Self::Refused => "refused",
+            Self::Cancelled => "cancelled",
+            Self::Away => "away",
+            Self::Missed => "missed",
+        }
+    }
+
+    pub fn parse(text: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|state| state.as_str() == text)
+    }
+
+    /// Whether the visit is over.
+    pub fn has_ended(self) -> bool {
+        matches!(self, Self::Gone | Self::Refused | Self::Cancelled | Self::Missed)
+    }
+
+    /// Whether the visitor is in the building.
+    pub fn is_present(self) -> bool {
+        matches!(self, Self::Waiting | Self::Inside)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Visit {
+    pub state: VisitState,
+    /// Why it has this state, for example the reason for a refusal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<Arc<str>>,
+    pub site: Option<SiteId>,
+    pub visitor: Visitor,
+    /// Id of a person.
+    pub host: Option<Arc<str>>,
+    pub room: Option<Arc<str>>,
+    pub from: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+    /// Id of the credential that opens the doors.
+    pub credential: Option<Arc<str>>,
+    pub created_at: Timestamp,
+    /// When the visitor was first there: waiting or inside.
+    pub arrived_at: Option<Timestamp>,
+    pub left_at: Option<Timestamp>,
+    pub changed_at: Timestamp,
+    /// When it is removed, unless it changes or its instance still needs it.
+    pub remove_at: Timestamp,
+    /// `None`: a flow keeps this visit by itself, with `visit.update`, and the id of its instance is that of the visit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journey: Option<Box<Journey>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Visitor {
+    pub name: Arc<str>,
+    pub company: Option<Arc<str>>,
+    pub email: Option<Arc<str>>,
+    pub phone: Option<Arc<str>>,
+    pub plate: Option<Arc<str>>,
+}
+
+/// What is known about a visit when it is entered.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Booking {
+    pub site: Option<SiteId>,
+    /// See [`Journey::flow`].
+    pub flow: Arc<str>,
+    pub kind: VisitKind,
+    pub reference: Option<Arc<str>>,
+    pub visitor: Visitor,
+    pub known: Option<KnownVisitor>,
+    pub host: Option<Arc<str>>,
+    pub code: Option<Arc<str>>,
+    pub note: Option<Arc<str>>,
+    pub terms: Terms,
+}
+
+impl Visit {
+    pub fn new(now: Timestamp) -> Self {
+        Self {
+            state: VisitState::Expected,
+            reason: None,
+            site: None,
+            visitor: Visitor::default(),
+            host: None,
+            room: None,
+            from: None,
+            until: None,
+            credential: None,
+            created_at: now,
+            arrived_at: None,
+            left_at: None,
+            changed_at: now,
+            remove_at: now,
+            journey: None,
+        }
+    }
+
+    /// Whether the two have a time in common, between their first start and their last end.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.from < other.until && other.from < self.until
+    }
+
+    /// The credential of a visit with a journey, as its building has it. With this, a gateway without that group can show the pass.
+    pub fn pass_credential(&self) -> Option<Credential> {
+        let journey = self.journey.as_deref()?;
+        Some(Credential {
+            id: CredentialId::new(self.credential.as_ref()?),
+            owner: Owner::Detached,
+            holder: journey.visitor_id.clone(),
+            kind: "qr".into(),
+            valid_from: self.pass_start(journey.pass.as_ref()?.early_ms)?,
+            valid_until: self.until?,
+            claims: Value::Null,
+            revoked_at: self.state.has_ended().then_some(self.changed_at),
+        })
+    }
+
+    /// When the pass opens for the first time.
+    pub fn pass_start(&self, early_ms: u64) -> Option<Timestamp> {
+        let booked = Timestamp(self.from?.millis().saturating_sub_unsigned(early_ms));
+        Some(self.journey.as_ref().and_then(|journey| journey.early_period).map_or(booked, |(start, _)| start.min(booked)))
+    }
+
+    pub fn terms_with(&self, journey: &Journey) -> Terms {
+        Terms {
+            from: self.from.unwrap_or(self.created_at),
+            until: self.until.unwrap_or(self.created_at),
+            is_daily: journey.is_daily,
+            room: self.room.clone(),
+            car: journey.car,
+            plate: self.visitor.plate.clone(),
+        }
+    }
+
+    pub(crate) fn set_terms(&mut self, journey: &mut Journey, terms: &Terms) {
+        (self.from, self.until, self.room, self.visitor.plate) =
+            (Some(terms.from), Some(terms.until), terms.room.clone(), terms.plate.clone());
+        (journey.is_daily, journey.car) = (terms.is_daily, terms.car);
+    }
+
+    pub(crate) fn come_in(&mut self, journey: &mut Journey, at: Timestamp) {
+        self.state = if journey.is_admitted { VisitState::Inside } else { VisitState::Waiting };
+        self.arrived_at.get_or_insert(at);
+        (self.left_at, journey.moved_at) = (None, Some(at));
+    }
+
+    pub(crate) fn go_out(&mut self, journey: &mut Journey, at: Timestamp) {
+        (self.state, self.left_at, journey.moved_at) = (VisitState::Away, Some(at), Some(at));
+    }
+
+    /// Inside for longer than booked.
+    pub fn is_overstayed(&self, now: Timestamp) -> bool {
+        self.state == VisitState::Inside && self.until.is_some_and(|until| until < now)
+    }
+}
