@@ -2,6 +2,7 @@
 //! the new state.
 
 use crate::supported_semantics;
+use spalla_api::ApiError;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::declare::deploy::STALE;
 use spalla_engine::declare::validation;
@@ -22,6 +23,15 @@ pub enum DeployError {
     Rejected(#[from] Rejection),
     #[error(transparent)]
     Propose(#[from] ProposeError),
+}
+
+impl From<DeployError> for ApiError {
+    fn from(error: DeployError) -> Self {
+        match error {
+            DeployError::Rejected(rejection) => rejection.into(),
+            DeployError::Propose(error) => error.into(),
+        }
+    }
 }
 
 pub struct Deployed {

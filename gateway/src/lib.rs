@@ -60,4 +60,3 @@ pub mod run;
 pub use spalla_history as history;
 use spalla_history::disk;
 pub use spalla_ui as ui;
-pub use spalla_ui::diagram;

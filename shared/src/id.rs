@@ -40,6 +40,12 @@ macro_rules! text_id {
                 Self::new(text)
             }
         }
+        impl utoipa::PartialSchema for $name {
+            fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+                String::schema()
+            }
+        }
+        impl utoipa::ToSchema for $name {}
         impl AsRef<str> for $name {
             fn as_ref(&self) -> &str {
                 &self.0
@@ -82,7 +88,7 @@ text_id!(
 );
 
 /// A gateway. Allocated once and never reused, not even after the gateway's disk was wiped.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(transparent)]
 pub struct NodeId(pub u64);
 

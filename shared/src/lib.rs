@@ -6,11 +6,15 @@
 pub mod cloud_messages;
 pub mod connector;
 pub mod device;
+pub mod diagram;
+pub mod diff;
 pub mod envelope;
 pub mod erasure;
+pub mod error_code;
 pub mod event;
 pub mod expression;
 pub mod flow;
+pub mod freshness;
 pub mod id;
 pub mod json_pointer;
 pub mod outside_text;

@@ -6,6 +6,8 @@ use async_trait::async_trait;
 use parking_lot::RwLock;
 use spalla_broker::clock::wall_now;
 use spalla_engine::{Command, Reply, State};
+use spalla_shared::error_code::{Coded, ErrorCode};
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
@@ -96,26 +98,17 @@ pub struct Leadership {
     pub term: u64,
 }
 
-/// How current the local state is.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Freshness {
-    pub applied: u64,
-    pub leader: Option<NodeId>,
-    /// No contact with a leader for longer than an election takes, or the group is halted here.
-    pub stale: bool,
-    /// Milliseconds since the last contact with the leader (0 on the leader itself while it has a quorum).
-    pub leader_seen_ms: Option<u64>,
-}
-
-impl Freshness {
-    /// The current leader, if this gateway is in contact with it. After contact is lost, another gateway may have been elected.
-    pub fn current_leader(&self) -> Option<NodeId> {
-        self.leader.filter(|_| !self.stale)
-    }
-
-    /// The last known leader, if this gateway has lost contact with it.
-    pub fn last_known_leader(&self) -> Option<NodeId> {
-        self.leader.filter(|_| self.stale)
+impl Coded for ProposeError {
+    fn error_code(&self) -> ErrorCode {
+        match self {
+            Self::NoQuorum(_) => ErrorCode::NoQuorum,
+            Self::Unknown => ErrorCode::UnknownOutcome,
+            Self::Busy(_) => ErrorCode::Busy,
+            Self::TooLarge { .. } => ErrorCode::TooLarge,
+            Self::Stopping => ErrorCode::Stopping,
+            Self::Halted(_) => ErrorCode::Halted,
+            Self::Unsupported(_) => ErrorCode::Unsupported,
+        }
     }
 }
 

@@ -47,7 +47,7 @@ mod wire;
 
 pub use applier::{Engine, NullSink, RecordSink};
 pub use error::{GroupError, StartError};
-pub use group::{Freshness, Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
+pub use group::{Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 pub use group_snapshot::GroupSnapshot;
 pub use halt::{ApplyProgress, Halt};
 pub use mesh::{Mesh, MeshConfig};

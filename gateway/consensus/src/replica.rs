@@ -2,7 +2,7 @@
 //! state, the leader and the members.
 
 use crate::applier::StateView;
-use crate::group::{Freshness, Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
+use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::halt::Halt;
 use crate::peers::Peers;
 use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
@@ -22,6 +22,7 @@ use spalla_broker::rpc::RpcError;
 use spalla_engine::mesh::semantics;
 use spalla_engine::{Command, State};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::semantics::BASELINE;
 use spalla_shared::time::Timestamp;

@@ -1,11 +1,12 @@
 //! Areas: their doors and, with anti-passback, the people inside and the reset ("forgive") of their position.
 
-use super::{ApiError, App, PAGE_LEN_MAX, propose, with_freshness};
+use super::{App, PAGE_LEN_MAX, propose, with_freshness};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::people::permission::Place;
 use spalla_engine::{Accepted, AntiPassbackCommand, Command, State as EngineState};
 use spalla_shared::id::{DeviceId, SiteId};

@@ -2,11 +2,10 @@
 
 use super::group_selection::GroupQuery;
 use super::pagination::Page;
-use super::{ApiError, App, audit_file, propose, with_freshness_of};
+use super::{App, audit_file, propose, with_freshness_of};
 use crate::auth::{Principal, is_checkpoint_signed};
 use crate::history::{AuditFilter, AuditRow, HistoryError, Verification, is_archived};
 use crate::table_export::Format;
-use crate::ui::{TERMS_MAX, TEXTS_MAX};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Query, State};
@@ -14,6 +13,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, TERMS_MAX, TEXTS_MAX};
 use spalla_engine::people::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::GroupId;

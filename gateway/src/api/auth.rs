@@ -1,13 +1,14 @@
 //! Authenticates each request, and checks that its sender may do what the route does ([`super::routes`]).
 
+use super::App;
 use super::routes::{self, Access};
-use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::extract::{FromRequestParts, MatchedPath, Request, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::Response;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::people::permission::Place;
 use spalla_shared::verb::Verb;
@@ -59,14 +60,14 @@ impl Principal {
     pub fn require_in(&self, app: &App, state: &spalla_engine::State, verb: Verb, place: &Place) -> Result<(), ApiError> {
         self.decide(state, verb, place).map(drop).map_err(|reason| {
             app.denials.record(self.actor.clone(), ClientAuditAction::RequestDenied, &format!("{verb} {place}"));
-            ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason)
+            ApiError::new(ErrorCode::Forbidden, reason)
         })
     }
 
     /// For something that only people do, such as votes.
     pub fn require_person(&self) -> Result<&Arc<str>, ApiError> {
         let message = || format!("{} is not a person; log in with `spalla login`", self.actor);
-        self.person().ok_or_else(|| ApiError::new(StatusCode::FORBIDDEN, "forbidden", message()))
+        self.person().ok_or_else(|| ApiError::new(ErrorCode::Forbidden, message()))
     }
 }
 
@@ -84,5 +85,5 @@ pub fn bearer_token(headers: &HeaderMap) -> Option<&str> {
 }
 
 pub fn unauthorized(message: &str) -> ApiError {
-    ApiError::new(StatusCode::UNAUTHORIZED, "unauthorized", message)
+    ApiError::new(ErrorCode::Unauthorized, message)
 }

@@ -1,11 +1,12 @@
 //! Download of a mesh backup, created from the data of this gateway.
 
-use super::{ApiError, App};
+use super::App;
 use crate::backup::{self, BackupError};
 use axum::body::{Body, Bytes};
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use spalla_api::{ApiError, ErrorCode};
 use tokio::io::AsyncReadExt;
 
 const CHUNK_LEN: usize = 64 * 1024;
@@ -16,19 +17,16 @@ const CHUNK_LEN: usize = 64 * 1024;
 pub async fn download(State(app): State<App>) -> Result<Response, ApiError> {
     // A backup needs as much disk space as the data itself.
     let Ok(permit) = app.backups.clone().try_acquire_owned() else {
-        return Err(ApiError::new(
-            StatusCode::TOO_MANY_REQUESTS,
-            "busy",
-            "another backup is in progress on this gateway; retry when it is complete",
-        ));
+        return Err(ApiError::new(ErrorCode::Busy, "another backup is in progress on this gateway; retry when it is complete"));
     };
-    let mesh =
-        app.members.mesh.upgrade().ok_or_else(|| {
-            ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "stopping", "this gateway is shutting down; use another gateway")
-        })?;
+    let mesh = app
+        .members
+        .mesh
+        .upgrade()
+        .ok_or_else(|| ApiError::new(ErrorCode::Stopping, "this gateway is shutting down; use another gateway"))?;
     let created = backup::create(&app.config, &mesh, &app.history_file).await;
     let (folder, path) = created.map_err(|error| match error {
-        BackupError::NoSpace { .. } => ApiError::new(StatusCode::INSUFFICIENT_STORAGE, "no-space", error.to_string()),
+        BackupError::NoSpace { .. } => ApiError::new(ErrorCode::NoSpace, error.to_string()),
         other => ApiError::internal(other.to_string()),
     })?;
     drop(mesh);

@@ -1,13 +1,14 @@
 //! Still pictures of cameras. A gateway of the camera's site reads the picture, because others often cannot reach the camera.
 
-use super::{ApiError, App};
+use super::App;
 use crate::effects::{HttpClient, Still};
 use crate::secrets::SecretFolder;
 use axum::extract::{Path, State};
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::IntoResponse;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::resource::Device;
 use std::sync::Arc;
@@ -48,7 +49,7 @@ pub async fn still(State(app): State<App>, Path((site, name)): Path<(String, Str
     let id = DeviceId::new(format!("{site}/{name}"));
     let camera = app.group.state().read().devices.get(&id).map(|known| known.device.clone());
     let camera = camera.ok_or_else(|| ApiError::not_found(format!("there is no device `{id}`")))?;
-    let failed = |reason: String| ApiError::new(StatusCode::BAD_GATEWAY, "no-picture", format!("{id}: {reason}"));
+    let failed = |reason: String| ApiError::new(ErrorCode::NoPicture, format!("{id}: {reason}"));
     let still = if app.config.site == id.site() { app.devices.cameras.still(&camera).await } else { from_site(&app, &id).await };
     let still = still.map_err(failed)?;
     let bytes = BASE64.decode(&still.picture).map_err(|error| failed(error.to_string()))?;

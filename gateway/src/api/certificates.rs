@@ -1,13 +1,13 @@
 //! Certificates of the gateways, and the secrets of this one.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::{Principal, RotationError};
 use crate::members::CertificateAction;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::NodeId;
 
 /// The public certificates of all gateways, and the authorities that each of them trusts.
@@ -46,7 +46,7 @@ pub async fn rotate_secrets(
         RotationError::File(message) => ApiError::internal(message),
         RotationError::Rejected(rejection) => rejection.into(),
         RotationError::Propose(error) => error.into(),
-        RotationError::Busy => ApiError::new(StatusCode::CONFLICT, "busy", error.to_string()),
+        RotationError::Busy => ApiError::new(ErrorCode::Busy, error.to_string()),
     })?;
     Ok(with_freshness(&app, json!(rotation)))
 }

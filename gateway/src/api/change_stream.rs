@@ -1,14 +1,15 @@
 //! The change stream: one per page of the web interface. It reports what changed, so that the page reads again only what it shows.
 
+use super::App;
 use super::live_feed::{DeviceChange, FeedEvent, LogPositions, Subscription};
-use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::extract::{Query, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::HeaderMap;
 use axum::response::sse::{Event, Sse};
 use futures::Stream;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::people::permission::Sites;
 use spalla_engine::state::changes::Topic;
 use spalla_shared::id::{GroupId, SiteId};
@@ -67,7 +68,7 @@ pub async fn stream(
     let last = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
     let feed = app.live_feed.subscribe(&app).ok_or_else(|| {
         let message = "too many pages are open at this gateway; close some of them or use another gateway";
-        ApiError::new(StatusCode::TOO_MANY_REQUESTS, "limit", message)
+        ApiError::new(ErrorCode::Limit, message)
     })?;
     let mut beat = tokio::time::interval(BEAT_INTERVAL);
     beat.set_missed_tick_behavior(MissedTickBehavior::Skip);

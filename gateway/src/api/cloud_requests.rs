@@ -9,7 +9,7 @@
 //! cmd {POST /…, nonce}    -> the response of the API
 //! ```
 
-use super::{ApiError, App};
+use super::App;
 use crate::rollout_signature;
 use crate::uplink::IncomingRequest;
 use axum::Router;
@@ -19,6 +19,7 @@ use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use parking_lot::Mutex;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_shared::cloud_messages::{CloudRequest, CloudResponse};
 use spalla_shared::time::Timestamp;
@@ -76,13 +77,13 @@ enum Prepared {
 }
 
 fn prepare(app: &App, nonces: &Nonces, request: CloudRequest) -> Result<Prepared, ApiError> {
-    let principal = app.authenticator.cloud_operator(&request.by).map_err(|why| ApiError::new(StatusCode::FORBIDDEN, "forbidden", why))?;
+    let principal = app.authenticator.cloud_operator(&request.by).map_err(|why| ApiError::new(ErrorCode::Forbidden, why))?;
     let method: Method = request.method.parse().map_err(|_| ApiError::invalid(format!("invalid method `{}`", request.method)))?;
     if !method.is_safe() {
         let Some(nonce) = &request.nonce else { return Ok(Prepared::Nonce(nonces.issue(Moment::now()))) };
         if !nonces.take(nonce, Moment::now()) {
             let message = "the request arrived too late, or for the second time; nothing was done";
-            return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+            return Err(ApiError::new(ErrorCode::Conflict, message));
         }
         let keys = app.config.cloud.as_ref().map_or(&[][..], |cloud| &cloud.publisher_keys);
         // Operators start flows and answer tasks; everything else is configuration. A comparison changes nothing, and its signature may have expired.
@@ -91,7 +92,7 @@ fn prepare(app: &App, nonces: &Nonces, request: CloudRequest) -> Result<Prepared
         if !keys.is_empty() && !is_operation {
             let signature = request.signature.as_deref().filter(|_| request.path.starts_with("/apply?"));
             let verified = rollout_signature::verify(keys, signature, &app.config.organisation, &request.body, wall_now());
-            verified.map_err(|why| ApiError::new(StatusCode::FORBIDDEN, "forbidden", why))?;
+            verified.map_err(|why| ApiError::new(ErrorCode::Forbidden, why))?;
         }
         tracing::info!(by = %principal.actor, %method, path = request.path, "request of the control plane");
     }
@@ -118,11 +119,7 @@ async fn read(response: Response) -> Result<CloudResponse, ApiError> {
 }
 
 fn too_slow() -> ApiError {
-    ApiError::new(
-        StatusCode::GATEWAY_TIMEOUT,
-        "unknown-outcome",
-        format!("the gateway had no answer after {} s", ANSWER_TIME_MAX.as_secs()),
-    )
+    ApiError::new(ErrorCode::UnknownOutcome, format!("the gateway had no answer after {} s", ANSWER_TIME_MAX.as_secs()))
 }
 
 /// Two clocks, because one stands still while a machine is suspended.

@@ -1,7 +1,7 @@
 //! Commissioning of a device: what an installer checks before people use it, and the result of the test on site.
 
 use super::devices::{find_device, parse_device_id, telemetry_of};
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
 use crate::device_telemetry::Quality;
@@ -9,6 +9,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::access::interlock::CONTACT_PROPERTY;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::{Device, Egress, Resource};

@@ -1,12 +1,13 @@
 //! Connections to other systems: their state, a test of each gateway, and their feeds.
 
-use super::{ApiError, App, propose, with_freshness};
+use super::{App, propose, with_freshness};
 use crate::auth::Principal;
 use crate::effects::Activity;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::state::feed::feed_key;
 use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector};

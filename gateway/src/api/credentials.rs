@@ -1,13 +1,13 @@
 //! The tokens of credentials: to show them, and to check one that somebody presents. The log contains none of them: they are signed on request.
 
-use super::{ApiError, App, propose_to};
+use super::{App, propose_to};
 use crate::auth::Principal;
 use crate::auth::credential_token::Verified;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::people::permission::Place;
 use spalla_engine::state::credential::Credential;
@@ -52,7 +52,7 @@ pub(super) async fn read(app: &App, principal: &Principal, id: &CredentialId) ->
     let credential = credential.ok_or_else(|| ApiError::not_found(format!("there is no credential `{id}`")))?;
     if credential.revoked_at.is_some() {
         let message = format!("credential `{id}` was revoked, so its token opens nothing");
-        return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+        return Err(ApiError::new(ErrorCode::Conflict, message));
     }
     let token = app.authenticator.credential_token(&credential, &app.config.mesh).map_err(|error| ApiError::internal(error.to_string()))?;
     // One record for each: an aggregate would not name the credentials.

@@ -7,13 +7,14 @@
 //! POST /apply   If-Match: "5f1c…"        -> 200, or 412 if the device has another version by now
 //! ```
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, HeaderName, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::IntoResponse;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::people::permission::Place;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::outside_text::{Texts, mark};
@@ -81,7 +82,7 @@ impl Precondition {
                 _ => continue,
             };
             let message = format!("{kind} {name} {failure}; nothing was applied. Read it again, repeat the change and send its new `ETag`");
-            return Err(ApiError::new(StatusCode::PRECONDITION_FAILED, "precondition-failed", message));
+            return Err(ApiError::new(ErrorCode::PreconditionFailed, message));
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Deletes declared resources.
 
+use super::App;
 use super::declarations::Precondition;
-use super::{ApiError, App};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use axum::Json;
@@ -9,6 +9,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::command::FlowAction;
 use spalla_engine::declare::deletion::{in_use, running_users};
 use spalla_engine::people::permission::Place;

@@ -1,13 +1,14 @@
 //! The list of devices, with their connections and, on request, their states at all gateways.
 
+use super::App;
 use super::device_states::{States, states_of};
 use super::group_selection::GroupQuery;
 use super::pagination::{self, Page};
-use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
 use spalla_engine::access::control::opening_command;
 use spalla_engine::state::DeviceState;

@@ -1,15 +1,15 @@
 //! Device proposals: devices that a bridge has discovered and that are not declared yet. An operator admits them.
 
 use super::devices::{missing_egress, parse_device_id};
-use super::{ApiError, App, passwords, with_freshness};
+use super::{App, passwords, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
 use crate::ingress::device_admission::{AdmissionError, AdmissionOptions, resources_to_deploy};
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::device::FailMode;
 use spalla_shared::resource::Resource;
 
@@ -92,7 +92,7 @@ pub async fn admit(
     };
     let resources = |state: &spalla_engine::State| {
         let derived = resources_to_deploy(state, &proposed, overrides.clone()).map_err(|error| match error {
-            AdmissionError::Conflict(message) => ApiError::new(StatusCode::CONFLICT, "conflict", message),
+            AdmissionError::Conflict(message) => ApiError::new(ErrorCode::Conflict, message),
             AdmissionError::Invalid(message) => ApiError::invalid(message),
         })?;
         // A profile that is generated for the device needs nothing else.

@@ -1,14 +1,14 @@
 //! Live device messages of all gateways, raw and decoded, as a stream of server-sent events.
 
-use super::{ApiError, App};
+use super::App;
 use crate::ingress::WatchPage;
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use futures::Stream;
 use futures::future::join_all;
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::NodeId;
 use std::convert::Infallible;
 use std::time::Duration;
@@ -38,8 +38,7 @@ pub async fn watch(
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
     let Some(watcher) = app.devices.watch.subscribe() else {
         return Err(ApiError::new(
-            StatusCode::TOO_MANY_REQUESTS,
-            "limit",
+            ErrorCode::Limit,
             "too many clients are watching devices on this gateway; close one of them or use another gateway",
         ));
     };

@@ -1,14 +1,14 @@
 //! Devices: show one, add one with a generated password, and rotate or revoke a password. Never returns an existing password.
 
-use super::{ApiError, App, passwords, with_freshness};
+use super::{App, passwords, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
 use crate::device_telemetry::DeviceView;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_engine::people::permission::Place;
 use spalla_shared::device::convention::{Codec, CompiledConvention};
@@ -77,7 +77,7 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
         let existing = state.devices.get(&id).map(|entry| entry.device.clone());
         if bridge_of(existing.as_ref()) != bridge {
             let message = format!("another request has just changed how device `{id}` is connected; try again");
-            return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+            return Err(ApiError::new(ErrorCode::Conflict, message));
         }
         let mut device = match (existing, &new.profile) {
             (Some(device), _) => device,

@@ -2,14 +2,15 @@
 
 use super::instance_trace::entry_json;
 use super::instances::{finished_row, running_row, sees_data};
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
-use crate::diagram::{self, Progress};
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
+use spalla_api::ApiError;
+use spalla_shared::diagram::{self, Progress};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::InstanceId;
 use std::sync::Arc;

@@ -1,10 +1,11 @@
 //! Floor plans of a site: the places of its doors, and the pictures.
 
-use super::{ApiError, App, pictures, with_freshness};
+use super::{App, pictures, with_freshness};
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::IntoResponse;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_shared::resource::{Floor, Picture};
 
 fn floors(app: &App, site: &str) -> Vec<Floor> {

@@ -1,13 +1,13 @@
 //! The settings of a flow in a building, with everything that a form needs, and changes of single values.
 
+use super::App;
 use super::library::ChangeResponse;
-use super::{ApiError, App};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use axum::Json;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::declare::validation::settings::{SettingError, SettingsCheck};
 use spalla_engine::people::permission::Place;
 use spalla_library::{self as library, Kind};
@@ -195,7 +195,7 @@ pub async fn change(
     };
     let is_unchanged = |state: &spalla_engine::State| match state.settings.get(&*title) == before.as_ref() {
         true => Ok(()),
-        false => Err(ApiError::new(StatusCode::CONFLICT, "conflict", format!("another request has just changed {title}; try again"))),
+        false => Err(ApiError::new(ErrorCode::Conflict, format!("another request has just changed {title}; try again"))),
     };
     let reason = Reason { text: change.reason.into(), is_emergency: false };
     Ok(Json(change_control::declare(&app.group, resources, &principal.actor, &reason, is_unchanged).await?.into()))

@@ -1,11 +1,11 @@
 //! Plays scenarios of a flow that is not deployed yet, in virtual time, with the devices and people of this mesh.
 
-use super::{ApiError, App};
+use super::App;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::flow_test::fault_injection::{Workload, inject_faults};
 use spalla_engine::flow_test::{World, scenario, setup};
 use spalla_shared::id::GroupId;
@@ -50,13 +50,9 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
     if scenarios.len() > SCENARIOS_MAX {
         return Err(ApiError::invalid(format!("{} scenarios; at most {SCENARIOS_MAX} can be played at once", scenarios.len())));
     }
-    let permit = RUNNING.try_acquire().map_err(|_| {
-        ApiError::new(
-            StatusCode::TOO_MANY_REQUESTS,
-            "busy",
-            "this gateway is playing the scenarios of another request; try again in a moment",
-        )
-    })?;
+    let permit = RUNNING
+        .try_acquire()
+        .map_err(|_| ApiError::new(ErrorCode::Busy, "this gateway is playing the scenarios of another request; try again in a moment"))?;
     let settings = app.group.state().read().settings.clone();
     let mut resources = with_drafts(declared(&app.group.state().read()), drafts);
     spalla_library::add_missing(&spalla_engine::State::new(GroupId::mesh()), &mut resources)?;

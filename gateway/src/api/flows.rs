@@ -1,16 +1,17 @@
 //! Flow definitions: list, validate, enable, disable, remove.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
-use crate::{change_control, diagram};
+use crate::change_control;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::command::FlowAction;
-use spalla_shared::flow;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;
+use spalla_shared::{diagram, flow};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Deserialize)]

@@ -1,9 +1,10 @@
 //! Selects the Raft group that a request addresses: `group=mesh`, `group=site:hq` or, for short, `site=hq`. Without these, requests
 //! that name an object go to the group that has it.
 
-use super::{ApiError, App};
+use super::App;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::command::FlowSelector;

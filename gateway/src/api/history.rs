@@ -1,7 +1,7 @@
 //! The history of this gateway: how much there is, what has expired, and which part of the audit trail is in safe keeping.
 
 use super::audit::record_access;
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use crate::disk::disk_space;
 use crate::history::{AuditFilter, HistoryError, Kind, Order, export_text};
@@ -9,6 +9,7 @@ use axum::Json;
 use axum::extract::State;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::people::permission::Place;
 use spalla_shared::id::GroupId;
@@ -88,7 +89,7 @@ pub async fn archived(State(app): State<App>, principal: Principal, Json(archive
     if found.is_none_or(|record| record.seq != seq || record.hash != hash) {
         let message =
             format!("audit record {seq} of group `{group}` has another hash at this gateway, or does not exist; export the trail again");
-        return Err(ApiError::new(axum::http::StatusCode::CONFLICT, "conflict", message));
+        return Err(ApiError::new(ErrorCode::Conflict, message));
     }
     record_access(&app, &principal, ClientAuditAction::AuditArchived, export_text(&group, seq, &hash)).await?;
     Ok(with_freshness(&app, json!({ "group": group, "archived_to": seq })))

@@ -1,12 +1,13 @@
 //! Starts a flow instance: finds the flow and the group in which it runs, and checks the permission.
 
 use super::group_selection::{GroupQuery, scope_of};
-use super::{ApiError, App, flows, propose_to};
+use super::{App, flows, propose_to};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::FlowSelector;
 use spalla_engine::people::permission::Place;

@@ -1,6 +1,6 @@
 //! The trace of an instance: in pages, or as a stream until the instance ends.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::history::TaskRow;
 use axum::Json;
 use axum::extract::{Path, Query, State};
@@ -8,6 +8,7 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use futures::Stream;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::InstanceId;
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -65,7 +66,7 @@ pub async fn stream(
     let after = query.after.as_deref().map(parse_seq).transpose()?;
     let permit = STREAMS.try_acquire().map_err(|_| {
         let message = format!("this gateway already serves {STREAMS_MAX} trace streams; use another gateway or retry later");
-        ApiError::new(axum::http::StatusCode::TOO_MANY_REQUESTS, "limit", message)
+        ApiError::new(ErrorCode::Limit, message)
     })?;
     let written = app.history.written();
     let follower = Follower { app, id, after, written, pending: VecDeque::new(), ended: false, _permit: permit };

@@ -1,15 +1,16 @@
 //! The library of this program: what it has, what the mesh has of it, and the deploy of an item or of its newer version.
 
+use super::App;
 use super::declarations::to_document;
-use super::{ApiError, App};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use crate::deploy::Deployed;
-use crate::ui;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_library::{self as library, Item, Kind};
+use spalla_shared::diff;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::Resource;
 use utoipa::ToSchema;
@@ -129,8 +130,8 @@ pub async fn show(State(app): State<App>, Path(name): Path<String>) -> Result<Js
         let state = app.group.state().read();
         (describe(&state, item), item.deployed(&state))
     };
-    let lines = deployed.map(|deployed| ui::diff::lines(&to_document(&deployed), &to_document(resource))).unwrap_or_default();
-    let differences = lines.into_iter().map(|ui::diff::Line { sign, text }| DifferenceLine { sign, text }).collect();
+    let lines = deployed.map(|deployed| diff::lines(&to_document(&deployed), &to_document(resource))).unwrap_or_default();
+    let differences = lines.into_iter().map(|diff::Line { sign, text }| DifferenceLine { sign, text }).collect();
     Ok(Json(LibraryDetailsResponse { data: LibraryDetails { item: described, text: item.text(), differences } }))
 }
 

@@ -1,13 +1,13 @@
 //! One-time links with which a person logs in and chooses a password: returned to the caller, or sent to the person by mail.
 
 use super::mail::{self, Delivery};
-use super::{ApiError, App, Changed, propose};
+use super::{App, Changed, propose};
 use crate::auth::{Principal, hash_secret, new_secret};
 use crate::effects::{Letter, recipients};
-use crate::ui;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission;
@@ -65,7 +65,7 @@ pub async fn login_mail(
     };
     let to =
         to.ok_or_else(|| ApiError::invalid(format!("{person} has no e-mail address; add one, or create a link and pass it on yourself")))?;
-    let (subject, text) = ui::login_letter(language, &organisation, &person, VALID_DAYS)
+    let (subject, text) = (app.write_login_mail)(language, &organisation, &person, VALID_DAYS)
         .ok_or_else(|| ApiError::invalid(format!("there are no texts in the language `{language}`; use `en` or `de`")))?;
     let link = create(&app, principal, &person).await?;
     let letter = Letter { subject, text: format!("{text}\n\n{}\n", link.url), ..Letter::default() };

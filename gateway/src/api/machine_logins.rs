@@ -1,12 +1,13 @@
 //! Logins of machines without a browser: the machine asks, a person answers in the web interface, the machine takes its session.
 
+use super::App;
 use super::sessions::started;
-use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use std::net::SocketAddr;
 
 /// How often the machine asks for its session.

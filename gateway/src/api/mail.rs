@@ -1,6 +1,6 @@
 //! The mail server of the mesh, and a test message. The password can be set, but never read.
 
-use super::{ApiError, App, Changed, Read, organisation};
+use super::{App, Changed, Read, organisation};
 use crate::auth::Principal;
 use crate::deploy::{self, DeployError};
 use crate::effects::{Letter, Mailer, check_sender};
@@ -9,8 +9,8 @@ use crate::mesh_secrets::VALUE_LEN_MAX;
 use crate::secrets::SecretFolder;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::Command;
 use spalla_engine::command::SecretCommand;
 use spalla_engine::declare::validation;
@@ -156,11 +156,7 @@ pub async fn test(
 /// The mailer of this gateway. Refused with 409 if there is none.
 pub(super) fn mailer(app: &App) -> Result<Mailer, ApiError> {
     Mailer::of(&app.members.mail, &SecretFolder::new(app.config.secrets.folder.clone())).ok_or_else(|| {
-        ApiError::new(
-            StatusCode::CONFLICT,
-            "no-mail-server",
-            "this gateway has no mail server; set one under Settings, or with `spalla mail set`",
-        )
+        ApiError::new(ErrorCode::NoMailServer, "this gateway has no mail server; set one under Settings, or with `spalla mail set`")
     })
 }
 
@@ -195,8 +191,7 @@ fn with_password(
         }
         (_, deploy) if is_stored => Ok(deploy),
         _ => Err(ApiError::new(
-            StatusCode::BAD_REQUEST,
-            "password-required",
+            ErrorCode::PasswordRequired,
             "nothing was changed: enter the password; a stored one is used only with the host, port, encryption and user that it was entered for",
         )),
     }

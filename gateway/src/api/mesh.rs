@@ -2,7 +2,7 @@
 
 use super::auth::{bearer_token, unauthorized};
 use super::group_selection::GroupQuery;
-use super::{ApiError, App, with_freshness, with_freshness_of};
+use super::{App, with_freshness, with_freshness_of};
 use crate::auth::Principal;
 use crate::members::{JoinRequest, RemoveRequest, SkipEntryRequest, as_of};
 use axum::Json;
@@ -11,6 +11,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::collections::BTreeMap;

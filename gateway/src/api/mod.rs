@@ -77,7 +77,6 @@ mod work_items;
 
 pub use cameras::Cameras;
 pub use cloud_requests::answer_cloud;
-pub use error::ApiError;
 pub use server::{Server, StartError, serve_routes};
 
 use crate::auth::Authenticator;
@@ -88,13 +87,14 @@ use crate::history::{History, Reader};
 use crate::ingress::{ClientAuditBuffer, MessageWatch, Proposals, Webhooks};
 use crate::members::Members;
 use crate::tls_reload::TlsReloader;
-use crate::ui;
 use axum::extract::DefaultBodyLimit;
 use axum::routing::{delete, get, post, put};
 use axum::{Json, Router, middleware};
 use serde_json::{Value, json};
-use spalla_consensus::{Freshness, GroupRef, Receipt};
+use spalla_api::ApiError;
+use spalla_consensus::{GroupRef, Receipt};
 use spalla_engine::{Accepted, Command};
+use spalla_shared::freshness::Freshness;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -127,6 +127,7 @@ pub struct App {
     pub authenticator: Arc<Authenticator>,
     /// Denied requests, for the audit trail.
     pub denials: Arc<ClientAuditBuffer>,
+    pub write_login_mail: spalla_api::letters::LoginLetter,
     pub started: Instant,
 }
 
@@ -144,7 +145,10 @@ pub trait Gauges: Send + Sync + 'static {
     fn read(&self) -> Vec<crate::metric::Metric>;
 }
 
-pub fn router(app: App) -> Router {
+/// Makes the pages from the router of the API. `has_tls`: browsers reach this gateway over HTTPS.
+pub type Pages = fn(api: Router, has_tls: bool) -> Router;
+
+pub fn router(app: App, pages: Pages) -> Router {
     let authenticated = Router::new()
         .route("/status", get(status::status))
         .route("/whoami", get(sessions::whoami))
@@ -285,7 +289,7 @@ pub fn router(app: App) -> Router {
         .layer(middleware::from_fn(request_span::record))
         .with_state(app);
     // Pages call the API in this process.
-    let pages = ui::router(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
+    let pages = pages(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
     let routes = api.merge(pages).fallback(error::unknown_path);
     // As one service: a router keeps a copy of each layer for every route.
     limit_bodies(Router::new().fallback_service(routes))

@@ -5,7 +5,7 @@
 //! site group: marks, and the same while the mesh is unreachable --+--> one row for each person
 //! ```
 
-use super::{ApiError, App, propose_to};
+use super::{App, propose_to};
 use crate::auth::Principal;
 use crate::people_inside::Known;
 use crate::visits::person_name;
@@ -13,7 +13,8 @@ use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_consensus::{Freshness, GroupRef};
+use spalla_api::ApiError;
+use spalla_consensus::GroupRef;
 use spalla_engine::access::muster;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::people::permission::Place;
@@ -21,6 +22,7 @@ use spalla_engine::state::muster::{Mark, MarkState, RollCall};
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::{Accepted, Command};
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;

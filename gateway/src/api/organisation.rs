@@ -1,6 +1,6 @@
 //! The name and logo of the organisation, and how long visits are kept. Name and logo need no login: the login page and passes show them.
 
-use super::{ApiError, App, Changed, Read, pictures};
+use super::{App, Changed, Read, pictures};
 use crate::auth::Principal;
 use crate::deploy;
 use axum::Json;
@@ -8,6 +8,7 @@ use axum::body::Bytes;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_shared::resource::{Organisation, Picture, Resource};
 use utoipa::ToSchema;
 

@@ -1,8 +1,9 @@
 //! Pages of lists: `{data, total, next, freshness}`. To read the next page, a client passes `next` as `after`.
 
-use super::{ApiError, App, PAGE_LEN_MAX};
+use super::{App, PAGE_LEN_MAX};
 use serde::Serialize;
-use spalla_consensus::Freshness;
+use spalla_api::ApiError;
+use spalla_shared::freshness::Freshness;
 use spalla_shared::time::Timestamp;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;

@@ -1,13 +1,14 @@
 //! Passkeys: each person manages their own, and logs in with them. The requests and answers are those of `navigator.credentials`, as JSON.
 
+use super::App;
 use super::sessions::started;
-use super::{ApiError, App};
 use crate::auth::{Principal, PrincipalKind};
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, header};
 use axum::{Extension, Json};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use std::net::SocketAddr;
 
 /// The passkeys of the caller.

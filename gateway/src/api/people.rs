@@ -1,11 +1,12 @@
 //! The declared people.
 
+use super::App;
 use super::pagination::{self, Page};
-use super::{ApiError, App};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_engine::people::permission::Place;
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;

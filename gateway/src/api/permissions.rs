@@ -1,7 +1,8 @@
 //! What a person needs to declare a resource.
 
-use super::{ApiError, App};
+use super::App;
 use crate::auth::Principal;
+use spalla_api::ApiError;
 use spalla_engine::people::permission::{self, Place};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::{Resource, Role};

@@ -2,15 +2,15 @@
 //!
 //! People are found by their id, and by the names, addresses and card numbers that are declared for them or were given for their visits.
 
+use super::App;
 use super::audit::record_export;
-use super::{ApiError, App};
 use crate::auth::Principal;
 use crate::history::{AuditFilter, NamingRow};
 use axum::Json;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::declare::change_control::required_approvals;
@@ -202,5 +202,5 @@ fn running_instances(state: &spalla_engine::State, identity: &Erasure) -> Vec<(S
 }
 
 fn conflict(message: impl Into<String>) -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, "conflict", message)
+    ApiError::new(ErrorCode::Conflict, message)
 }

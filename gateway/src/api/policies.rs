@@ -1,11 +1,12 @@
 //! Policies: what they decided lately, and what a new one would have decided. `apply` declares them.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::people::permission::Place;
 use spalla_shared::resource::{self, Policy, Resource};

@@ -3,7 +3,7 @@
 use super::declarations::{Precondition, differing};
 use super::devices::missing_egress;
 use super::library::not_set_up;
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use crate::effects::check_sender;
@@ -14,6 +14,7 @@ use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
@@ -118,11 +119,11 @@ pub async fn apply(
     let reason = Reason { is_emergency: query.emergency.is_some(), text: query.emergency.unwrap_or(query.reason).into() };
     let deployed = change_control::declare(&app.group, resources.clone(), &by, &reason, |state| check(state, &own)).await;
     let deployed = deployed.map_err(|error| {
-        if error.code != "unknown-outcome" {
+        if error.code != ErrorCode::UnknownOutcome {
             return error;
         }
         let message = "the request timed out and may have been applied; run the same apply again, which is safe";
-        ApiError::new(error.status, &error.code, message)
+        ApiError::new(error.code, message)
     })?;
     let schedules: Vec<String> = {
         let state = app.group.state().read();

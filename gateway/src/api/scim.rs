@@ -11,7 +11,7 @@ mod patch;
 mod schemas;
 mod user;
 
-use super::{ApiError, App};
+use super::App;
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
 use axum::Router;
@@ -22,6 +22,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::people::permission::{self, Place};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Person, Resource, ResourceKey, ResourceKind, Role};
@@ -57,7 +58,7 @@ struct Refusal(StatusCode, &'static str, String);
 
 impl From<ApiError> for Refusal {
     fn from(error: ApiError) -> Self {
-        Self(error.status, "", error.message().to_owned())
+        Self(error.status, "", error.message)
     }
 }
 

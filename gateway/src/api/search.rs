@@ -1,12 +1,13 @@
 //! Finds devices and people in all buildings of the mesh, for operators who do not know the building.
 
 use super::muster::{MusterPerson, people_at};
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::state::DeviceState;
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;

@@ -1,13 +1,14 @@
 //! Service clients: MQTT clients that are not devices, such as dashboards, with their permissions and logins. Never returns an
 //! existing password.
 
-use super::{ApiError, App, passwords, with_freshness};
+use super::{App, passwords, with_freshness};
 use crate::auth::Principal;
 use crate::deploy::update;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Client, Resource};
 use std::sync::Arc;

@@ -1,12 +1,12 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
-use super::{ApiError, App, flows, propose};
+use super::{App, flows, propose};
 use crate::auth::{Login, LoginError, Principal, PrincipalKind, SingleSignOnError};
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use axum::{Extension, Json};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
@@ -231,20 +231,12 @@ impl From<LoginError> for ApiError {
     fn from(error: LoginError) -> Self {
         let message = error.to_string();
         match error {
-            LoginError::Wrong => Self::new(StatusCode::UNAUTHORIZED, "unauthorized", message),
-            LoginError::InvalidCode | LoginError::InvalidMachineCode | LoginError::Refused => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", message)
-            }
-            LoginError::Busy | LoginError::Delayed | LoginError::TooManyRequests => {
-                Self::new(StatusCode::TOO_MANY_REQUESTS, "busy", message)
-            }
+            LoginError::Wrong => Self::new(ErrorCode::Unauthorized, message),
+            LoginError::InvalidCode | LoginError::InvalidMachineCode | LoginError::Refused => Self::new(ErrorCode::Forbidden, message),
+            LoginError::Busy | LoginError::Delayed | LoginError::TooManyRequests => Self::new(ErrorCode::Busy, message),
             LoginError::InvalidPassword(_) | LoginError::IncompleteSetup => Self::invalid(message),
-            LoginError::SingleSignOn(SingleSignOnError::Unreachable(_)) => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, "provider-unreachable", message)
-            }
-            LoginError::SingleSignOn(_) | LoginError::Passkey(_) | LoginError::OldSession => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", message)
-            }
+            LoginError::SingleSignOn(SingleSignOnError::Unreachable(_)) => Self::new(ErrorCode::ProviderUnreachable, message),
+            LoginError::SingleSignOn(_) | LoginError::Passkey(_) | LoginError::OldSession => Self::new(ErrorCode::Forbidden, message),
             LoginError::Rejected(rejection) => rejection.into(),
             LoginError::Propose(error) => error.into(),
             LoginError::Internal(_) => Self::internal(message),

@@ -1,12 +1,13 @@
 //! Ways to log in, and login with an identity provider.
 
+use super::App;
 use super::sessions::started;
-use super::{ApiError, App};
 use crate::auth::StartedSignOn;
 use axum::extract::State;
 use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use spalla_api::ApiError;
 use std::net::SocketAddr;
 
 #[derive(Serialize, utoipa::ToSchema)]

@@ -1,11 +1,12 @@
 //! The buildings of the mesh: title, time zone and address.
 
-use super::{ApiError, App, Changed, Read};
+use super::{App, Changed, Read};
 use crate::auth::Principal;
 use crate::deploy;
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_shared::resource::{Resource, Site};
 use std::collections::BTreeSet;
 use utoipa::ToSchema;

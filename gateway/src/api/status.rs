@@ -1,11 +1,11 @@
 //! Status of this gateway: `/api/v1/status`, `/healthz`, `/readyz`, `/metrics`. Also reloads the TLS files of its listeners.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::metric::Metric;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::record::InstanceStatus;
 
 /// Status of this gateway: leader, sites, instances, devices, work items, uplink.
@@ -70,11 +70,7 @@ pub async fn healthz() -> &'static str {
 #[utoipa::path(get, path = "/readyz", responses((status = 200, description = "Ready", body = String), (status = 503, description = "No contact with a leader")))]
 pub async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
     if app.group.freshness().stale {
-        return Err(ApiError::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "no-quorum",
-            "no contact with a leader; reads may be stale and writes fail",
-        ));
+        return Err(ApiError::new(ErrorCode::NoQuorum, "no contact with a leader; reads may be stale and writes fail"));
     }
     Ok("ready\n")
 }
@@ -119,6 +115,6 @@ pub async fn reload_listeners(State(app): State<App>) -> Result<Json<Value>, Api
     let reloaded = tokio::task::spawn_blocking(move || reloader.reload()).await.map_err(|error| ApiError::internal(error.to_string()))?;
     match reloaded {
         Ok(reload) => Ok(Json(json!({ "data": { "addresses": reload.addresses, "disconnected": reload.disconnected } }))),
-        Err(message) => Err(ApiError::new(StatusCode::CONFLICT, "unusable", message)),
+        Err(message) => Err(ApiError::new(ErrorCode::Unusable, message)),
     }
 }

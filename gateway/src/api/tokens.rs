@@ -1,11 +1,12 @@
 //! API tokens for programs.
 
-use super::{ApiError, App, propose, with_freshness};
+use super::{App, propose, with_freshness};
 use crate::auth::{API_TOKEN_PREFIX, Principal, hash_secret, new_secret};
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission::Place;

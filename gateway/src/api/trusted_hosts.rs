@@ -1,11 +1,11 @@
 //! Rejects requests for an unknown host name, so that no web page can read this API by DNS rebinding: see [`TrustedHosts`].
 
-use super::ApiError;
 use crate::config::{Config, pem};
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, Uri, header};
+use axum::http::{Uri, header};
 use axum::middleware::Next;
 use axum::response::Response;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::trusted_hosts::TrustedHosts;
 use std::sync::Arc;
 
@@ -31,8 +31,7 @@ pub async fn check(State(hosts): State<Arc<TrustedHosts>>, request: Request, nex
         if !hosts.allow_host(&host) {
             let host: String = host.chars().take(QUOTED_LEN_MAX).collect();
             return Err(ApiError::new(
-                StatusCode::MISDIRECTED_REQUEST,
-                "unknown-host",
+                ErrorCode::UnknownHost,
                 format!(
                     "`{host}` is not a known name of this gateway; use its IP address, or add the name to `hosts` in [api] of spalla.toml"
                 ),

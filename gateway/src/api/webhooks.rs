@@ -1,12 +1,12 @@
 //! Webhooks: receives the calls of other systems, and lists the declared webhooks.
 
-use super::{ApiError, App, with_freshness};
+use super::{App, with_freshness};
 use crate::ingress::{BODY_LEN_MAX, WebhookCall, WebhookError, WebhookOutcome};
 use axum::Json;
 use axum::body::to_bytes;
 use axum::extract::{Path, Request, State};
-use axum::http::StatusCode;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_shared::webhook::Webhook;
 use std::net::SocketAddr;
@@ -26,11 +26,10 @@ pub async fn receive(State(app): State<App>, Path(name): Path<String>, request: 
     let _permit = app.webhooks.reserve(&name)?;
     let (parts, body) = request.into_parts();
     let body = tokio::time::timeout(BODY_TIME_MAX, to_bytes(body, BODY_LEN_MAX)).await;
-    let body =
-        body.map_err(|_| ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the body did not arrive in time"))?.map_err(|_| {
-            let message = format!("the body is incomplete, or larger than {BODY_LEN_MAX} bytes");
-            ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", message)
-        })?;
+    let body = body.map_err(|_| ApiError::new(ErrorCode::Timeout, "the body did not arrive in time"))?.map_err(|_| {
+        let message = format!("the body is incomplete, or larger than {BODY_LEN_MAX} bytes");
+        ApiError::new(ErrorCode::TooLarge, message)
+    })?;
     let call = WebhookCall { headers: &parts.headers, body: &body, received_at: wall_now() };
     let from = parts.extensions.get::<SocketAddr>().map(SocketAddr::ip);
     let (status, event) = match app.webhooks.receive(&name, &call, from).await? {
@@ -62,14 +61,14 @@ pub async fn list(State(app): State<App>) -> Json<Value> {
 
 impl From<WebhookError> for ApiError {
     fn from(error: WebhookError) -> Self {
-        let (status, code) = match error {
+        let code = match error {
             WebhookError::Rejected(rejection) => return rejection.into(),
             WebhookError::NotCommitted(error) => return error.into(),
-            WebhookError::Unknown(_) | WebhookError::OtherSite(_) => (StatusCode::NOT_FOUND, "not-found"),
-            WebhookError::Unauthorized(_) => (StatusCode::UNAUTHORIZED, "unauthorized"),
-            WebhookError::Invalid(_) => (StatusCode::BAD_REQUEST, "invalid"),
-            WebhookError::TooManyCalls => (StatusCode::TOO_MANY_REQUESTS, "busy"),
+            WebhookError::Unknown(_) | WebhookError::OtherSite(_) => ErrorCode::NotFound,
+            WebhookError::Unauthorized(_) => ErrorCode::Unauthorized,
+            WebhookError::Invalid(_) => ErrorCode::Invalid,
+            WebhookError::TooManyCalls => ErrorCode::Busy,
         };
-        Self::new(status, code, error.to_string())
+        Self::new(code, error.to_string())
     }
 }

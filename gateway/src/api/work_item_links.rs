@@ -9,7 +9,7 @@
 use super::visits::rows::{self as visits, VisitRow};
 use super::watch_list::{self, WatchRow};
 use super::work_items::{self, Completion, WorkItemRow};
-use super::{ApiError, App, sessions};
+use super::{App, sessions};
 use crate::auth::Principal;
 use crate::auth::work_item_link::WorkItemLink;
 use crate::history::AuditFilter;
@@ -18,10 +18,12 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_consensus::{Freshness, GroupRef};
+use spalla_api::{ApiError, ErrorCode};
+use spalla_consensus::GroupRef;
 use spalla_engine::flows::work_item;
 use spalla_engine::people::permission;
 use spalla_engine::state::work_item::WorkItem;
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, WorkItemId};
 
 #[derive(Default, Deserialize, utoipa::ToSchema)]
@@ -102,7 +104,7 @@ pub async fn create(
         if !is_own && state.change_of(&id).is_some() {
             // Four-eyes control: otherwise one operator could vote as two.
             let message = "only the person themselves can create a link to vote on a change";
-            return Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", message));
+            return Err(ApiError::new(ErrorCode::Forbidden, message));
         }
         if !is_own {
             let roles = state.people.get(person.as_str()).map_or(&[][..], |person| &person.roles);
@@ -179,9 +181,7 @@ pub async fn answer(
     let answered = work_items::answer(&app, link.work_item, Actor::user(&link.person), completion).await;
     answered.map_err(|error| match error.status {
         // The link is valid, so the work item existed.
-        StatusCode::NOT_FOUND => {
-            ApiError::new(StatusCode::CONFLICT, "conflict", "this was answered or withdrawn in the meantime; nothing was changed")
-        }
+        StatusCode::NOT_FOUND => ApiError::new(ErrorCode::Conflict, "this was answered or withdrawn in the meantime; nothing was changed"),
         _ => error,
     })
 }

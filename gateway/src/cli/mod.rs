@@ -47,6 +47,7 @@ mod visit;
 mod webhook;
 mod work_item;
 
+use crate::run::WebInterface;
 use anyhow::Result;
 use client::{Client, Connection};
 use spalla_shared::id::Actor;
@@ -231,7 +232,9 @@ pub fn main() -> ExitCode {
 fn run(cli: Cli) -> Result<ExitCode> {
     let Cli { connection, json, command } = cli;
     match command {
-        Command::Run(confirmed) => crate::run::run(&connection.config_file(), confirmed),
+        Command::Run(confirmed) => {
+            crate::run::run(&connection.config_file(), confirmed, WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS })
+        }
         Command::Init(args) => init::run(args, json),
         #[cfg(feature = "demo")]
         Command::Demo(args) => spalla_demo::run(args),

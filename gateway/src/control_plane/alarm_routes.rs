@@ -1,7 +1,6 @@
 //! Sends alarms that no operator has acknowledged to other systems: a chat, a pager, or the next person.
 
 use super::api::{Answer, App, Session, data};
-use crate::api::ApiError;
 use crate::effects::HttpClient;
 use crate::secrets::SecretFolder;
 use axum::extract::{Path, State};
@@ -9,6 +8,7 @@ use axum::routing::{delete, get, put};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
 use spalla_cloud::store::{AlarmRoute, Notice, Role, Store};
 use spalla_engine::state::effect::{HttpRequest, Outcome};

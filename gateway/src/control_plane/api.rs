@@ -1,19 +1,19 @@
 //! The HTTP API of the control plane. gateway/docs/cloud.md lists its paths.
 
-use crate::api::ApiError;
 use crate::auth::passwords::{PasswordCheck, PasswordChecker};
 use crate::auth::{SingleSignOn, new_secret};
 use crate::cloud_login_file::MeshLogin;
 use crate::ui::{SESSION_COOKIE, cookie};
 use axum::extract::{FromRequestParts, Path, Query, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::http::{HeaderMap, Uri, header};
 use axum::response::sse::{Event, Sse};
 use axum::routing::{delete, get, post};
 use axum::{Json, Router};
 use futures::{Stream, StreamExt};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_cloud::store::{ClaimResult, EventFilter, Member, Operator, Role, StoreError};
 use spalla_cloud::{Building, Connection, ControlPlane, GroupName, digest, username};
@@ -98,7 +98,7 @@ impl Session {
         }
         let place = if organisation.is_empty() { "for all organisations".into() } else { format!("in the organisation {organisation}") };
         let message = format!("you need the role `{}` {place}; ask an administrator", json!(role).as_str().unwrap_or_default());
-        Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", message))
+        Err(ApiError::new(ErrorCode::Forbidden, message))
     }
 }
 
@@ -108,8 +108,7 @@ impl FromRequestParts<App> for Session {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, ApiError> {
         let bearer = parts.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
         let token = bearer.map(str::to_owned).or_else(|| cookie(&parts.headers, SESSION_COOKIE).filter(|_| parts.method.is_safe()));
-        let refused =
-            || ApiError::new(StatusCode::UNAUTHORIZED, "unauthorized", "log in first: POST /api/v1/login with `person` and `password`");
+        let refused = || ApiError::new(ErrorCode::Unauthorized, "log in first: POST /api/v1/login with `person` and `password`");
         let token = token.ok_or_else(refused)?;
         let operator = app.control_plane.store.session(digest(&token), wall_now()).await?.ok_or_else(refused)?;
         Ok(Self { operator, token })
@@ -139,8 +138,8 @@ pub async fn check_password(app: &App, name: &str, password: &str) -> Result<(),
     };
     match checked {
         PasswordCheck::Correct => Ok(()),
-        PasswordCheck::Wrong => Err(ApiError::new(StatusCode::UNAUTHORIZED, "unauthorized", "wrong name or password")),
-        PasswordCheck::Busy => Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", "too many logins at the same time; try again")),
+        PasswordCheck::Wrong => Err(ApiError::new(ErrorCode::Unauthorized, "wrong name or password")),
+        PasswordCheck::Busy => Err(ApiError::new(ErrorCode::Busy, "too many logins at the same time; try again")),
     }
 }
 
@@ -314,11 +313,11 @@ async fn claim(State(app): State<App>, uri: Uri, headers: HeaderMap, Json(reques
         ClaimResult::InvalidCode => {
             let message = "the code is invalid, was used already, is older than an hour, or belongs to another organisation; create a new one on the \
                 page Meshes";
-            return Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", message));
+            return Err(ApiError::new(ErrorCode::Forbidden, message));
         }
         ClaimResult::NameTaken => {
             let message = format!("the mesh {organisation}/{mesh} has a login already; revoke it on the page Meshes first");
-            return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+            return Err(ApiError::new(ErrorCode::Conflict, message));
         }
     }
     tracing::info!(organisation, mesh, "mesh enrolled");

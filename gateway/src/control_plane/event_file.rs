@@ -2,7 +2,6 @@
 
 use super::api::{App, Session};
 use super::period::Period;
-use crate::api::ApiError;
 use crate::table_export::{Format, push_csv, workbook};
 use axum::Router;
 use axum::body::{Body, Bytes};
@@ -12,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_cloud::store::{EventPeriod, Store, StoredEvent};
 use std::io;
 

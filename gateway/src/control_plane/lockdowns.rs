@@ -1,13 +1,12 @@
 //! Lockdowns of many buildings, each with an end time.
 
 use super::api::{Answer, App, Session, data};
-use crate::api::ApiError;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_cloud::store::{NewLockdown, Role};
 use spalla_shared::time::Timestamp;
@@ -78,7 +77,7 @@ async fn end(State(app): State<App>, session: Session, Path(id): Path<i64>, Json
     session.require(Role::Responder, &lockdown.organisation)?;
     let until = if minutes == 0 { None } else { Some(end_after(minutes, now)?) };
     if !store.end_lockdown(id, until, &session.operator.name, now).await? {
-        return Err(ApiError::new(StatusCode::CONFLICT, "conflict", format!("lockdown {id} has ended already")));
+        return Err(ApiError::new(ErrorCode::Conflict, format!("lockdown {id} has ended already")));
     }
     tracing::info!(lockdown = id, minutes, by = session.operator.name, "end of a lockdown changed");
     data(json!({ "id": id }))

@@ -1,7 +1,6 @@
 //! Who uses the control plane: roles in each organisation, and passwords.
 
 use super::api::{Answer, App, Session, check_password, data, start_session};
-use crate::api::ApiError;
 use crate::auth::{SingleSignOnError, StartedSignOn, passwords};
 use anyhow::Result;
 use axum::extract::{Path, Query, State};
@@ -10,6 +9,7 @@ use axum::routing::{delete, get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_cloud::store::{Role, Store};
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub fn check_name(name: &str) -> Result<(), String> {
 /// Sets a new password and returns it. A new operator administers all organisations.
 pub async fn reset(store: &Store, name: &str) -> Result<String> {
     let is_new = store.operator_password(name).await?.is_none();
-    let password = set_new_password(store, name).await.map_err(|error| anyhow::anyhow!(error.message().to_owned()))?;
+    let password = set_new_password(store, name).await.map_err(|error| anyhow::anyhow!(error.message.to_owned()))?;
     if is_new {
         store.set_role(name, "", Some(Role::Administrator)).await?;
     }
@@ -108,7 +108,7 @@ fn require_other(session: &Session, name: &str, organisation: &str) -> Result<()
 /// Where the browser logs in, as at a gateway.
 async fn start_sign_on(State(app): State<App>) -> Answer {
     let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured)?;
-    let StartedSignOn { url, state, secret } = provider.start().await?;
+    let StartedSignOn { url, state, secret } = provider.start().await.map_err(refusal)?;
     data(json!({ "url": url, "state": state, "secret": secret, "returns_to": app.public_url }))
 }
 
@@ -121,7 +121,7 @@ struct SignOnAnswer {
 /// Gives the person the roles of their groups, instead of all previous ones: `viewer`, or `acme:viewer` for one organisation.
 async fn finish_sign_on(State(app): State<App>, Json(answer): Json<SignOnAnswer>) -> Answer {
     let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured)?;
-    let identity = provider.finish(&answer.code, &answer.secret).await?;
+    let identity = provider.finish(&answer.code, &answer.secret).await.map_err(refusal)?;
     let role = |text: &Arc<str>| {
         let (organisation, role) = text.split_once(':').unwrap_or(("", text));
         Some((organisation.to_owned(), serde_json::from_value(json!(role)).ok()?))
@@ -129,19 +129,18 @@ async fn finish_sign_on(State(app): State<App>, Json(answer): Json<SignOnAnswer>
     let roles: BTreeMap<String, Role> = identity.roles.iter().filter_map(role).collect();
     if roles.is_empty() {
         let message = "your groups have no role here; ask an administrator of the control plane";
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", message));
+        return Err(ApiError::new(ErrorCode::Forbidden, message));
     }
     app.control_plane.store.set_provided_roles(&identity.person, roles).await?;
     start_session(&app, &identity.person).await
 }
 
-impl From<SingleSignOnError> for ApiError {
-    fn from(error: SingleSignOnError) -> Self {
-        let (status, code) = match error {
-            SingleSignOnError::Unreachable(_) => (StatusCode::SERVICE_UNAVAILABLE, "unreachable"),
-            _ => (StatusCode::FORBIDDEN, "forbidden"),
-        };
-        Self::new(status, code, error.to_string())
+fn refusal(error: SingleSignOnError) -> ApiError {
+    match error {
+        SingleSignOnError::Unreachable(_) => {
+            ApiError::new(ErrorCode::Unreachable, error.to_string()).with_status(StatusCode::SERVICE_UNAVAILABLE)
+        }
+        _ => ApiError::new(ErrorCode::Forbidden, error.to_string()),
     }
 }
 

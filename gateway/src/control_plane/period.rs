@@ -1,9 +1,9 @@
 //! Days in a time zone, as people choose them for reports.
 
-use crate::api::ApiError;
 use jiff::ToSpan;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use spalla_api::ApiError;
 use spalla_shared::time::Timestamp;
 
 /// Longest period, days.

@@ -2,7 +2,6 @@
 
 use super::api::{App, Session};
 use super::period::Period;
-use crate::api::ApiError;
 use crate::table_export::{Format, push_csv, workbook};
 use axum::extract::{Query, State};
 use axum::http::header;
@@ -13,6 +12,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use spalla_api::ApiError;
 use spalla_cloud::store::{HOUR_MS, Usage};
 use std::collections::BTreeMap;
 

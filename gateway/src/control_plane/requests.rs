@@ -6,7 +6,6 @@
 //! ```
 
 use super::api::{App, Session, log_in};
-use crate::api::ApiError;
 use crate::ui;
 use axum::body::{Bytes, to_bytes};
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request, State};
@@ -18,6 +17,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_cloud::store::Role;
 use spalla_cloud::{GroupName, RequestError};
 use spalla_shared::cloud_messages::CloudRequest;
@@ -195,13 +195,13 @@ async fn relay(State((app, mesh)): State<(App, GroupName)>, request: Request) ->
 
 impl From<RequestError> for ApiError {
     fn from(error: RequestError) -> Self {
-        let (status, code) = match error {
-            RequestError::Unreachable => (StatusCode::BAD_GATEWAY, "unreachable"),
-            RequestError::UnknownOutcome => (StatusCode::GATEWAY_TIMEOUT, "unknown-outcome"),
-            RequestError::Busy => (StatusCode::TOO_MANY_REQUESTS, "busy"),
-            RequestError::Store(_) => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
+        let code = match error {
+            RequestError::Unreachable => ErrorCode::Unreachable,
+            RequestError::UnknownOutcome => ErrorCode::UnknownOutcome,
+            RequestError::Busy => ErrorCode::Busy,
+            RequestError::Store(_) => ErrorCode::Internal,
         };
-        Self::new(status, code, error.to_string())
+        Self::new(code, error.to_string())
     }
 }
 

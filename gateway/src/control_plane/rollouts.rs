@@ -1,13 +1,12 @@
 //! Changes of the configuration for all meshes of an organisation.
 
 use super::api::{Answer, App, Session, data};
-use crate::api::ApiError;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_cloud::rollout::RolloutState;
 use spalla_cloud::store::{NewRollout, Role, Rollout};
@@ -101,7 +100,7 @@ async fn operate(State(app): State<App>, session: Session, Path((id, action)): P
         "restore" => {
             if !store.restore_rollout(id, wall_now()).await? {
                 let message = "no mesh differs from this change any more, or another change is not finished";
-                return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+                return Err(ApiError::new(ErrorCode::Conflict, message));
             }
             tracing::info!(rollout = id, by = session.operator.name, "meshes restored");
             return data(json!({ "id": id }));
@@ -116,8 +115,7 @@ async fn operate(State(app): State<App>, session: Session, Path((id, action)): P
     };
     if !store.set_rollout_state(id, state, wall_now()).await? {
         return Err(ApiError::new(
-            StatusCode::CONFLICT,
-            "conflict",
+            ErrorCode::Conflict,
             format!("cannot {action} rollout {id} in its current state; the page Configuration shows it"),
         ));
     }

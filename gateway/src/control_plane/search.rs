@@ -1,13 +1,13 @@
 //! Searches devices and people in all buildings. The control plane has no list of them: it asks the meshes, which decide whether it may.
 
 use super::api::{Answer, App, Session, data};
-use crate::api::ApiError;
 use axum::Router;
 use axum::extract::{Query, State};
 use axum::routing::get;
 use futures::StreamExt;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::ApiError;
 use spalla_cloud::GroupName;
 use spalla_cloud::store::{Member, Role};
 use spalla_shared::cloud_messages::CloudRequest;

@@ -66,6 +66,7 @@ async fn gateway() -> Gateway {
         public_url: "https://hq.example.com".into(),
         webhook: None,
         mail: None,
+        write_visit_mail: |_| unreachable!("these tests have no visits"),
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
     let deps = ExecutorDeps {

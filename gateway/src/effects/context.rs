@@ -12,6 +12,7 @@ use crate::notification_webhook::Webhook;
 use crate::secrets::SecretFolder;
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use spalla_api::letters::{Draft, Mail};
 use spalla_broker::message::Message;
 use spalla_broker::server::{Broker, DeliverError};
 use spalla_consensus::GroupRef;
@@ -41,6 +42,7 @@ pub struct ExecutorOptions {
     pub webhook: Option<Webhook>,
     /// `None`: no mail is sent.
     pub mail: Option<MailSettings>,
+    pub write_visit_mail: fn(&Draft) -> Mail,
     /// How long to wait for the answer to an opening that an earlier boot of this gateway attempted, before its outcome is
     /// `unknown`.
     pub takeover_wait: Duration,

@@ -5,13 +5,13 @@ mod letter;
 pub use letter::{Attachment, Letter};
 
 use super::context::ExecutorContext;
-use crate::diagram::sentence_case;
 use crate::mail_server::{MailSettings, ServerInForce};
 use crate::secrets::SecretFolder;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use spalla_engine::State;
+use spalla_shared::diagram::sentence_case;
 use spalla_shared::flow::plan::AuthenticationScheme;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::{MailEncryption, MailServer, SettingError};

@@ -7,10 +7,10 @@ use super::{done, failed};
 use crate::auth::credential_token::{self, Content};
 use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::WorkItemLink;
-use crate::ui::visit_mail::{self, Draft};
 use crate::visits::{GuestView, Method, Reception, calendar_file, matching_entries};
 use lettre::Address;
 use serde_json::json;
+use spalla_api::letters::{Draft, Mail, PICTURE};
 use spalla_consensus::GroupRef;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
@@ -159,9 +159,9 @@ impl<'a> Message<'a> {
         people.take(RECIPIENTS_MAX).map(|person| recipient(&person.id)).collect()
     }
 
-    fn draft(&self, recipient: &Recipient) -> visit_mail::Mail {
+    fn draft(&self, recipient: &Recipient) -> Mail {
         let dates = self.series.iter().filter(|_| self.series.len() > 1).filter_map(|(_, visit)| visit.from.map(|from| from.to_rfc3339()));
-        visit_mail::write(&Draft {
+        (self.context.options.write_visit_mail)(&Draft {
             language: &self.language,
             about: self.about,
             visit: &json!(self.view),
@@ -185,7 +185,7 @@ impl<'a> Message<'a> {
             let media_type = format!("text/calendar; method={}; charset=utf-8", method.as_str());
             Attachment { name: "visit.ics".into(), media_type, bytes: file.into_bytes() }
         });
-        let picture = mail.picture.map(|bytes| Attachment { name: visit_mail::PICTURE.into(), media_type: "image/png".into(), bytes });
+        let picture = mail.picture.map(|bytes| Attachment { name: PICTURE.into(), media_type: "image/png".into(), bytes });
         let (images, attachments) = (picture.into_iter().collect(), calendar.into_iter().collect());
         Letter { subject: mail.subject, text: mail.text, html: Some(mail.html), images, attachments }
     }

@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service, Tls};
 use spalla_consensus::Mesh;
@@ -247,8 +248,8 @@ impl Members {
     ) -> Result<Option<CertificateRequest>, MembershipError> {
         match self.call(node, &ChangeCertificates(action), REQUEST_TIMEOUT).await {
             Ok(Ok(request)) => Ok(request),
-            Ok(Err(reason)) => Err(MembershipError::new("conflict", format!("{}: {reason}", self.name_of(node)))),
-            Err(error) => Err(MembershipError::new("unreachable", format!("{}: {error}", self.name_of(node)))),
+            Ok(Err(reason)) => Err(MembershipError::new(ErrorCode::Conflict, format!("{}: {reason}", self.name_of(node)))),
+            Err(error) => Err(MembershipError::new(ErrorCode::Unreachable, format!("{}: {error}", self.name_of(node)))),
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::cloud_login_file::MeshLogin;
 use crate::config::Config;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_shared::id::{NodeId, SiteId};
 
@@ -30,11 +31,11 @@ pub struct SharedLogin {
 impl Members {
     /// Reads the login from the files of this gateway, which may have been changed since its start, and sends it to the others.
     pub async fn share_cloud_login(&self) -> Result<Vec<SharedLogin>, MembershipError> {
-        let failed = |message: String| MembershipError::new("failed", message);
+        let failed = |message: String| MembershipError::new(ErrorCode::Failed, message);
         let config = Config::read_with_environment(&self.config.file).map_err(|error| failed(error.to_string()))?;
         let login = config.cloud.as_ref().map(MeshLogin::read).transpose().map_err(failed)?.flatten();
         let missing = "this gateway has no login at a control plane; use `spalla cloud claim` first";
-        let login = login.ok_or_else(|| MembershipError::new("conflict", missing))?;
+        let login = login.ok_or_else(|| MembershipError::new(ErrorCode::Conflict, missing))?;
         let members = self.group.state().read().roster.members.clone();
         let others = members.into_iter().filter(|(node, _)| *node != self.node());
         let send = async |(node, site): (NodeId, SiteId)| {

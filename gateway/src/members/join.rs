@@ -11,6 +11,7 @@ use super::{Members, MembershipError};
 use crate::auth::{hash_secret, new_secret};
 use crate::config::Timing;
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::mesh::roster::INVITATION_MAX_MS;
 use spalla_engine::state::roster::VotingPolicy;
@@ -69,7 +70,10 @@ impl Members {
     ) -> Result<Invitation, MembershipError> {
         let valid_ms = valid.map_or(INVITATION_VALIDITY_MS, |valid| u64::try_from(valid.as_millis()).unwrap_or(u64::MAX));
         if valid_ms == 0 || valid_ms > INVITATION_MAX_MS {
-            return Err(MembershipError::new("invalid", "the validity of an invitation must be between one second and seven days"));
+            return Err(MembershipError::new(
+                ErrorCode::Invalid,
+                "the validity of an invitation must be between one second and seven days",
+            ));
         }
         if let Some(site) = &site {
             check_site(site)?;
@@ -86,7 +90,7 @@ impl Members {
     /// Adds a gateway and returns its configuration with the next node id. The token authorises the request.
     pub async fn join(&self, token: &str, request: &JoinRequest) -> Result<JoinResponse, MembershipError> {
         if token.len() > TOKEN_LEN_MAX {
-            return Err(MembershipError::new("forbidden", "the invitation token is invalid: it is too long"));
+            return Err(MembershipError::new(ErrorCode::Forbidden, "the invitation token is invalid: it is too long"));
         }
         // Requests without a valid token must not reach the log. A follower receives a new invitation a moment after the leader.
         let token: Arc<str> = hash_secret(token).into();
@@ -94,7 +98,7 @@ impl Members {
         let replicated = applied.wait_for(|_| self.group.state().read().roster.invitations.contains_key(&token));
         if !tokio::time::timeout(REPLICATION_TIMEOUT, replicated).await.is_ok_and(|result| result.is_ok()) {
             return Err(MembershipError::new(
-                "forbidden",
+                ErrorCode::Forbidden,
                 "the invitation token is not valid: it was used, it has expired, or it belongs to another mesh; \
                  create a new one with `spalla mesh invite`",
             ));
@@ -104,14 +108,14 @@ impl Members {
         let mesh_ca = std::fs::read_to_string(&self.config.peers.ca).map_err(|error| self.read_error("peers.ca", &error))?;
         if mesh_ca.trim() != request.ca.trim() {
             return Err(MembershipError::new(
-                "conflict",
+                ErrorCode::Conflict,
                 "the certificate authority is not the one of this mesh; use the folder `mesh-ca` that `spalla init` created for it, in the \
                  copy that `spalla mesh rotate` changed last. If a rotation was interrupted, finish it first",
             ));
         }
         let command = MemberCommand::Join { token, site, address: request.address.as_str().into() };
         let Accepted::Member { node } = self.group.propose(Command::Member(command)).await?.reply? else {
-            return Err(MembershipError::new("failed", "the mesh did not assign a node id"));
+            return Err(MembershipError::new(ErrorCode::Failed, "the mesh did not assign a node id"));
         };
         let members = self.group.state().read().roster.members.clone();
         let gateway = |(node, member): (NodeId, spalla_engine::state::roster::Member)| crate::config::Gateway {
@@ -130,7 +134,7 @@ impl Members {
     }
 
     fn read_error(&self, name: &str, error: &std::io::Error) -> MembershipError {
-        MembershipError::new("failed", format!("cannot read {name} of gateway {}: {error}", self.node()))
+        MembershipError::new(ErrorCode::Failed, format!("cannot read {name} of gateway {}: {error}", self.node()))
     }
 }
 
@@ -139,5 +143,5 @@ fn check_site(site: &SiteId) -> Result<(), MembershipError> {
     if is_name(site.as_str()) {
         return Ok(());
     }
-    Err(MembershipError::new("invalid", format!("`{site}` is not a valid site name; {NAME_RULE}")))
+    Err(MembershipError::new(ErrorCode::Invalid, format!("`{site}` is not a valid site name; {NAME_RULE}")))
 }

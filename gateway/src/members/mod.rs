@@ -40,8 +40,10 @@ use crate::config::Config;
 use crate::history::Reader;
 use crate::mail_server::MailSettings;
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_consensus::{GroupError, GroupRef, Leadership, Member, Mesh, ProposeError};
 use spalla_engine::Rejection;
+use spalla_shared::error_code::Coded;
 use spalla_shared::id::NodeId;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -83,18 +85,18 @@ pub struct Members {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct MembershipError {
-    pub code: String,
+    pub code: ErrorCode,
     pub message: String,
 }
 
 impl MembershipError {
-    pub fn new(code: &str, message: impl Into<String>) -> Self {
-        Self { code: code.into(), message: message.into() }
+    pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
+        Self { code, message: message.into() }
     }
 
     /// The called gateway is no longer the leader; the caller retries with the new one.
     fn not_leader() -> Self {
-        Self::new("not-leader", "this gateway is not the leader; retry with the current leader")
+        Self::new(ErrorCode::NotLeader, "this gateway is not the leader; retry with the current leader")
     }
 
     fn is_not_leader(&self) -> bool {
@@ -103,28 +105,25 @@ impl MembershipError {
 
     /// The error for the operator if no leader accepted a request: `message` with the code `no-quorum`.
     fn without_leader(self, message: &str) -> Self {
-        if self.is_not_leader() { Self::new("no-quorum", message) } else { self }
+        if self.is_not_leader() { Self::new(ErrorCode::NoQuorum, message) } else { self }
     }
 }
 
 impl From<Rejection> for MembershipError {
     fn from(rejection: Rejection) -> Self {
-        Self::new(&rejection.code, &*rejection.message)
+        Self::new(rejection.error_code(), &*rejection.message)
     }
 }
 
 impl From<ProposeError> for MembershipError {
     fn from(error: ProposeError) -> Self {
-        let code = match &error {
-            ProposeError::NoQuorum(_) => "no-quorum",
-            ProposeError::Unknown => "unknown-outcome",
-            ProposeError::Busy(_) => "busy",
-            ProposeError::TooLarge { .. } => "too-large",
-            ProposeError::Stopping => "stopping",
-            ProposeError::Halted(_) => "halted",
-            ProposeError::Unsupported(_) => "unsupported",
-        };
-        Self::new(code, error.to_string())
+        Self::new(error.error_code(), error.to_string())
+    }
+}
+
+impl Coded for MembershipError {
+    fn error_code(&self) -> ErrorCode {
+        self.code
     }
 }
 
@@ -132,10 +131,10 @@ impl From<GroupError> for MembershipError {
     fn from(error: GroupError) -> Self {
         match error {
             GroupError::NotLeader => Self::not_leader(),
-            GroupError::InProgress => Self::new("busy", error.to_string()),
-            GroupError::Timeout => Self::new("no-quorum", error.to_string()),
-            GroupError::Refused(_) => Self::new("conflict", error.to_string()),
-            GroupError::NoGroup(_) | GroupError::Failed(_) => Self::new("failed", error.to_string()),
+            GroupError::InProgress => Self::new(ErrorCode::Busy, error.to_string()),
+            GroupError::Timeout => Self::new(ErrorCode::NoQuorum, error.to_string()),
+            GroupError::Refused(_) => Self::new(ErrorCode::Conflict, error.to_string()),
+            GroupError::NoGroup(_) | GroupError::Failed(_) => Self::new(ErrorCode::Failed, error.to_string()),
         }
     }
 }
@@ -171,7 +170,9 @@ impl Members {
     }
 
     fn mesh(&self) -> Result<Arc<Mesh>, MembershipError> {
-        self.mesh.upgrade().ok_or_else(|| MembershipError::new("stopping", "this gateway is shutting down; retry at another gateway"))
+        self.mesh
+            .upgrade()
+            .ok_or_else(|| MembershipError::new(ErrorCode::Stopping, "this gateway is shutting down; retry at another gateway"))
     }
 
     fn leadership(&self) -> Leadership {

@@ -13,6 +13,7 @@ use super::{CHANGE_TIMEOUT, CHECK_INTERVAL, Members, MembershipError, is_reachab
 use crate::history::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Mesh;
 use spalla_engine::Command;
@@ -167,7 +168,7 @@ impl Members {
         if voters.is_empty() {
             let message =
                 format!("cannot remove {}: it is the only voter; add another gateway first (`spalla mesh invite`)", self.name_of(node));
-            return Err(MembershipError::new("conflict", message));
+            return Err(MembershipError::new(ErrorCode::Conflict, message));
         }
         let is_available =
             |voter: &NodeId| *voter == self.node() || members.iter().any(|member| member.node == *voter && is_reachable(member));
@@ -185,7 +186,7 @@ impl Members {
             names.join(", "),
             if names.len() == 1 { "is" } else { "are" },
         );
-        Err(MembershipError::new("conflict", message))
+        Err(MembershipError::new(ErrorCode::Conflict, message))
     }
 }
 
@@ -231,7 +232,7 @@ impl Members {
             message.push_str(&format!(". No gateway is left at {sites}, so that history is not fetched: keep it with `spalla backup`"));
         }
         message.push_str(". With --force, the gateway is removed and this history is lost");
-        Err(MembershipError::new("conflict", message))
+        Err(MembershipError::new(ErrorCode::Conflict, message))
     }
 
     /// Asks all gateways. Remaining gateways that do not respond count as having no history; the one to be removed counts as having

@@ -10,6 +10,7 @@ use super::transfer::TransferRequest;
 use super::{CHANGE_TIMEOUT, CHECK_INTERVAL, Members, MembershipError};
 use async_trait::async_trait;
 use bytes::Bytes;
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::Leadership;
 use spalla_shared::id::NodeId;
@@ -122,7 +123,7 @@ impl Members {
             Ok(response) => response,
             Err(RpcError::Unreachable | RpcError::Rejected(_)) => Err(MembershipError::not_leader()),
             Err(error) => Err(MembershipError::new(
-                "unknown-outcome",
+                ErrorCode::UnknownOutcome,
                 format!("the outcome is unknown, because the leader did not respond: {error}; check `spalla mesh status` before you retry"),
             )),
         }

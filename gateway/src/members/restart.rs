@@ -2,6 +2,7 @@
 
 use super::{Members, MembershipError, is_caught_up};
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Member;
 use spalla_shared::id::NodeId;
@@ -69,7 +70,7 @@ impl Members {
 
     pub(super) async fn allow_restart_here(&self, node: NodeId) -> Result<(), MembershipError> {
         let members = self.group.members();
-        let conflict = |reason: String| MembershipError::new("conflict", format!("gateway {node} must not restart now: {reason}"));
+        let conflict = |reason: String| MembershipError::new(ErrorCode::Conflict, format!("gateway {node} must not restart now: {reason}"));
         if let Some(obstacle) = find_obstacle(node, self.node(), &members) {
             return Err(conflict(obstacle));
         }

@@ -3,6 +3,7 @@
 
 use super::{CHANGE_TIMEOUT, Members, MembershipError};
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::SkipRequest;
 use spalla_shared::id::{Actor, GroupId};
@@ -27,15 +28,16 @@ impl Members {
     pub async fn skip_entry(&self, request: &SkipEntryRequest) -> Result<(), MembershipError> {
         let group = self.mesh()?.group(&request.group).ok_or_else(|| {
             MembershipError::new(
-                "not-found",
+                ErrorCode::NotFound,
                 format!("group `{}` has no replica at this gateway; ask a gateway of that site", request.group),
             )
         })?;
         let result = match group.freshness().leader {
             Some(leader) if leader != self.node() => {
                 let response = self.call(leader, request, CHANGE_TIMEOUT).await;
-                response
-                    .unwrap_or_else(|error| Err(MembershipError::new("unknown-outcome", format!("the leader did not respond: {error}"))))
+                response.unwrap_or_else(|error| {
+                    Err(MembershipError::new(ErrorCode::UnknownOutcome, format!("the leader did not respond: {error}")))
+                })
             }
             _ => self.skip_entry_here(request).await,
         };

@@ -2,6 +2,7 @@
 
 use super::{Members, MembershipError, is_caught_up, status};
 use serde::{Deserialize, Serialize};
+use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Member;
 use spalla_shared::id::NodeId;
@@ -44,8 +45,9 @@ impl Members {
         let members = self.group.members();
         let to = match to {
             Some(to) => self.check_successor(to, &members)?,
-            None => successor(own, &members)
-                .ok_or_else(|| MembershipError::new("conflict", "cannot transfer leadership: no other voter is reachable and caught up"))?,
+            None => successor(own, &members).ok_or_else(|| {
+                MembershipError::new(ErrorCode::Conflict, "cannot transfer leadership: no other voter is reachable and caught up")
+            })?,
         };
         let mut leadership = self.group.leadership();
         if !leadership.borrow_and_update().is_self {
@@ -59,7 +61,7 @@ impl Members {
             _ => {
                 let name = self.name_of(to);
                 return Err(MembershipError::new(
-                    "failed",
+                    ErrorCode::Failed,
                     format!("{name} did not become the leader in time; check `spalla mesh status` and retry"),
                 ));
             }
@@ -83,11 +85,11 @@ impl Members {
         let name = self.name_of(to);
         let Some(member) = members.iter().find(|member| member.node == to) else {
             return Err(MembershipError::new(
-                "not-found",
+                ErrorCode::NotFound,
                 format!("gateway {to} is not a member of this mesh; `spalla mesh status` lists the members"),
             ));
         };
-        let conflict = |message: String| Err(MembershipError::new("conflict", message));
+        let conflict = |message: String| Err(MembershipError::new(ErrorCode::Conflict, message));
         if to == self.node() {
             return conflict(format!("{name} is the leader already"));
         }

@@ -65,18 +65,25 @@ pub struct Confirmations {
     trust_clock: bool,
 }
 
+/// The web interface is a crate of its own, which knows only the API.
+#[derive(Clone, Copy)]
+pub struct WebInterface {
+    pub pages: api::Pages,
+    pub letters: spalla_api::letters::Letters,
+}
+
 /// Runs until SIGTERM, Ctrl-C, or a fatal error.
-pub fn run(path: &Path, confirmed: Confirmations) -> Result<ExitCode> {
+pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
     prepare_process()?;
     let config = Config::load(path)?;
     let open_files = open_file_limit::raise_limit();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_stack_size(STACK_SIZE).enable_all().build()?;
-    let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed));
+    let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface));
     runtime.shutdown_timeout(Duration::from_secs(2));
     outcome
 }
 
-async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -> Result<ExitCode> {
+async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
     std::fs::create_dir_all(&config.data).with_context(|| format!("cannot create the data folder {}", config.data.display()))?;
     if let Some(secrets) = &config.secrets.folder {
         std::fs::create_dir_all(secrets).with_context(|| format!("cannot create secrets.folder {}", secrets.display()))?;
@@ -163,6 +170,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         public_url: config.public_url(),
         webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
         mail: Some(mail.clone()),
+        write_visit_mail: interface.letters.visit,
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
     let mut tasks = JoinSet::new();
@@ -250,9 +258,10 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations) -
         members: members.clone(),
         authenticator,
         denials: ingress.client_audit(),
+        write_login_mail: interface.letters.login,
         started: Instant::now(),
     };
-    let routes = api::router(app.clone());
+    let routes = api::router(app.clone(), interface.pages);
     tasks.spawn(api::answer_cloud(app, routes.clone(), cloud_requests));
     let server = api::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
     tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");

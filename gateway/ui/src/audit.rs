@@ -10,11 +10,8 @@ use axum::response::Response;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
+use spalla_api::{TERMS_MAX, TEXTS_MAX};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Lists in the search parameter `terms` of the API, and texts in each. Every text is compared with every record.
-pub const TERMS_MAX: usize = 8;
-pub const TEXTS_MAX: usize = 50;
 
 /// Records on one page. Each one adds about 700 bytes, and a page should stay below 100 KB.
 const PAGE_LEN: usize = 50;

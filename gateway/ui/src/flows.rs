@@ -88,7 +88,7 @@ async fn preview(client: Client, Form(draft): Form<Draft>) -> Result<Json<Value>
         };
         if let Some(deployed) = flows.as_array().into_iter().flatten().find(is_current).and_then(|flow| flow["flow"].as_str()) {
             let before = client.get(&format!("/resources/flow/{}", segment(deployed))).await?["data"].take();
-            checked["lines"] = json!(super::diff::lines(&before, &document));
+            checked["lines"] = json!(spalla_shared::diff::lines(&before, &document));
             checked["compared"] = json!(deployed);
         }
     }

@@ -18,8 +18,6 @@ mod connections;
 mod cookies;
 mod deletion;
 mod devices;
-pub mod diagram;
-pub mod diff;
 mod doors;
 #[cfg(test)]
 mod enter_tests;
@@ -55,22 +53,24 @@ mod times;
 mod translations;
 mod visit_form;
 mod visit_import;
-pub mod visit_mail;
+mod visit_mail;
 mod visits;
 mod watch_list;
 mod work_items;
 pub mod yaml;
 
-pub use audit::{TERMS_MAX, TEXTS_MAX};
 pub use cookies::{SESSION_COOKIE, cookie};
 pub use error::PageError;
-pub use translations::login_letter;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Router, middleware};
 use client::Client;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use spalla_api::letters::Letters;
+
+/// The words of the mails that gateways send.
+pub const LETTERS: Letters = Letters { visit: visit_mail::write, login: translations::login_letter };
 
 #[derive(Clone)]
 pub struct Ui {

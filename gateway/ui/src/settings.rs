@@ -55,7 +55,7 @@ async fn page(
 
 /// Changes that wait for approval, with their changed lines. People without the permission to see them get none.
 pub async fn pending(client: &Client) -> Value {
-    client.get("/pending-changes").await.map(|mut found| super::diff::with_lines(found["data"].take())).unwrap_or_default()
+    client.get("/pending-changes").await.map(|mut found| spalla_shared::diff::with_lines(found["data"].take())).unwrap_or_default()
 }
 
 #[derive(Deserialize)]

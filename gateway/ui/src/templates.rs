@@ -60,7 +60,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("site_name", site_name);
     // An actor without its kind.
     environment.add_filter("person", |actor: &str| actor.trim_start_matches("user:").to_owned());
-    environment.add_filter("words", crate::diagram::sentence_case);
+    environment.add_filter("words", spalla_shared::diagram::sentence_case);
     environment
 }
 

@@ -113,7 +113,7 @@ impl Words {
 
     /// A choice that people have, as the text of a button.
     pub fn choice(&self, language: &str, choice: &str) -> String {
-        self.value(language, choice).unwrap_or_else(|| crate::diagram::sentence_case(choice))
+        self.value(language, choice).unwrap_or_else(|| spalla_shared::diagram::sentence_case(choice))
     }
 
     /// A word that the flows in `config/flows` use for choices, recipients and events.
@@ -173,7 +173,7 @@ impl Words {
         let key = format!("record-{}", action.replace('.', "-"));
         let subject = text("subject");
         match self.get(language, &key, &values) {
-            missing if missing == key => format!("{}: {subject}", crate::diagram::sentence_case(&action)),
+            missing if missing == key => format!("{}: {subject}", spalla_shared::diagram::sentence_case(&action)),
             // An id says nothing, but a name does.
             sentence if record.get_attr("subject").is_ok_and(|id| id.to_string() != subject) && !sentence.contains(&subject) => {
                 format!("{sentence}: {subject}")

@@ -4,33 +4,7 @@ use super::translations::text as words;
 use super::{qr, templates, times};
 use minijinja::value::Serde;
 use serde_json::{Value, json};
-
-/// The name of the picture that the HTML shows.
-pub const PICTURE: &str = "code.png";
-
-pub struct Draft<'a> {
-    pub language: &'a str,
-    /// `invitation`, `change`, `cancellation`, `pass`, `question` or `arrival`.
-    pub about: &'a str,
-    /// As `GET /api/v1/guests/{token}` returns it.
-    pub visit: &'a Value,
-    /// The starts of all visits of a series.
-    pub dates: &'a [String],
-    pub link: Option<&'a str>,
-    /// For `question`: the title of the work item.
-    pub question: Option<&'a str>,
-}
-
-pub struct Mail {
-    pub subject: String,
-    pub text: String,
-    pub html: String,
-    /// A QR code as PNG: the pass, or the code for the check-in.
-    pub picture: Option<Vec<u8>>,
-    /// For the calendar entry, which others may see: without code and link.
-    pub calendar_summary: String,
-    pub calendar_description: String,
-}
+use spalla_api::letters::{Draft, Mail, PICTURE};
 
 pub fn write(draft: &Draft) -> Mail {
     let Draft { language, about, visit, .. } = *draft;

@@ -19,13 +19,13 @@ use super::state::secret::{GatewayKeys, SealedSecret};
 use super::state::suspect::Suspect;
 use super::state::visit::{Booking, Visit};
 use super::state::watch_list::WatchEntry;
+use crate::Rejection;
 use serde::{Deserialize, Serialize};
 use spalla_shared::envelope::{self, DecodeError};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, EffectId, GroupId, InstanceId, NodeId, SiteId, WorkItemId};
-use spalla_shared::problem::Problem;
 use spalla_shared::resource::{Resource, ResourceKey};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -661,25 +661,4 @@ pub enum Accepted {
     Visit {
         id: InstanceId,
     },
-}
-
-/// The reason why a command was rejected; it changed nothing. `code` is stable: `not-found`, `conflict`, `invalid`, `forbidden`, `late` or
-/// `limit`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
-#[error("{message}")]
-pub struct Rejection {
-    pub code: Arc<str>,
-    pub message: Arc<str>,
-}
-
-impl Rejection {
-    pub fn new(code: &str, message: impl AsRef<str>) -> Self {
-        Self { code: code.into(), message: message.as_ref().into() }
-    }
-}
-
-impl From<Rejection> for Problem {
-    fn from(rejection: Rejection) -> Self {
-        Problem::spalla(&rejection.code, 400, &*rejection.message)
-    }
 }

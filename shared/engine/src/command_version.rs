@@ -2,11 +2,12 @@
 //! gateways know it.
 
 use super::command::{
-    AntiPassbackCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, OperatorAction, Rejection,
-    RelayCommand, SecretCommand, SiteCommand, UplinkCommand, WorkItemAction,
+    AntiPassbackCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, OperatorAction, RelayCommand,
+    SecretCommand, SiteCommand, UplinkCommand, WorkItemAction,
 };
 use super::state::State;
 use super::state::pending_change::FlowAction;
+use crate::Rejection;
 use crate::mesh::semantics::require;
 use spalla_shared::semantics::{BASELINE, JOURNEYS, MESH_SECRETS};
 

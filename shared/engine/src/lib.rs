@@ -29,6 +29,7 @@ pub mod mesh;
 mod outside_commands;
 pub mod people;
 pub mod record;
+mod rejection;
 pub mod state;
 pub mod version_order;
 
@@ -38,11 +39,12 @@ pub(crate) mod fixture;
 pub(crate) mod tests;
 
 pub use command::{
-    Accepted, AccessSnapshot, AntiPassbackCommand, ClientAuditAction, ClientAuditEntry, Command, Entry, FeedChange, FeedCommand, Rejection,
+    Accepted, AccessSnapshot, AntiPassbackCommand, ClientAuditAction, ClientAuditEntry, Command, Entry, FeedChange, FeedCommand,
     RelayCommand, Reply, SiteCommand,
 };
 pub use context::ApplyContext;
 pub use record::Record;
+pub use rejection::Rejection;
 pub use state::State;
 pub use state::effect::{Effect, EffectClass, Outcome, Owner, Request};
 

@@ -5,12 +5,12 @@ use super::input;
 use super::proposals::{self, ChangeResponse, Changed};
 use super::rights::{self, Rights};
 use crate::api::group_selection::GroupQuery;
-use crate::api::{ApiError, App, credentials, propose_to};
+use crate::api::{App, credentials, propose_to};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::command::OperatorAction;
 use spalla_engine::people::permission::Place;
 use spalla_engine::state::journey::{Proof, VisitAction};
@@ -168,7 +168,7 @@ async fn leave(app: &App, id: InstanceId, visit: Visit, returns: bool, by: Actor
                 "the flow `{}` itself records when this visitor leaves; to record it by hand, the flow must listen to the event `{LEFT_EVENT}`",
                 running.flow
             );
-            return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+            return Err(ApiError::new(ErrorCode::Conflict, message));
         }
         None => Command::VisitorLeft { instance: id.clone(), by },
     };

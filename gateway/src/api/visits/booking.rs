@@ -4,15 +4,15 @@ use super::buildings::with_gateway;
 use super::input::{self, NewVisitor, Repeat, refusal};
 use super::proposals::{self, ChangeResponse, Changed};
 use super::rights::{self, Rights};
-use crate::api::{ApiError, App, propose_to};
+use crate::api::{App, propose_to};
 use crate::auth::Principal;
 use crate::visits::Reception;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
 use sha2::{Digest, Sha256};
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::access::visit::{entry, hours, recognition};
 use spalla_engine::command::{FlowSelector, VisitCommand};
 use spalla_engine::people::permission::Place;
@@ -115,8 +115,8 @@ pub async fn create(State(app): State<App>, principal: Principal, Json(new): Jso
     } else {
         let repeats = repeats.into_iter().map(|(from, until)| (derived_id(&format!("{id} {from}")), from, until)).collect();
         let invited = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats, by }).await;
-        invited.map_err(|error| match error.code.as_str() {
-            "conflict" => error.with_details(json!({ "field": "name", "reason": "already-invited" })),
+        invited.map_err(|error| match error.code {
+            ErrorCode::Conflict => error.with_details(json!({ "field": "name", "reason": "already-invited" })),
             _ => error,
         })?
     };
@@ -216,7 +216,7 @@ pub(super) async fn start_flow(
     }});
     let plan = &reception.plan;
     if plan.permission != Verb::Start {
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", format!("{} needs the permission `{}`", plan.key, plan.permission)));
+        return Err(ApiError::new(ErrorCode::Forbidden, format!("{} needs the permission `{}`", plan.key, plan.permission)));
     }
     let group = if plan.scope == Scope::Site { proposals::building(app, booking.site.as_ref())? } else { app.group.clone() };
     let flow = FlowSelector { namespace: plan.key.namespace.clone(), name: plan.key.name.clone(), version: None };

@@ -2,12 +2,13 @@
 
 use super::input::{self, refusal};
 use super::proposals::{self, ChangeResponse};
-use crate::api::{ApiError, App};
+use crate::api::App;
 use crate::auth::visit_link::VisitLink;
 use crate::visits::{GuestView, Reception};
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_engine::state::journey::{Signature, VisitAction};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::Actor;

@@ -1,9 +1,9 @@
 //! Checks what people enter about a visit. An error names the field and a stable reason in its `details`, so that a page can show it there.
 
-use crate::api::ApiError;
 use crate::visits::Room;
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::ApiError;
 use spalla_engine::State;
 use spalla_engine::access::visit::entry::SERIES_LEN_MAX;
 use spalla_engine::access::visit::hours::DAYS_MAX;

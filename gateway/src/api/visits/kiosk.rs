@@ -3,13 +3,14 @@
 use super::booking::{self, STAY_DEFAULT_MS};
 use super::input::{self, NewVisitor, refusal};
 use super::{guests, proposals};
-use crate::api::{ApiError, App};
+use crate::api::App;
 use crate::auth::Principal;
 use crate::auth::visit_link::VisitLink;
 use crate::visits::{BuildingView, parse_code};
 use axum::Json;
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
 use spalla_engine::access::visit::recognition::{self, name_key};
 use spalla_engine::people::permission::{self, Place, Sites};
 use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};

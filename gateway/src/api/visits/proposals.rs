@@ -1,8 +1,8 @@
 //! Chooses the group for a command about visits: the building if it can be reached, else the mesh group, which passes it on.
 
-use crate::api::{ApiError, App, propose_to};
-use axum::http::StatusCode;
+use crate::api::{App, propose_to};
 use serde::Serialize;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::VisitCommand;
 use spalla_engine::state::journey::VisitAction;
@@ -42,7 +42,7 @@ impl App {
 pub fn building(app: &App, site: Option<&SiteId>) -> Result<GroupRef, ApiError> {
     app.visits().building(site).cloned().ok_or_else(|| {
         let message = "this gateway has no contact with that building; check visitors in on the pages of the building's own gateway";
-        ApiError::new(StatusCode::CONFLICT, "conflict", message)
+        ApiError::new(ErrorCode::Conflict, message)
     })
 }
 
@@ -56,7 +56,7 @@ pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction,
     let Some((id, visit)) = visits.first() else { return Err(ApiError::not_found("there is no such visit")) };
     if visit.journey.is_none() {
         let message = "the flow of this visit keeps it by itself, so this is not possible; `spalla library list` shows a newer flow";
-        return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message));
+        return Err(ApiError::new(ErrorCode::Conflict, message));
     }
     let site = visit.site.as_ref();
     let group = match action {

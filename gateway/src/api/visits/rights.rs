@@ -1,8 +1,9 @@
 //! Who sees and changes which visit. Reception has all visits of its buildings, a host only their own.
 
-use crate::api::{ApiError, App};
+use crate::api::App;
 use crate::auth::Principal;
 use crate::visits::Register;
+use spalla_api::ApiError;
 use spalla_engine::people::permission::{Place, Sites};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;

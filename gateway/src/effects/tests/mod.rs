@@ -57,6 +57,7 @@ impl Gateway {
             public_url: "https://hq.example.com".into(),
             webhook,
             mail: None,
+            write_visit_mail: |_| unreachable!("these tests have no visits"),
             takeover_wait: Duration::from_millis(200),
         };
         let deps = ExecutorDeps {

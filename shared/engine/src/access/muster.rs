@@ -7,12 +7,12 @@
 //! ```
 
 use super::presence;
-use crate::command::{Accepted, MusterCommand, NewMark, Rejection, Reply};
+use crate::command::{Accepted, MusterCommand, NewMark, Reply};
 use crate::context::ApplyContext;
-use crate::dedupe;
 use crate::mesh::semantics;
 use crate::state::muster::{Mark, MarkState, RollCall};
 use crate::state::{State, Timer, TimerKind};
+use crate::{Rejection, dedupe};
 use spalla_shared::event::Event;
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::ROLL_CALLS;

@@ -12,7 +12,8 @@
 //! person can always leave, whatever the recorded state.
 
 use super::interlock;
-use crate::command::{Accepted, AntiPassbackCommand, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, AntiPassbackCommand, Reply};
 use crate::context::ApplyContext;
 use crate::state::State;
 use crate::state::changes::Topic;

@@ -5,8 +5,9 @@
 
 use super::deploy::STALE;
 use super::unused_secrets;
+use crate::Rejection;
 use crate::access::{presence, visit};
-use crate::command::{Accepted, Checked, Rejection, Reply};
+use crate::command::{Accepted, Checked, Reply};
 use crate::context::ApplyContext;
 use crate::flows::schedule;
 use crate::mesh::semantics;

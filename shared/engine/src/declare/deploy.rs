@@ -5,8 +5,9 @@
 //! version that it needs, the state that it was checked against, and keys that are taken.
 
 use super::unused_secrets;
+use crate::Rejection;
 use crate::access::{presence, visit};
-use crate::command::{Accepted, Checked, Rejection, Reply};
+use crate::command::{Accepted, Checked, Reply};
 use crate::context::ApplyContext;
 use crate::flows::{pool, schedule};
 use crate::mesh::semantics;

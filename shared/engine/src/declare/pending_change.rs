@@ -9,14 +9,14 @@
 
 use super::deletion;
 use super::deploy::{self, STALE};
-use crate::command::{Accepted, ChangeCommand, Checked, Rejection, Reply};
+use crate::command::{Accepted, ChangeCommand, Checked, Reply};
 use crate::context::ApplyContext;
-use crate::dedupe;
 use crate::flows::{schedule, versions, work_item};
 use crate::mesh::semantics;
 use crate::state::effect::Owner;
 use crate::state::pending_change::{Change, PendingChange, RequiredApproval};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
+use crate::{Rejection, dedupe};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;

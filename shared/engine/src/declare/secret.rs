@@ -1,7 +1,8 @@
 //! Stores encrypted secrets, and the public keys for which they are encrypted. Nothing here encrypts or decrypts: the gateways do.
 
 use super::{deploy, unused_secrets};
-use crate::command::{Accepted, Checked, Rejection, Reply, SecretCommand};
+use crate::Rejection;
+use crate::command::{Accepted, Checked, Reply, SecretCommand};
 use crate::context::ApplyContext;
 use crate::flows::schedule;
 use crate::mesh::semantics;

@@ -9,12 +9,11 @@ mod decision;
 pub mod replay;
 
 use super::caller::Caller;
-use crate::command::Rejection;
 use crate::context::ApplyContext;
-use crate::local_time;
 use crate::record::{RecordBody, TaskRecord};
 use crate::state::State;
 use crate::state::instance::{Approval, Instance, PolicyHistory};
+use crate::{Rejection, local_time};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::{Policy, PolicyAction, PolicyMode};

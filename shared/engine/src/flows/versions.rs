@@ -4,7 +4,8 @@
 //! back, disable the newer versions. An instance keeps the version that it started with, even if that version is disabled.
 
 use super::schedule;
-use crate::command::{Accepted, FlowAction, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, FlowAction, Reply};
 use crate::context::ApplyContext;
 use crate::state::{RemovedFlow, State};
 use spalla_shared::flow::plan::FlowKey;

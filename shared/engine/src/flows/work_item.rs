@@ -1,14 +1,14 @@
 //! Work items for people: approvals, and manual tasks with a checklist and a form. They can be claimed, voted on and completed.
 
 use super::{policy, trace};
-use crate::command::{Accepted, Rejection, Reply, WorkItemAction};
+use crate::command::{Accepted, Reply, WorkItemAction};
 use crate::context::ApplyContext;
-use crate::dedupe;
 use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::instance::Approval;
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
+use crate::{Rejection, dedupe};
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::{Actor, InstanceId, WorkItemId};
 use spalla_shared::value::Value;

@@ -7,8 +7,9 @@
 //! two buildings loses no device; how long it waits is up to the leader, which knows whether a gateway of the site is restarting.
 
 use super::relay;
+use crate::Rejection;
 use crate::access::interlock;
-use crate::command::{Accepted, Rejection, Reply};
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::flows::effect_lifecycle;
 use crate::state::changes::Topic;

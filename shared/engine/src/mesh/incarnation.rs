@@ -8,7 +8,8 @@
 //! Entries that the replica lacked are lost, but no device command is executed twice: ids of the previous incarnation are never reused,
 //! and its door openings have expired.
 
-use crate::command::{Accepted, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::state::State;
 use crate::state::incarnation::{Incarnation, SwitchPoint};

@@ -5,7 +5,8 @@
 //! ```
 
 use super::{connectivity, incarnation};
-use crate::command::{Accepted, InitialMember, MemberCommand, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, InitialMember, MemberCommand, Reply};
 use crate::context::ApplyContext;
 use crate::people::identity;
 use crate::state::State;

@@ -4,7 +4,8 @@
 //! gateway starts -> ReportSemantics { node, semantics } -> EnableSemantics { version }, rejected until every gateway supports it
 //! ```
 
-use crate::command::{Accepted, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::state::State;
 use spalla_shared::id::{Actor, NodeId};

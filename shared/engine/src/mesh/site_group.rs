@@ -6,16 +6,16 @@
 use super::{connectivity, relay, semantics};
 use crate::access::control::DoorHandling;
 use crate::access::{interlock, presence};
-use crate::command::{Accepted, AccessSnapshot, Rejection, Reply, SiteCommand};
+use crate::command::{Accepted, AccessSnapshot, Reply, SiteCommand};
 use crate::context::ApplyContext;
 use crate::declare::{deletion, deploy};
-use crate::dedupe;
 use crate::flows::interpreter::Interpreter;
 use crate::flows::schedule;
 use crate::people::erasure;
 use crate::state::State;
 use crate::state::credential::Grant;
 use crate::state::relay::RelayPayload;
+use crate::{Rejection, dedupe};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;

@@ -1,6 +1,7 @@
 //! `Command::Uplink`: the cloud acknowledges events of the outbox, and one gateway at a time gets the right to send them.
 
-use crate::command::{Accepted, Rejection, Reply, UplinkCommand};
+use crate::Rejection;
+use crate::command::{Accepted, Reply, UplinkCommand};
 use crate::context::ApplyContext;
 use crate::state::outbox::{LeaseHolder, Outbox};
 use spalla_shared::id::NodeId;

@@ -4,8 +4,9 @@
 //! The gateway that proposes an erasure has checked that no running instance and no visitor who is still inside belongs to the person.
 
 use super::lifecycle;
+use crate::Rejection;
 use crate::access::visit::register;
-use crate::command::{Accepted, Rejection, Reply};
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::State;

@@ -7,7 +7,8 @@
 //! ```
 
 use super::lifecycle;
-use crate::command::{Accepted, FeedChange, FeedCommand, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, FeedChange, FeedCommand, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::{relay, semantics};
 use crate::state::State;

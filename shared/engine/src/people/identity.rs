@@ -4,7 +4,8 @@ mod machine_login;
 mod passkey;
 mod provider_login;
 
-use crate::command::{Accepted, IdentityCommand, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, IdentityCommand, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::identity::{ApiToken, LoginCode, SigningKey};

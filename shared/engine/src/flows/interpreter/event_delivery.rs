@@ -2,16 +2,15 @@
 //! that start flows. An event that a later `listen` may need is kept for a while as an *early event*.
 
 use super::{Cursor, Interpreter};
-use crate::access::control;
 use crate::access::control::DoorHandling;
-use crate::access::{muster, visit};
-use crate::command::{Accepted, Rejection, Reply};
-use crate::dedupe;
+use crate::access::{control, muster, visit};
+use crate::command::{Accepted, Reply};
 use crate::entry_budget::EntryBudget;
 use crate::flows::reading_changes;
 use crate::state::instance::{Frame, ListenProgress, TaskProgress};
 use crate::state::interests::{attribute_matches, matches_statically, may_match_without_type};
 use crate::state::{EarlyEvent, State};
+use crate::{Rejection, dedupe};
 use spalla_shared::event::{CHANGED, DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::{AttributeMatch, EventFilter, FlowKey, Listen, ReadingChange, TaskId, TaskKind};
 use spalla_shared::id::{Actor, InstanceId};

@@ -2,14 +2,13 @@
 
 use super::evaluate::{check_size, check_value};
 use super::{Cursor, INSTANCES_MAX, Interpreter, VALUE_SIZE_MAX, tasks_of};
-use crate::command::Rejection;
 use crate::flows::{effect_lifecycle, function, schedule};
-use crate::local_time;
 use crate::mesh::relay;
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::effect::Owner;
 use crate::state::instance::{Frame, Instance, NextStep, PolicyHistory, StepBudget, TaskList, Timeout, TimeoutKind, Token, Wait};
 use crate::state::{State, Timer, TimerKind};
+use crate::{Rejection, local_time};
 use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{FlowKey, Plan, Template};
 use spalla_shared::id::{Actor, InstanceId, SiteId};

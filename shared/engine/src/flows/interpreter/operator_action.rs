@@ -1,7 +1,8 @@
 //! Operator actions on an instance: cancel, suspend, resume, set its context, and retry or skip the task with the incident.
 
 use super::{CONTEXT_SIZE_MAX, Cursor, Interpreter, VALUE_SIZE_MAX, check_size};
-use crate::command::{Accepted, OperatorAction, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, OperatorAction, Reply};
 use crate::flows::trace;
 use crate::record::InstanceStatus;
 use crate::state::instance::{Frame, NextStep, Wait};

@@ -1,9 +1,10 @@
 //! `Command::Relay`: receives the items of another group, and removes items that the other group has committed.
 
+use crate::Rejection;
 use crate::access::control;
 use crate::access::control::DoorHandling;
 use crate::access::visit::copies;
-use crate::command::{Accepted, Rejection, RelayCommand, Reply};
+use crate::command::{Accepted, RelayCommand, Reply};
 use crate::context::ApplyContext;
 use crate::flows::interpreter::{Interpreter, NewInstance, start_problem};
 use crate::flows::{policy, versions};

@@ -4,7 +4,8 @@
 //! machine: AddMachineLogin -> code -> person: AnswerMachineLogin -> machine: UseMachineLogin, once -> session
 //! ```
 
-use crate::command::{Accepted, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::identity::{MachineLogin, MachineLoginAnswer};

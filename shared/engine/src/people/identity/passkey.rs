@@ -1,6 +1,7 @@
 //! Passkeys of people. The gateways verify them; only public keys are stored.
 
-use crate::command::{Accepted, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::State;

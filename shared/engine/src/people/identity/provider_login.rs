@@ -1,6 +1,7 @@
 //! Logins with an identity provider. The gateway has verified who it is; here, the person gets the roles of their groups.
 
-use crate::command::{Accepted, Rejection, Reply};
+use crate::Rejection;
+use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::State;

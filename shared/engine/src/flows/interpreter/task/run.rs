@@ -1,7 +1,8 @@
 //! `run.workflow`: starts another flow, and waits for its end if `await` is set. A flow that runs in another group is started there through
 //! the relay.
 
-use crate::command::{FlowSelector, Rejection};
+use crate::Rejection;
+use crate::command::FlowSelector;
 use crate::flows::interpreter::{CHILD_DEPTH_MAX, Cursor, Interpreter, NewInstance, Step};
 use crate::flows::{policy, versions};
 use crate::mesh::relay;

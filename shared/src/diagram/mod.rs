@@ -21,7 +21,7 @@ pub use progress::{Mark, Progress};
 pub use timeline::{Moment, timeline};
 pub use wording::sentence_case;
 
-use spalla_shared::flow::plan::Plan;
+use crate::flow::plan::Plan;
 
 /// Renders the flow as SVG, optionally with the progress of an instance.
 pub fn svg(plan: &Plan, progress: Option<&Progress>) -> String {

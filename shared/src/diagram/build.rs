@@ -6,7 +6,7 @@
 use super::describe::{events, kind_label, step};
 use super::model::{Block, Kind, Model, Step};
 use super::wording;
-use spalla_shared::flow::plan::{Case, DurationSpec, Plan, Schedule, Task, TaskId, TaskKind, Then, Try};
+use crate::flow::plan::{Case, DurationSpec, Plan, Schedule, Task, TaskId, TaskKind, Then, Try};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn model(plan: &Plan) -> Model {

@@ -2,10 +2,10 @@
 
 use super::describe::{self, Known};
 use super::model::Kind;
+use crate::flow::plan::{Plan, Task, TaskKind};
+use crate::time::Timestamp;
+use crate::value::Value as FlowValue;
 use serde_json::Value;
-use spalla_shared::flow::plan::{Plan, Task, TaskKind};
-use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value as FlowValue;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Converts names, durations, conditions and expressions of a flow to plain English.
 
-use spalla_shared::flow::plan::DurationSpec;
-use spalla_shared::value::Value;
+use crate::flow::plan::DurationSpec;
+use crate::value::Value;
 
 /// Maximum length of a condition or text, characters. The tooltip contains the full text.
 const TEXT_LEN_MAX: usize = 90;

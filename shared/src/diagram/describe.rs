@@ -2,8 +2,8 @@
 
 use super::model::{Kind, Step};
 use super::wording;
-use spalla_shared::flow::plan::{AttributeMatch, Call, ErrorSpec, EventFilter, EventSelection, HttpCall, Task, TaskKind, Template, Until};
-use spalla_shared::value::Value;
+use crate::flow::plan::{AttributeMatch, Call, ErrorSpec, EventFilter, EventSelection, HttpCall, Task, TaskKind, Template, Until};
+use crate::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 
 use super::shapes::{Shape, Style};
 use super::*;
+use crate::flow;
 use serde_json::json;
-use spalla_shared::flow;
 use std::path::Path;
 
 fn plan(text: &str) -> Plan {
@@ -13,7 +13,7 @@ fn plan_of_tasks(tasks: &str) -> Plan {
     plan(&format!("do:\n{tasks}\ndocument: {{ dsl: '1.0.3', namespace: test, name: sample, version: '1.0.0', title: A <\"sample\"> }}\n"))
 }
 fn shipped_flows() -> Vec<Plan> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/flows");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config/flows");
     let mut paths: Vec<_> = std::fs::read_dir(folder).expect("flows").map(|entry| entry.expect("a file").path()).collect();
     paths.sort();
     paths.iter().map(|path| plan(&std::fs::read_to_string(path).expect("text"))).collect()

@@ -1,0 +1,41 @@
+//! What a gateway asks of the web interface besides pages: the words of its mails, which share catalogues and templates with the pages.
+
+use serde_json::Value;
+
+/// `main` fills this in, so that a gateway is not compiled again for a changed page.
+#[derive(Clone, Copy, Debug)]
+pub struct Letters {
+    pub visit: fn(&Draft) -> Mail,
+    pub login: LoginLetter,
+}
+
+/// Subject and text of the mail with a login link, which follows the text. `None`: there are no texts in this language.
+pub type LoginLetter = fn(language: &str, organisation: &str, person: &str, valid_days: u64) -> Option<(String, String)>;
+
+/// The name of the picture that the HTML shows.
+pub const PICTURE: &str = "code.png";
+
+/// A message about a visit.
+pub struct Draft<'a> {
+    pub language: &'a str,
+    /// `invitation`, `change`, `cancellation`, `pass`, `question` or `arrival`.
+    pub about: &'a str,
+    /// As `GET /api/v1/guests/{token}` returns it.
+    pub visit: &'a Value,
+    /// The starts of all visits of a series.
+    pub dates: &'a [String],
+    pub link: Option<&'a str>,
+    /// For `question`: the title of the work item.
+    pub question: Option<&'a str>,
+}
+
+pub struct Mail {
+    pub subject: String,
+    pub text: String,
+    pub html: String,
+    /// A QR code as PNG: the pass, or the code for the check-in.
+    pub picture: Option<Vec<u8>>,
+    /// For the calendar entry, which others may see: without code and link.
+    pub calendar_summary: String,
+    pub calendar_description: String,
+}

@@ -1,0 +1,33 @@
+//! Why `apply` refused a command.
+
+use serde::{Deserialize, Serialize};
+use spalla_shared::error_code::{Coded, ErrorCode};
+use spalla_shared::problem::Problem;
+use std::sync::Arc;
+
+/// The reason why a command was rejected; it changed nothing. `code` is stable: `not-found`, `conflict`, `invalid`, `forbidden`, `late` or
+/// `limit`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
+#[error("{message}")]
+pub struct Rejection {
+    pub code: Arc<str>,
+    pub message: Arc<str>,
+}
+
+impl Rejection {
+    pub fn new(code: &str, message: impl AsRef<str>) -> Self {
+        Self { code: code.into(), message: message.as_ref().into() }
+    }
+}
+
+impl From<Rejection> for Problem {
+    fn from(rejection: Rejection) -> Self {
+        Problem::spalla(&rejection.code, 400, &*rejection.message)
+    }
+}
+
+impl Coded for Rejection {
+    fn error_code(&self) -> ErrorCode {
+        ErrorCode::parse(&self.code)
+    }
+}
