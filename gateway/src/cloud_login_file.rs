@@ -1,9 +1,9 @@
 //! The login of a mesh at a control plane, in the files of a gateway: the section `[cloud]` of its configuration, and the files that it names.
 
 use crate::config::{Cloud, Config};
-use crate::file_replacement::Replacement;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use spalla_service::file_replacement::Replacement;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;

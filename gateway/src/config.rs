@@ -8,19 +8,18 @@
 mod check;
 mod devices;
 mod load;
-pub mod pem;
 mod single_sign_on;
 
 pub use check::{BrokerAddress, GATEWAYS_MAX, Problem};
 pub use devices::{Bound, DeviceLimits, Devices, DevicesTls, TlsFiles};
 pub use load::LoadError;
-pub use single_sign_on::SingleSignOn;
-pub use spalla_cloud::Encoding;
 
 use crate::backup::parse_public_key;
 use crate::history::Retention;
 use serde::{Deserialize, Serialize};
 use spalla_consensus::Tuning;
+use spalla_service::server::Tls;
+use spalla_service::uplink::wire::Encoding;
 use spalla_shared::id::{NodeId, SiteId};
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
@@ -42,7 +41,7 @@ pub struct Config {
     pub peers: Peers,
     pub api: Api,
     #[serde(default)]
-    pub single_sign_on: Option<SingleSignOn>,
+    pub single_sign_on: Option<spalla_service::single_sign_on::Settings>,
     #[serde(default)]
     pub cloud: Option<Cloud>,
     #[serde(default)]
@@ -233,13 +232,6 @@ pub struct Api {
     /// Required unless `listen` is a loopback address.
     #[serde(default)]
     pub tls: Option<Tls>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Tls {
-    pub certificate: PathBuf,
-    pub key: PathBuf,
 }
 
 /// MQTT broker of the cloud.

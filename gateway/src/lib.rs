@@ -20,7 +20,6 @@ mod home_assistant_templates;
 pub mod ingress;
 mod rollout_signature;
 pub mod supported_semantics;
-mod systemd;
 mod tls_reload;
 mod trace_export;
 
@@ -28,15 +27,11 @@ pub mod certificate_renewal;
 pub mod change_control;
 pub mod deploy;
 mod disk_alarm;
-mod file_replacement;
 mod latency;
 pub mod mail_server;
 pub mod mesh_secrets;
-pub mod metric;
 mod notification_webhook;
-mod open_file_limit;
 mod people_inside;
-mod private_files;
 pub mod secrets;
 mod table_export;
 

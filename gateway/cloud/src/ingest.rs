@@ -123,7 +123,7 @@ fn acknowledgement(position: Position, window: Option<u32>) -> Option<Message> {
 mod tests {
     use super::*;
     use crate::report::{Content, GroupName};
-    use crate::wire::Encoding;
+    use spalla_service::uplink::wire::Encoding;
     use spalla_shared::cloud_messages::NodeState;
     use spalla_shared::id::NodeId;
     use spalla_shared::time::Timestamp;

@@ -5,13 +5,6 @@
 //!                ^------------- ack ------------------------------------'        '-> fleet, events -> API and pages (gateway)
 //! ```
 
-mod event_sequence;
-pub mod interface_check;
-mod wire;
-
-pub use event_sequence::{BatchHeader, Counts, EventSequence};
-pub use wire::{BODY_LEN_MAX, CBOR, Encoding, JSON, TopicNamespace, WireError, decode, encode};
-
 #[cfg(feature = "control-plane")]
 mod broker_hooks;
 #[cfg(feature = "control-plane")]

@@ -1,11 +1,11 @@
 //! Decodes what gateways publish. An event that cannot be decoded is kept as text, so that it never blocks the others.
 
-use crate::event_sequence::BatchHeader;
 use crate::store::Usage;
-use crate::wire::{Encoding, TopicNamespace, WireError, decode, encoding};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_broker::message::Message;
+use spalla_service::uplink::event_sequence::BatchHeader;
+use spalla_service::uplink::wire::{Encoding, TopicNamespace, WireError, decode, encoding};
 use spalla_shared::cloud_messages::{EventBatch, NodeState, OutboxClass, OutboxItem, SiteSummary};
 use spalla_shared::event::RESTORED;
 use spalla_shared::id::NodeId;

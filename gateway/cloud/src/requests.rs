@@ -7,12 +7,12 @@
 
 use crate::report::GroupName;
 use crate::store::{RoutedMessage, Store, StoreError};
-use crate::wire::{Encoding, decode};
 use parking_lot::Mutex;
 use serde_json::Value;
 use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::Broker;
+use spalla_service::uplink::wire::{Encoding, decode};
 use spalla_shared::cloud_messages::{CloudRequest, CloudResponse};
 use spalla_shared::topic::CloudTopic;
 use std::collections::HashMap;

@@ -45,7 +45,11 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
 fn token(request: &Request) -> Result<String, ApiError> {
     // Pages load pictures and streams with the session cookie of the browser. It is not enough to change anything: a foreign page could
     // make a browser send it.
-    let session = if request.method().is_safe() { crate::ui::cookie(request.headers(), crate::ui::SESSION_COOKIE) } else { None };
+    let session = if request.method().is_safe() {
+        spalla_service::cookies::cookie(request.headers(), spalla_service::cookies::SESSION_COOKIE)
+    } else {
+        None
+    };
     let token = bearer_token(request.headers()).map(str::to_owned).or(session);
     token.ok_or_else(|| unauthorized("not logged in; use `spalla login`, or send `Authorization: Bearer TOKEN`"))
 }

@@ -2,7 +2,7 @@
 
 use super::mail::{self, Delivery};
 use super::{App, Changed, propose};
-use crate::auth::{Principal, hash_secret, new_secret};
+use crate::auth::Principal;
 use crate::effects::{Letter, recipients};
 use axum::Json;
 use axum::extract::{Path, State};
@@ -11,6 +11,7 @@ use spalla_api::ApiError;
 use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission;
+use spalla_service::random_secret::{hash_secret, new_secret};
 use utoipa::ToSchema;
 
 /// Time for an invited person to read their mail.

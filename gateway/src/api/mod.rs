@@ -10,7 +10,6 @@ mod audit;
 mod audit_file;
 mod auth;
 mod backup;
-mod body_timeout;
 mod cameras;
 mod certificates;
 mod change_stream;
@@ -26,7 +25,6 @@ mod device_states;
 mod device_watch;
 mod devices;
 mod diagrams;
-mod error;
 mod floors;
 mod flow_settings;
 mod flow_tests;
@@ -61,7 +59,6 @@ mod resources;
 mod routes;
 mod scim;
 mod search;
-mod server;
 mod service_clients;
 mod sessions;
 mod single_sign_on;
@@ -77,7 +74,6 @@ mod work_items;
 
 pub use cameras::Cameras;
 pub use cloud_requests::answer_cloud;
-pub use server::{Server, StartError, serve_routes};
 
 use crate::auth::Authenticator;
 use crate::config::Config;
@@ -87,19 +83,18 @@ use crate::history::{History, Reader};
 use crate::ingress::{ClientAuditBuffer, MessageWatch, Proposals, Webhooks};
 use crate::members::Members;
 use crate::tls_reload::TlsReloader;
-use axum::extract::DefaultBodyLimit;
 use axum::routing::{delete, get, post, put};
 use axum::{Json, Router, middleware};
 use serde_json::{Value, json};
 use spalla_api::ApiError;
 use spalla_consensus::{GroupRef, Receipt};
 use spalla_engine::{Accepted, Command};
+use spalla_service::errors;
+use spalla_service::limits::limit_bodies;
 use spalla_shared::freshness::Freshness;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Largest request body, bytes: enough for an `apply` request with a few hundred resources.
-pub const BODY_SIZE_MAX: usize = 4 * 1024 * 1024;
 /// Maximum number of rows in one page of any list.
 pub const PAGE_LEN_MAX: usize = 1_000;
 
@@ -142,7 +137,7 @@ pub struct LocalDevices {
 
 /// Counters and gauges of this gateway (broker, ingress, uplink).
 pub trait Gauges: Send + Sync + 'static {
-    fn read(&self) -> Vec<crate::metric::Metric>;
+    fn read(&self) -> Vec<spalla_service::metric::Metric>;
 }
 
 /// Makes the pages from the router of the API. `has_tls`: browsers reach this gateway over HTTPS.
@@ -285,25 +280,17 @@ pub fn router(app: App, pages: Pages) -> Router {
         .route("/readyz", get(status::readyz))
         .route("/metrics", get(status::metrics))
         .layer(middleware::from_fn(outside_text::unmark_response))
-        .layer(middleware::map_response(error::normalize_error))
+        .layer(middleware::map_response(errors::normalize_error))
         .layer(middleware::from_fn(request_span::record))
         .with_state(app);
     // Pages call the API in this process.
     let pages = pages(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
-    let routes = api.merge(pages).fallback(error::unknown_path);
+    let routes = api.merge(pages).fallback(errors::unknown_path);
     // As one service: a router keeps a copy of each layer for every route.
     limit_bodies(Router::new().fallback_service(routes))
         .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
         // Also for errors of the layers above.
-        .layer(middleware::map_response(error::normalize_error))
-}
-
-/// Limits the size of request bodies, and the time in which they must arrive.
-pub fn limit_bodies(routes: Router) -> Router {
-    routes
-        .layer(DefaultBodyLimit::max(BODY_SIZE_MAX))
-        .layer(middleware::from_fn(error::reject_oversized_body))
-        .layer(middleware::from_fn(body_timeout::limit))
+        .layer(middleware::map_response(errors::normalize_error))
 }
 
 /// The typed body of a read.

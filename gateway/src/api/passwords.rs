@@ -1,8 +1,8 @@
 //! Passwords of devices and service clients: generated here and returned once. Only their hashes are stored.
 
-use crate::auth::passwords;
 use rand::RngExt;
 use spalla_api::ApiError;
+use spalla_service::passwords;
 use spalla_shared::resource::Device;
 use std::sync::Arc;
 

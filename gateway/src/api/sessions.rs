@@ -1,7 +1,7 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
 use super::{App, flows, propose};
-use crate::auth::{Login, LoginError, Principal, PrincipalKind, SingleSignOnError};
+use crate::auth::{Login, LoginError, Principal, PrincipalKind};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use serde::Deserialize;
@@ -12,6 +12,7 @@ use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::work_item::WorkItem;
+use spalla_service::single_sign_on::SingleSignOnError;
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;

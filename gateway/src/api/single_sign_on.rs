@@ -2,12 +2,12 @@
 
 use super::App;
 use super::sessions::started;
-use crate::auth::StartedSignOn;
 use axum::extract::State;
 use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_api::ApiError;
+use spalla_service::single_sign_on::StartedSignOn;
 use std::net::SocketAddr;
 
 #[derive(Serialize, utoipa::ToSchema)]

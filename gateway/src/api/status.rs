@@ -1,12 +1,12 @@
 //! Status of this gateway: `/api/v1/status`, `/healthz`, `/readyz`, `/metrics`. Also reloads the TLS files of its listeners.
 
 use super::{App, with_freshness};
-use crate::metric::Metric;
 use axum::Json;
 use axum::extract::State;
 use serde_json::{Value, json};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::record::InstanceStatus;
+use spalla_service::metric::Metric;
 
 /// Status of this gateway: leader, sites, instances, devices, work items, uplink.
 #[utoipa::path(get, path = "/api/v1/status", responses((status = 200, description = "The status, with freshness", body = serde_json::Value)))]

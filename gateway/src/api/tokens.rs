@@ -1,7 +1,7 @@
 //! API tokens for programs.
 
 use super::{App, propose, with_freshness};
-use crate::auth::{API_TOKEN_PREFIX, Principal, hash_secret, new_secret};
+use crate::auth::{API_TOKEN_PREFIX, Principal};
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::Deserialize;
@@ -11,6 +11,7 @@ use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission::Place;
 use spalla_engine::state::identity::ApiToken;
+use spalla_service::random_secret::{hash_secret, new_secret};
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::verb::Verb;
 

@@ -1,12 +1,13 @@
 //! Rejects requests for an unknown host name, so that no web page can read this API by DNS rebinding: see [`TrustedHosts`].
 
-use crate::config::{Config, pem};
+use crate::config::Config;
 use axum::extract::{Request, State};
 use axum::http::{Uri, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::trusted_hosts::TrustedHosts;
+use spalla_service::pem;
 use std::sync::Arc;
 
 /// Longest host name that an error repeats, characters.

@@ -1,9 +1,8 @@
 //! Logs people in. A correct password is sufficient, so this also works while the mesh has no quorum; login codes need one.
 
-use super::passwords::{self, PasswordCheck};
 use super::session_token::Session;
 use super::signed_claims::{KIOSK_SESSION_MS, SESSION_MS};
-use super::{Authenticator, PasskeyError, ProvidedIdentity, SingleSignOnError, StartedSignOn, hash_secret};
+use super::{Authenticator, PasskeyError};
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
 use spalla_consensus::ProposeError;
@@ -11,6 +10,9 @@ use spalla_engine::command::IdentityCommand;
 use spalla_engine::mesh::semantics;
 use spalla_engine::people::{identity, permission};
 use spalla_engine::{Accepted, Command, Rejection, State};
+use spalla_service::passwords::{self, PasswordCheck};
+use spalla_service::random_secret::hash_secret;
+use spalla_service::single_sign_on::{ProvidedIdentity, SingleSignOnError, StartedSignOn};
 use spalla_shared::id::Actor;
 use spalla_shared::outside_text::has_placeholder;
 use spalla_shared::semantics::PROVIDER_LOGINS;

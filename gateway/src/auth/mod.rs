@@ -13,11 +13,9 @@ mod login;
 mod machine_login;
 mod passkey_login;
 mod passkeys;
-pub mod passwords;
 mod rotation;
 pub mod session_token;
 pub mod signed_claims;
-mod single_sign_on;
 pub mod visit_link;
 pub mod work_item_link;
 
@@ -26,10 +24,8 @@ pub use key_registration::register_signing_key;
 pub use login::{Login, LoginError};
 pub use passkeys::{PasskeyError, Passkeys};
 pub use rotation::{GatewayKey, Rotation, RotationError};
-pub use single_sign_on::{ProvidedIdentity, SingleSignOn, SingleSignOnError, StartedSignOn};
 
 use parking_lot::{Mutex, RwLock};
-use passwords::PasswordChecker;
 use session_token::{Session, SessionError};
 use sha2::{Digest, Sha256};
 use spalla_broker::login_throttle::LoginThrottle;
@@ -37,6 +33,9 @@ use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::people::permission::{self, Place, Sites};
 use spalla_engine::state::credential::Credential;
+use spalla_service::passwords::PasswordChecker;
+use spalla_service::random_secret::hash_secret;
+use spalla_service::single_sign_on::SingleSignOn;
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::resource::Role;
 use spalla_shared::verb::Verb;
@@ -49,8 +48,6 @@ const THROTTLE_LEN_MAX: usize = 10_000;
 pub const CLOUD_TOKEN: &str = "cloud";
 /// Requests that wait until their token is known.
 const UNKNOWN_TOKENS_MAX: usize = 64;
-/// Random bytes of a secret.
-const SECRET_LEN: usize = 32;
 /// Start of an API token, so that people and secret scanners recognise it.
 pub const API_TOKEN_PREFIX: &str = "spt_";
 
@@ -269,16 +266,6 @@ struct TokenError {
     reason: String,
     /// Another gateway may have issued the token a moment ago.
     may_be_new: bool,
-}
-
-/// SHA-256 of a secret, lower-case hex: what the log stores of it.
-pub fn hash_secret(secret: &str) -> String {
-    hex::encode(Sha256::digest(secret.trim().as_bytes()))
-}
-
-/// A new secret with 256 random bits.
-pub fn new_secret(prefix: &str) -> String {
-    format!("{prefix}{}", hex::encode(rand::random::<[u8; SECRET_LEN]>()))
 }
 
 #[cfg(test)]

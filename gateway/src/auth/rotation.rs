@@ -6,8 +6,7 @@
 //! What the old key signed stays valid: credentials until they expire, sessions for [`SESSION_MS`](signed_claims::SESSION_MS). After a theft,
 //! the operator ends both at once.
 
-use super::{Authenticator, new_secret, signed_claims};
-use crate::file_replacement::Replacement;
+use super::{Authenticator, signed_claims};
 use ed25519_dalek::SigningKey;
 use parking_lot::RwLock;
 use serde::Serialize;
@@ -16,6 +15,8 @@ use spalla_consensus::ProposeError;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::mesh::semantics;
 use spalla_engine::{Command, Rejection};
+use spalla_service::file_replacement::Replacement;
+use spalla_service::random_secret::new_secret;
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::REVOCATION_OF_SIGNING_KEYS;
 use std::path::{Path, PathBuf};

@@ -1,9 +1,10 @@
 //! Validation of the configuration before any port opens. Reports all problems at once, each with the setting and a fix.
 
-use super::{Bound, Cloud, Config, Devices, Peers, pem};
+use super::{Bound, Cloud, Config, Devices, Peers};
 use crate::history::{Kind, Retention};
 use crate::{notification_webhook, rollout_signature};
 use rustls_pki_types::UnixTime;
+use spalla_service::pem;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -78,7 +79,7 @@ impl Config {
             problems.check_cloud(cloud);
         }
         if let Some(single_sign_on) = &self.single_sign_on {
-            single_sign_on.check(&mut problems);
+            super::single_sign_on::check(single_sign_on, &mut problems);
         }
         if problems.0.is_empty() { Ok(()) } else { Err(problems.0) }
     }

@@ -2,11 +2,11 @@
 //!
 //! The TLS files are read only by [`TlsFiles::read`]: during validation, at the start and on each reload.
 
-use super::pem;
 use serde::{Deserialize, Serialize};
 use spalla_broker::server::{BrokerConfig, Limits, TlsListener};
 use spalla_broker::tls::ServerTls;
 use spalla_broker::trusted_hosts::TrustedHosts;
+use spalla_service::pem;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -82,7 +82,7 @@ impl Config {
         if let Some(cloud) = &mut self.cloud {
             paths.extend(cloud.password_file.iter_mut().chain(cloud.ca.iter_mut()));
         }
-        paths.extend(self.single_sign_on.iter_mut().flat_map(super::SingleSignOn::paths));
+        paths.extend(self.single_sign_on.iter_mut().flat_map(super::super::single_sign_on::paths));
         paths.extend(self.devices.paths());
         paths.extend(self.secrets.folder.iter_mut().chain(self.workbooks.iter_mut()).chain(self.notify.secret_file.iter_mut()));
         for path in paths {

@@ -1,9 +1,6 @@
 //! The HTTP API of the control plane. gateway/docs/cloud.md lists its paths.
 
-use crate::auth::passwords::{PasswordCheck, PasswordChecker};
-use crate::auth::{SingleSignOn, new_secret};
 use crate::cloud_login_file::MeshLogin;
-use crate::ui::{SESSION_COOKIE, cookie};
 use axum::extract::{FromRequestParts, Path, Query, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri, header};
@@ -17,6 +14,10 @@ use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_cloud::store::{ClaimResult, EventFilter, Member, Operator, Role, StoreError};
 use spalla_cloud::{Building, Connection, ControlPlane, GroupName, digest, username};
+use spalla_service::cookies::{SESSION_COOKIE, cookie};
+use spalla_service::passwords::{PasswordCheck, PasswordChecker};
+use spalla_service::random_secret::new_secret;
+use spalla_service::single_sign_on::SingleSignOn;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::convert::Infallible;
 use std::sync::Arc;

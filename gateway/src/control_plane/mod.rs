@@ -15,13 +15,9 @@ mod requests;
 mod rollouts;
 mod search;
 
-use crate::api::{limit_bodies, serve_routes};
-use crate::auth::SingleSignOn;
-use crate::auth::passwords::PasswordChecker;
 use crate::cloud_login_file::MeshLogin;
-use crate::config::Tls;
 use crate::effects::{HttpClient, LocalCalls};
-use crate::{open_file_limit, run, ui};
+use crate::ui;
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use figment::Figment;
@@ -31,6 +27,11 @@ use spalla_broker::server::{BrokerConfig, Limits, TlsListener};
 use spalla_broker::tls::ServerTls;
 use spalla_cloud::store::Store;
 use spalla_cloud::{Access, ControlPlane, broker_limits};
+use spalla_service::limits::limit_bodies;
+use spalla_service::passwords::PasswordChecker;
+use spalla_service::server::{Tls, serve_routes};
+use spalla_service::single_sign_on::SingleSignOn;
+use spalla_service::{open_file_limit, process};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -94,7 +95,7 @@ pub struct CloudArgs {
 
 /// Runs until SIGTERM, Ctrl-C, or a fatal error.
 pub fn run(args: CloudArgs) -> Result<ExitCode> {
-    run::prepare_process()?;
+    process::prepare_process()?;
     let mut limits = broker_limits();
     open_file_limit::fit_connections(&mut limits, open_file_limit::raise_limit());
     tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(serve(args, limits))
@@ -137,8 +138,8 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     if let Some(password) = first_password {
         println!("Log in as `{FIRST_OPERATOR}` with this password, which is shown only once: {password}");
     }
-    let watchdog = tokio::spawn(crate::systemd::report(|| ()));
-    run::stop_signal().await?;
+    let watchdog = tokio::spawn(spalla_service::systemd::report(|| ()));
+    process::stop_signal().await?;
     watchdog.abort();
     alarms.abort();
     server.stop().await;

@@ -1,7 +1,6 @@
 //! Who uses the control plane: roles in each organisation, and passwords.
 
 use super::api::{Answer, App, Session, check_password, data, start_session};
-use crate::auth::{SingleSignOnError, StartedSignOn, passwords};
 use anyhow::Result;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
@@ -11,6 +10,8 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_cloud::store::{Role, Store};
+use spalla_service::passwords;
+use spalla_service::single_sign_on::{SingleSignOnError, StartedSignOn};
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::collections::BTreeMap;
 use std::sync::Arc;

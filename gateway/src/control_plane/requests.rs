@@ -165,7 +165,7 @@ async fn open(
 }
 
 async fn show(State(pages): State<MeshPages>, request: Request) -> Response {
-    let chosen = ui::cookie(request.headers(), MESH_COOKIE);
+    let chosen = spalla_service::cookies::cookie(request.headers(), MESH_COOKIE);
     let mesh =
         chosen.as_deref().and_then(|chosen| chosen.split_once('/')).and_then(|(organisation, mesh)| parse_mesh(organisation, mesh).ok());
     match mesh {

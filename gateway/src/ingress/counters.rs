@@ -1,6 +1,6 @@
 //! Counters of accepted and rejected requests since this gateway started.
 
-use crate::metric::Metric;
+use spalla_service::metric::Metric;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 macro_rules! counters {

@@ -48,7 +48,6 @@ pub use webhook_call::WebhookCall;
 pub use webhooks::{BODY_LEN_MAX, WebhookActivity, WebhookError, WebhookOutcome, Webhooks};
 
 use crate::ack_router::AckRouter;
-use crate::auth::passwords::PasswordChecker;
 use crate::device_codecs::DeviceCodecs;
 use crate::device_telemetry::Telemetry;
 use device_connections::ConnectionReporter;
@@ -58,6 +57,7 @@ use spalla_broker::hooks::Verdict;
 use spalla_broker::message::Qos;
 use spalla_consensus::GroupRef;
 use spalla_engine::local_time;
+use spalla_service::passwords::PasswordChecker;
 use spalla_shared::device::Profile;
 use spalla_shared::id::{DeviceId, NodeId};
 use spalla_shared::resource::Device;

@@ -6,8 +6,8 @@ use super::{
     BasePorts, CA_FILE, CA_KEY_FILE, InitError, InitOptions, NewFile, NewGateway, SiteReport, SiteSpec, assign_gateways, check, device_tls,
     template,
 };
-use crate::auth::new_secret;
 use crate::members::JoinResponse;
+use spalla_service::random_secret::new_secret;
 use spalla_shared::id::SiteId;
 use std::path::{Path, PathBuf};
 

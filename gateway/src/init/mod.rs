@@ -21,9 +21,9 @@ mod template;
 pub use certificates::CertificateAuthority;
 pub use rotation::AuthorityRotation;
 
-use crate::auth::{hash_secret, new_secret};
 use crate::config::Gateway;
 use serde::Serialize;
+use spalla_service::random_secret::{hash_secret, new_secret};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::topic::{NAME_RULE, is_level, is_name};
 use std::collections::BTreeSet;

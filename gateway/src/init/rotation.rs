@@ -8,7 +8,7 @@
 
 use super::certificates::CertificateAuthority;
 use super::{CA_FILE, CA_KEY_FILE, InitError, NewFile};
-use crate::file_replacement::Replacement;
+use spalla_service::file_replacement::Replacement;
 use std::path::{Path, PathBuf};
 
 pub struct AuthorityRotation {

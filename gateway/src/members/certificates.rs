@@ -6,7 +6,6 @@
 use super::{Members, MembershipError, REQUEST_TIMEOUT};
 use crate::certificate_renewal::{self, CertificateRequest};
 use crate::config::{Config, TlsFiles};
-use crate::file_replacement::{Replacement, next_path};
 use crate::mesh_secrets::MeshSecrets;
 use crate::tls_reload::TlsReloader;
 use async_trait::async_trait;
@@ -18,6 +17,7 @@ use spalla_api::ErrorCode;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service, Tls};
 use spalla_consensus::Mesh;
+use spalla_service::file_replacement::{Replacement, next_path};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;

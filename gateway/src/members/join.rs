@@ -8,7 +8,6 @@
 //! ```
 
 use super::{Members, MembershipError};
-use crate::auth::{hash_secret, new_secret};
 use crate::config::Timing;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
@@ -16,6 +15,7 @@ use spalla_engine::command::MemberCommand;
 use spalla_engine::mesh::roster::INVITATION_MAX_MS;
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_engine::{Accepted, Command};
+use spalla_service::random_secret::{hash_secret, new_secret};
 use spalla_shared::id::{Actor, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::{NAME_RULE, is_name};

@@ -3,9 +3,9 @@
 use crate::api::Gauges;
 use crate::disk::disk_space;
 use crate::ingress::Ingress;
-use crate::metric::Metric;
 use crate::uplink;
 use spalla_broker::server::Broker;
+use spalla_service::metric::Metric;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::watch;

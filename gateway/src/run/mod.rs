@@ -9,7 +9,7 @@ mod time_zones;
 
 use crate::ack_router::AckRouter;
 use crate::api;
-use crate::auth::{Authenticator, GatewayKey, Passkeys, SingleSignOn, checkpoint_signer, register_signing_key, signed_claims};
+use crate::auth::{Authenticator, GatewayKey, Passkeys, checkpoint_signer, register_signing_key, signed_claims};
 use crate::config::Config;
 use crate::connection_feeds::read_feeds;
 use crate::device_telemetry::Telemetry;
@@ -28,14 +28,15 @@ use crate::secrets::SecretFolder;
 use crate::tls_reload::TlsReloader;
 use crate::trace_export::{Collector, export_request_spans};
 use crate::uplink::{self, RunningUplink};
-use crate::{open_file_limit, private_files, systemd};
 use anyhow::{Context, Result, bail};
 use spalla_broker::rpc::Tls;
 use spalla_broker::server::{Addresses, Broker};
 use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink, span};
+use spalla_service::process::{prepare_process, stop_signal};
+use spalla_service::single_sign_on::SingleSignOn;
+use spalla_service::{open_file_limit, private_files, systemd};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
-use std::io::IsTerminal;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -263,7 +264,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
     };
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn(api::answer_cloud(app, routes.clone(), cloud_requests));
-    let server = api::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
+    let server = spalla_service::server::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
     tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");
     let watched = group.clone();
     tasks.spawn(systemd::report(move || drop(watched.state().read())));
@@ -288,7 +289,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
 /// The running parts of this gateway, in the order in which they stop.
 struct Running {
     members: Members,
-    server: api::Server,
+    server: spalla_service::server::Server,
     uplinks: Vec<RunningUplink>,
     broker: Arc<Broker>,
     ingress: Arc<Ingress>,
@@ -316,41 +317,6 @@ impl Running {
     }
 }
 
-/// Protects new files from other users and starts the log. Must be called before the first thread starts.
-pub fn prepare_process() -> Result<()> {
-    exit_with_parent()?;
-    private_files::restrict_new_files();
-    let filter = tracing_subscriber::EnvFilter::try_from_env("SPALLA_LOG")
-        .or_else(|_| tracing_subscriber::EnvFilter::try_from_default_env())
-        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("info,raft_engine=warn,openraft=warn,rumqttd=warn"));
-    // No colours in log files.
-    let colours = std::io::stderr().is_terminal();
-    tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(std::io::stderr).init();
-    Ok(())
-}
-
-/// Resolves on SIGTERM or Ctrl-C.
-pub async fn stop_signal() -> Result<()> {
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    tokio::select! {
-        _ = terminate.recv() => {}
-        result = tokio::signal::ctrl_c() => result?,
-    }
-    Ok(())
-}
-
-/// If `SPALLA_PARENT` is set to the parent's process id, the kernel ends this process when the parent ends, however that happens.
-fn exit_with_parent() -> Result<()> {
-    let Some(parent) = std::env::var("SPALLA_PARENT").ok().and_then(|id| id.parse::<i32>().ok()) else { return Ok(()) };
-    // Ctrl-C in the demo's terminal must reach only the demo, which stops its gateways itself.
-    nix::unistd::setpgid(nix::unistd::Pid::from_raw(0), nix::unistd::Pid::from_raw(0))?;
-    #[cfg(target_os = "linux")]
-    nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGKILL)?;
-    // The parent may have ended before the call above.
-    anyhow::ensure!(nix::unistd::getppid().as_raw() == parent, "the parent process has ended");
-    Ok(())
-}
-
 /// Starts the uplinks of the mesh group and of the site group, in this order; none without a cloud. `groups`: these two groups.
 fn start_uplinks(
     config: &Arc<Config>,
@@ -365,7 +331,7 @@ fn start_uplinks(
     mesh.register(summaries::PREFIX, Arc::new(summaries::SummaryService(maker.clone())));
     let Some(cloud) = &config.cloud else { return Ok(Vec::new()) };
     let options = |mesh: String| uplink::UplinkOptions {
-        namespace: spalla_cloud::TopicNamespace { organisation: config.organisation.clone(), mesh },
+        namespace: spalla_service::uplink::wire::TopicNamespace { organisation: config.organisation.clone(), mesh },
         encoding: cloud.encoding,
         timings: uplink::Timings::default(),
         now: Arc::new(spalla_broker::clock::wall_now),

@@ -20,11 +20,11 @@ pub use link::{CloudLink, ConnectError, LinkError, LinkEvent, connect};
 pub use service::Uplink;
 pub use summary::{LocalCounts, PeerSummaries, SummaryBuilder, SummarySource, TelemetrySource};
 
-use crate::config::{Cloud, Encoding};
+use crate::config::Cloud;
 use serde::{Deserialize, Serialize};
-use spalla_cloud::TopicNamespace;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
+use spalla_service::uplink::wire::{Encoding, TopicNamespace};
 use spalla_shared::cloud_messages::{CloudRequest, CloudResponse};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;

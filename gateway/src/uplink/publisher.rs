@@ -2,14 +2,14 @@
 //! within limits; `next_result` returns their results.
 
 use super::{CloudLink, LinkError};
-use crate::config::{Encoding, GATEWAYS_MAX};
+use crate::config::GATEWAYS_MAX;
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use serde::Serialize;
 use spalla_broker::message::Message;
-use spalla_cloud::{TopicNamespace, WireError};
+use spalla_service::uplink::wire::{Encoding, TopicNamespace, WireError};
 use spalla_shared::topic::CloudTopic;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -5,12 +5,13 @@ mod fake;
 mod receiver;
 
 use super::*;
-use crate::config::{Cloud as CloudConfig, Encoding, MqttVersion};
+use crate::config::{Cloud as CloudConfig, MqttVersion};
 use async_trait::async_trait;
 use fake::{Cloud, Fault, Log, SharedGroup};
 use parking_lot::Mutex;
 use receiver::Receiver;
 use spalla_consensus::{GroupRef, Leadership};
+use spalla_service::uplink::wire::Encoding;
 use spalla_shared::cloud_messages::{Aggregate, EventAck, OutboxClass, SensorWindow, SiteSummary};
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use spalla_shared::topic::CloudTopic;
@@ -268,14 +269,14 @@ async fn sensors_are_published_only_while_the_cloud_asks_for_them() {
         }
     };
     let summary = next(CloudTopic::Summary("s1".into())).await;
-    assert!(summary.retain && spalla_cloud::decode::<SiteSummary>(&summary).expect("a summary").sensors.is_empty());
+    assert!(summary.retain && spalla_service::uplink::wire::decode::<SiteSummary>(&summary).expect("a summary").sensors.is_empty());
 
     let incarnation = incarnation(&namespace(), &log.state.read()).expect("the lease was granted before");
     let ack = EventAck { incarnation, sensors_until: Some(now().plus(60_000)), ..EventAck::default() };
     link.publish(namespace().message(&CloudTopic::Ack, &ack, Encoding::Cbor, true).expect("encodes")).await.expect("is sent");
     let sensors = next(CloudTopic::Sensors("s1".into())).await;
     assert!(!sensors.retain);
-    assert_eq!(spalla_cloud::decode::<SensorWindow>(&sensors).expect("a window").sensors.len(), 1);
+    assert_eq!(spalla_service::uplink::wire::decode::<SensorWindow>(&sensors).expect("a window").sensors.len(), 1);
 }
 
 #[tokio::test]

@@ -55,10 +55,10 @@ fn public_type(path: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::SESSION_COOKIE;
     use crate::test_support::with_api;
     use axum::body::Body;
     use axum::extract::Request;
+    use spalla_service::cookies::SESSION_COOKIE;
     use tower::ServiceExt;
 
     async fn load(path: &str, name: header::HeaderName, value: &str) -> Response {

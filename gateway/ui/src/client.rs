@@ -1,7 +1,6 @@
 //! Calls the public API inside this process, with the session of the person who opened the page. Pages have no other access to the gateway,
 //! so they can show and do only what the API allows this person.
 
-use super::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE, ZONE_COOKIE, cookie};
 use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
 use super::{templates, translations};
@@ -14,6 +13,7 @@ use axum::response::{Html, IntoResponse, Response};
 use jiff::tz::TimeZone;
 use minijinja::value::Serde;
 use serde_json::{Value, json};
+use spalla_service::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE, ZONE_COOKIE, cookie};
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use tower::ServiceExt;

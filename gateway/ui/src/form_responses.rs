@@ -6,7 +6,6 @@
 //! POST /delete     -> error   -> 303 /settings?shown=ID   -> GET -> the page that sent the form, with the reason on top
 //! ```
 
-use super::cookies::{SESSION_COOKIE, cookie};
 use super::error::ApiRefusal;
 use super::{Ui, segment};
 use axum::body::Body;
@@ -17,6 +16,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
+use spalla_service::cookies::{SESSION_COOKIE, cookie};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -4,7 +4,7 @@ use super::client::Client;
 use super::guest::SignatureForm;
 use super::session::{SetCookie, language_cookie, set_cookie};
 use super::visit_form::{VisitForm, VisitRefusal};
-use super::{PageError, Ui, cookie, guest};
+use super::{PageError, Ui, guest};
 use ::cookie::{Cookie, SameSite};
 use axum::Router;
 use axum::extract::{Form, Query};
@@ -13,6 +13,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use spalla_service::cookies::cookie;
 
 /// The token of the visitor at the tablet. Not in the address: “Back” would show the pass to the next visitor.
 const VISIT_COOKIE: &str = "spalla_visit";

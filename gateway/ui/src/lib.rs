@@ -15,7 +15,6 @@ mod browser_security;
 mod buildings;
 mod client;
 mod connections;
-mod cookies;
 mod deletion;
 mod devices;
 mod doors;
@@ -59,7 +58,6 @@ mod watch_list;
 mod work_items;
 pub mod yaml;
 
-pub use cookies::{SESSION_COOKIE, cookie};
 pub use error::PageError;
 
 use axum::response::{IntoResponse, Redirect, Response};

@@ -1,7 +1,6 @@
 //! Login, logout, language and the account of the person.
 
 use super::client::Client;
-use super::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE};
 use super::error::ApiRefusal;
 use super::{PageError, Ui};
 use axum::extract::{Form, Query};
@@ -12,6 +11,7 @@ use axum::{Router, http::StatusCode};
 use cookie::{Cookie, SameSite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_service::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE};
 
 /// The login at the identity provider that this browser has started, and where it leads.
 const SIGN_ON_COOKIE: &str = "spalla_sign_on";
@@ -123,7 +123,7 @@ struct SignOnAnswer {
 /// The browser returns from the identity provider. Only the browser that started the login can finish it: otherwise a link could log somebody
 /// in as another person.
 async fn finish_single_sign_on(client: Client, headers: HeaderMap, Query(answer): Query<SignOnAnswer>) -> Result<Response, PageError> {
-    let cookie = super::cookie(&headers, SIGN_ON_COOKIE).unwrap_or_default();
+    let cookie = spalla_service::cookies::cookie(&headers, SIGN_ON_COOKIE).unwrap_or_default();
     let cookie = percent_encoding::percent_decode_str(&cookie).decode_utf8_lossy();
     let (state, secret, next): (String, String, String) = serde_json::from_str(&cookie).unwrap_or_default();
     let is_own = !state.is_empty() && state == answer.state;

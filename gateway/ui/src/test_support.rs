@@ -1,6 +1,5 @@
 //! Pages with an API that answers as a test needs it.
 
-use super::SESSION_COOKIE;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{StatusCode, header};
@@ -8,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get};
 use axum::{Json, Router};
 use serde_json::{Value, json};
+use spalla_service::cookies::SESSION_COOKIE;
 use tower::ServiceExt;
 
 /// The answer to a `GET` request.

@@ -138,7 +138,7 @@ async fn join_all(mesh: &mut Mesh, sites: &[String]) -> f64 {
 /// Declares `count` devices at each site, all with the same password.
 async fn declare_devices(nodes: &[Node], count: u64) -> Vec<Login> {
     let password = "2b8c9ad1f06e4c57";
-    let hash = spalla::auth::passwords::hash_generated(password).expect("a hash");
+    let hash = spalla_service::passwords::hash_generated(password).expect("a hash");
     let logins = nodes.iter().flat_map(|node| {
         let login = |number| Login { id: format!("{}/sensor-{number}", node.site), password: password.into(), port: node.devices_port };
         (0..count).map(login)

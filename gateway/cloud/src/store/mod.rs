@@ -27,8 +27,8 @@ pub(crate) use rollouts::Comparison;
 pub use rollouts::{NewRollout, Rollout};
 
 use crate::report::{GroupName, Report};
-use crate::wire::Encoding;
 use parking_lot::Mutex;
+use spalla_service::uplink::wire::Encoding;
 use sql::Connection;
 use std::path::Path;
 use std::sync::Arc;

@@ -4,9 +4,9 @@
 mod lockdowns;
 
 use super::*;
-use crate::event_sequence::BatchHeader;
 use crate::report::{Batch, Content, EventClass, ReceivedEvent};
 use crate::rollout::{RolloutState, Target, TargetState};
+use spalla_service::uplink::event_sequence::BatchHeader;
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};
 use spalla_shared::event::{LOST, RESTORED};
 use spalla_shared::id::NodeId;

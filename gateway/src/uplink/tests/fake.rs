@@ -212,12 +212,12 @@ impl CloudLink for CloudClient {
         }
         // Tests also send invalid acknowledgements.
         if namespace().parse(&message.topic) != Some(CloudTopic::Ack) {
-            assert_eq!(spalla_cloud::interface_check::violations(&message).expect("decodes"), [""; 0], "{}", message.topic);
+            assert_eq!(spalla_service::uplink::interface_check::violations(&message).expect("decodes"), [""; 0], "{}", message.topic);
         }
         let mut copies = 1;
         if namespace().parse(&message.topic) == Some(CloudTopic::Events) {
             assert!(message.payload.len() <= 64 * 1024, "{} bytes", message.payload.len());
-            inner.batches.push(spalla_cloud::decode(&message).expect("a batch"));
+            inner.batches.push(spalla_service::uplink::wire::decode(&message).expect("a batch"));
             inner.events += 1;
             copies = match (inner.faults)(inner.events) {
                 Fault::None => 1,

@@ -3,7 +3,8 @@
 use parking_lot::Mutex;
 use spalla_broker::client::{Client, ClientEvent, Events};
 use spalla_broker::message::{Message, Qos};
-use spalla_cloud::{BatchHeader, Counts, Encoding, EventSequence, TopicNamespace, decode};
+use spalla_service::uplink::event_sequence::{BatchHeader, Counts, EventSequence};
+use spalla_service::uplink::wire::{Encoding, TopicNamespace, decode};
 use spalla_shared::cloud_messages::{EventAck, EventBatch, NodeState, SiteSummary};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::topic::CloudTopic;

@@ -1,13 +1,13 @@
 //! Compares messages with the published description of the interface, `gateway/docs/cloud.asyncapi.json`. The tests of gateways and of the control
 //! plane use it, so that neither side changes the interface alone.
 
-use crate::wire::{WireError, decode};
+use crate::uplink::wire::{WireError, decode};
 use serde_json::Value;
 use spalla_broker::message::Message;
 use spalla_shared::schema;
 use spalla_shared::topic::CloudTopic;
 
-const DOCUMENT: &str = include_str!("../../docs/cloud.asyncapi.json");
+const DOCUMENT: &str = include_str!("../../../docs/cloud.asyncapi.json");
 
 /// What in the body of a message differs from the description.
 pub fn violations(message: &Message) -> Result<Vec<String>, WireError> {
@@ -51,7 +51,7 @@ fn find_undocumented(schema: &Value, body: &Value, at: &str, violations: &mut Ve
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::{Encoding, TopicNamespace};
+    use crate::uplink::wire::{Encoding, TopicNamespace};
     use serde_json::json;
     use spalla_shared::cloud_messages::{CloudRequest, CloudResponse, EventAck};
     use spalla_shared::time::Timestamp;

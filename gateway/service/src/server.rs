@@ -1,7 +1,6 @@
 //! The HTTP server of the API, with or without TLS. Slow TLS handshakes do not delay other connections. With TLS it also speaks HTTP/2, because
 //! browsers open only six connections with HTTP/1.1, and each page keeps a stream open.
 
-use crate::config::Tls;
 use axum::Router;
 use axum::serve::Listener;
 use futures::FutureExt;
@@ -11,11 +10,12 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
+use serde::{Deserialize, Serialize};
 use spalla_broker::connection_quota::ConnectionQuota;
 use spalla_broker::tls::ServerTls;
 use std::io;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -43,6 +43,14 @@ const HTTP2: &[u8] = b"h2";
 /// Open connections, in total and for each address. Each takes a file descriptor, which the log and the broker need as well.
 const CONNECTIONS_MAX: usize = 512;
 const CONNECTIONS_PER_ADDRESS_MAX: usize = 128;
+
+/// The PEM files of a listener.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Tls {
+    pub certificate: PathBuf,
+    pub key: PathBuf,
+}
 
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
@@ -248,7 +256,7 @@ mod tests {
         let address = tcp.local_addr().unwrap();
         let routes = Router::new()
             .route("/", get(|| async { "served" }).post(|body: String| async { body }))
-            .layer(axum::middleware::from_fn(crate::api::body_timeout::limit));
+            .layer(axum::middleware::from_fn(crate::body_timeout::limit));
         let server = tokio::spawn(serve_connections(tcp, routes, std::future::pending()));
         let mut slow = TcpStream::connect(address).await.unwrap();
         slow.write_all(b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ").await.unwrap();

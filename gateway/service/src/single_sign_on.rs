@@ -3,10 +3,13 @@
 //! ```text
 //! browser -> start -> provider, where the person logs in -> browser returns with a code -> finish -> who it is, and their groups
 //! ```
-//! Only finds out who somebody is; [`Authenticator::log_in_with_provider`](super::Authenticator::log_in_with_provider) starts the session.
+//! Only finds out who somebody is; [`Authenticator::log_in_with_provider`](spalla::auth::Authenticator::log_in_with_provider) starts the session.
 //! Nothing here is needed for a login with a password.
 
-use crate::config;
+mod settings;
+
+pub use settings::Settings;
+
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use futures::future::BoxFuture;
@@ -79,7 +82,7 @@ pub struct StartedSignOn {
 type ReadMetadata = (Instant, Result<Arc<CoreProviderMetadata>, String>);
 
 pub struct SingleSignOn {
-    config: config::SingleSignOn,
+    config: Settings,
     secret: Option<ClientSecret>,
     issuer: IssuerUrl,
     /// The page of this gateway to which the browser returns.
@@ -90,7 +93,7 @@ pub struct SingleSignOn {
 
 impl SingleSignOn {
     /// `public_url`: of this gateway. The provider must know `PUBLIC_URL/login/single-sign-on` as a redirect address.
-    pub fn new(config: config::SingleSignOn, public_url: &str) -> Result<Self, String> {
+    pub fn new(config: Settings, public_url: &str) -> Result<Self, String> {
         let secret = config.client_secret_file.as_ref().map(std::fs::read_to_string).transpose().map_err(|error| error.to_string())?;
         // Without redirects, so that the provider cannot lead requests to other services in this network.
         let mut http = reqwest::Client::builder().timeout(REQUEST_TIME_MAX).redirect(reqwest::redirect::Policy::none());
@@ -253,7 +256,7 @@ fn payload(token: &str) -> Option<Value> {
 }
 
 /// Who the claims are about, according to the settings.
-fn identity(config: &config::SingleSignOn, subject: &str, claims: &Value) -> Result<ProvidedIdentity, SingleSignOnError> {
+fn identity(config: &Settings, subject: &str, claims: &Value) -> Result<ProvidedIdentity, SingleSignOnError> {
     let name = &config.person_claim;
     let person = claims[name].as_str().map(|person| person.trim().to_lowercase()).filter(|person| !person.is_empty());
     let person = person.ok_or_else(|| SingleSignOnError::Invalid(format!("it does not contain the claim `{name}`")))?;
@@ -283,7 +286,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn config() -> config::SingleSignOn {
+    fn config() -> Settings {
         let text =
             "issuer = 'https://login.example.com'\nclient_id = 'spalla'\n[roles]\nguards = ['guard']\nchiefs = ['guard', 'security']\n";
         toml::from_str(text).unwrap()
