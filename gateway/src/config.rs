@@ -21,6 +21,7 @@ use spalla_consensus::Tuning;
 use spalla_service::server::Tls;
 use spalla_service::uplink::wire::Encoding;
 use spalla_shared::id::{NodeId, SiteId};
+use spalla_systems::mail::ServerInFile;
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::path::PathBuf;
@@ -323,19 +324,7 @@ pub struct Notify {
     pub secret_file: Option<PathBuf>,
     /// Sends messages to everybody with an e-mail address, in place of the mail server of the mesh. The webhook gets the others.
     #[serde(default)]
-    pub mail: Option<Mail>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Mail {
-    /// `smtps://HOST`, or `smtp://HOST:587?tls=required`.
-    pub server: String,
-    /// The sender, `Name <address>`.
-    pub from: String,
-    /// Name of the secret with the login of the mail server. `None`: it needs none.
-    #[serde(default)]
-    pub login: Option<String>,
+    pub mail: Option<ServerInFile>,
 }
 
 #[cfg(test)]

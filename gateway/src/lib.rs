@@ -30,10 +30,7 @@ mod disk_alarm;
 mod latency;
 pub mod mail_server;
 pub mod mesh_secrets;
-mod notification_webhook;
 mod people_inside;
-pub mod secrets;
-mod table_export;
 
 pub mod backup;
 pub mod connection_feeds;

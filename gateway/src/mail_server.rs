@@ -1,31 +1,21 @@
 //! Which mail server this gateway uses: the one in its configuration file, otherwise that of the mesh. Reads only the gateway's own copy of
 //! the state, so it also works while the building is cut off.
 
-use crate::config;
-use crate::mesh_secrets::{MeshSecrets, OpenError};
+use crate::mesh_secrets::MeshSecrets;
 use serde::{Deserialize, Serialize};
 use spalla_consensus::GroupRef;
 use spalla_shared::id::NodeId;
 use spalla_shared::resource::MailServer;
+use spalla_systems::mail::{Mailer, ServerInFile, ServerInForce};
+use spalla_systems::secrets::SecretFolder;
 
 #[derive(Clone)]
 pub struct MailSettings {
     /// `[notify.mail]`.
-    pub file: Option<config::Mail>,
+    pub file: Option<ServerInFile>,
     /// The mesh group.
     pub mesh: GroupRef,
     pub secrets: MeshSecrets,
-}
-
-/// Not `Debug`, so that the password cannot be logged.
-#[derive(Clone)]
-pub enum ServerInForce {
-    File(config::Mail),
-    /// `password` is `None` if the server needs no login.
-    Mesh {
-        server: MailServer,
-        password: Option<Result<String, OpenError>>,
-    },
 }
 
 /// Where a gateway has its mail server from.
@@ -42,13 +32,20 @@ pub enum MailSource {
 }
 
 impl MailSettings {
+    /// `None`: neither the configuration file nor the mesh has a mail server.
+    pub fn mailer(&self, secrets: &SecretFolder) -> Option<Mailer> {
+        Some(Mailer::new(self.in_force()?, secrets.clone()))
+    }
+
     pub fn in_force(&self) -> Option<ServerInForce> {
         if let Some(file) = &self.file {
             return Some(ServerInForce::File(file.clone()));
         }
         let state = self.mesh.state().read();
         let server = state.mail_server()?.clone();
-        let password = server.destination().map(|destination| self.secrets.open(&state, MailServer::SECRET, &destination));
+        let password = server
+            .destination()
+            .map(|destination| self.secrets.open(&state, MailServer::SECRET, &destination).map_err(|error| error.to_string()));
         Some(ServerInForce::Mesh { server, password })
     }
 

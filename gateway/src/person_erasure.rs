@@ -1,9 +1,9 @@
 //! Erases people from the files of this gateway after the mesh has decided it: from the history and the workbooks.
 
-use crate::effects::Workbooks;
 use crate::history::History;
 use spalla_consensus::GroupRef;
 use spalla_shared::erasure::Erasure;
+use spalla_systems::workbook::Workbooks;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,7 +5,6 @@ use super::pagination::Page;
 use super::{App, audit_file, propose, with_freshness_of};
 use crate::auth::{Principal, is_checkpoint_signed};
 use crate::history::{AuditFilter, AuditRow, HistoryError, Verification, is_archived};
-use crate::table_export::Format;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Query, State};
@@ -19,6 +18,7 @@ use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
+use spalla_systems::table_export::Format;
 
 /// Selects records. All given conditions must hold.
 #[derive(Clone, Deserialize, utoipa::IntoParams)]

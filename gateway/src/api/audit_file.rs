@@ -1,12 +1,12 @@
 //! Exported audit records as CSV, JSON or XLSX. CSV and JSON are written while they are read, so that years of records need little memory.
 
 use crate::history::{AuditFilter, AuditRow, PAGE_LEN_MAX, Reader};
-use crate::table_export::{Format, push_csv, workbook};
 use bytes::Bytes;
 use futures::Stream;
 use serde::Serialize;
 use serde_json::json;
 use spalla_shared::time::Timestamp;
+use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::io;
 
 /// Records in a spreadsheet. More are slow to open, and need much memory here.

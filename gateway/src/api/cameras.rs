@@ -1,8 +1,6 @@
 //! Still pictures of cameras. A gateway of the camera's site reads the picture, because others often cannot reach the camera.
 
 use super::App;
-use crate::effects::{HttpClient, Still};
-use crate::secrets::SecretFolder;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::response::IntoResponse;
@@ -11,6 +9,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::resource::Device;
+use spalla_systems::http::{HttpClient, Still};
+use spalla_systems::secrets::SecretFolder;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 

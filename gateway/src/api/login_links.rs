@@ -3,7 +3,6 @@
 use super::mail::{self, Delivery};
 use super::{App, Changed, propose};
 use crate::auth::Principal;
-use crate::effects::{Letter, recipients};
 use axum::Json;
 use axum::extract::{Path, State};
 use serde::{Deserialize, Serialize};
@@ -12,6 +11,7 @@ use spalla_engine::Command;
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::people::permission;
 use spalla_service::random_secret::{hash_secret, new_secret};
+use spalla_systems::mail::{Letter, recipients};
 use utoipa::ToSchema;
 
 /// Time for an invited person to read their mail.

@@ -3,10 +3,8 @@
 use super::{App, Changed, Read, organisation};
 use crate::auth::Principal;
 use crate::deploy::{self, DeployError};
-use crate::effects::{Letter, Mailer, check_sender};
 use crate::mail_server::MailSource;
 use crate::mesh_secrets::VALUE_LEN_MAX;
-use crate::secrets::SecretFolder;
 use axum::Json;
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
@@ -15,6 +13,8 @@ use spalla_engine::Command;
 use spalla_engine::command::SecretCommand;
 use spalla_engine::declare::validation;
 use spalla_shared::resource::{MailEncryption, MailServer, Organisation, Resource};
+use spalla_systems::mail::{Letter, Mailer, check_sender};
+use spalla_systems::secrets::SecretFolder;
 use std::time::Duration;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -155,7 +155,7 @@ pub async fn test(
 
 /// The mailer of this gateway. Refused with 409 if there is none.
 pub(super) fn mailer(app: &App) -> Result<Mailer, ApiError> {
-    Mailer::of(&app.members.mail, &SecretFolder::new(app.config.secrets.folder.clone())).ok_or_else(|| {
+    app.members.mail.mailer(&SecretFolder::new(app.config.secrets.folder.clone())).ok_or_else(|| {
         ApiError::new(ErrorCode::NoMailServer, "this gateway has no mail server; set one under Settings, or with `spalla mail set`")
     })
 }

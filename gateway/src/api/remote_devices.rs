@@ -7,7 +7,6 @@
 
 use super::LocalDevices;
 use crate::device_telemetry::{DeviceView, Telemetry};
-use crate::effects::{STILL_TIMEOUT, Still};
 use crate::ingress::{ProposedDevice, WatchPage};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -17,6 +16,7 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::id::{DeviceId, NodeId};
+use spalla_systems::http::{STILL_TIMEOUT, Still};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 use std::time::Duration;

@@ -6,9 +6,7 @@ use super::library::not_set_up;
 use super::{App, with_freshness};
 use crate::auth::Principal;
 use crate::change_control::{self, Reason};
-use crate::effects::check_sender;
 use crate::home_assistant_templates;
-use crate::secrets::SecretFolder;
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::HeaderMap;
@@ -28,6 +26,8 @@ use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, MailServer, Person, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
+use spalla_systems::mail::check_sender;
+use spalla_systems::secrets::SecretFolder;
 use std::collections::BTreeSet;
 
 #[derive(Deserialize)]

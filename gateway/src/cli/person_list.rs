@@ -3,10 +3,10 @@
 use super::client::Client;
 use super::error::{CliError, usage_error};
 use super::output::{self, outln};
-use crate::effects::{ListColumn, ListRow, read_list};
 use anyhow::{Context, Result, bail};
 use rust_xlsxwriter::Workbook;
 use serde_json::{Map, Value, json};
+use spalla_systems::workbook::{ListColumn, ListRow, read_list};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;

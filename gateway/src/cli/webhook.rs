@@ -2,17 +2,16 @@
 
 use super::client::Connection;
 use super::error::usage_error;
-use super::input;
 use super::output::{self, Column, cell, outln};
-use super::{on_deep_stack, with_gateway};
+use super::{input, on_deep_stack, with_gateway};
 use crate::ingress::WebhookCall;
-use crate::secrets::SecretFolder;
 use anyhow::{Context, Result, bail};
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
 use spalla_shared::resource::Resource;
 use spalla_shared::webhook::Webhook;
+use spalla_systems::secrets::SecretFolder;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

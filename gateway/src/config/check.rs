@@ -2,10 +2,11 @@
 
 use super::{Bound, Cloud, Config, Devices, Peers};
 use crate::history::{Kind, Retention};
-use crate::{notification_webhook, rollout_signature};
+use crate::rollout_signature;
 use rustls_pki_types::UnixTime;
 use spalla_service::pem;
 use spalla_shared::topic::{NAME_RULE, is_name};
+use spalla_systems::notification_webhook;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::net::SocketAddr;

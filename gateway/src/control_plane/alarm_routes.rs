@@ -1,8 +1,6 @@
 //! Sends alarms that no operator has acknowledged to other systems: a chat, a pager, or the next person.
 
 use super::api::{Answer, App, Session, data};
-use crate::effects::HttpClient;
-use crate::secrets::SecretFolder;
 use axum::extract::{Path, State};
 use axum::routing::{delete, get, put};
 use axum::{Json, Router};
@@ -15,6 +13,8 @@ use spalla_engine::state::effect::{HttpRequest, Outcome};
 use spalla_shared::flow::plan::HttpOutput;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::value::Value;
+use spalla_systems::http::HttpClient;
+use spalla_systems::secrets::SecretFolder;
 use std::time::Duration;
 use tokio::time::Instant;
 

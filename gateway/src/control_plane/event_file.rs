@@ -2,7 +2,6 @@
 
 use super::api::{App, Session};
 use super::period::Period;
-use crate::table_export::{Format, push_csv, workbook};
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::{Query, State};
@@ -13,6 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
 use spalla_cloud::store::{EventPeriod, Store, StoredEvent};
+use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::io;
 
 const PAGE_LEN: usize = 1_000;

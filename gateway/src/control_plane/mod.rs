@@ -16,7 +16,6 @@ mod rollouts;
 mod search;
 
 use crate::cloud_login_file::MeshLogin;
-use crate::effects::{HttpClient, LocalCalls};
 use crate::ui;
 use anyhow::{Context, Result, bail};
 use axum::Router;
@@ -32,6 +31,7 @@ use spalla_service::passwords::PasswordChecker;
 use spalla_service::server::{Tls, serve_routes};
 use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::{open_file_limit, process};
+use spalla_systems::http::{HttpClient, LocalCalls};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

@@ -2,7 +2,6 @@
 
 use super::api::{App, Session};
 use super::period::Period;
-use crate::table_export::{Format, push_csv, workbook};
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -14,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::ApiError;
 use spalla_cloud::store::{HOUR_MS, Usage};
+use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::collections::BTreeMap;
 
 const COLUMNS: [&str; 9] = [

@@ -6,7 +6,6 @@ use crate::ack_router::AckRouter;
 use crate::auth::signed_claims;
 use crate::device_telemetry::{Quality, Telemetry};
 use crate::ingress::{Ingress, IngressOptions};
-use crate::secrets::SecretFolder;
 use argon2::password_hash::PasswordHasher;
 use spalla_broker::client::{Client, ClientConfig, ClientError, ClientEvent, Events};
 use spalla_broker::clock::wall_now;
@@ -20,6 +19,7 @@ use spalla_shared::device::{self, Ack, AckStatus, Format};
 use spalla_shared::id::DeviceId;
 use spalla_shared::topic::DeviceTopic;
 use spalla_shared::value::Value;
+use spalla_systems::secrets::SecretFolder;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -10,8 +10,6 @@
 //! last attempt is over before it looks or sends.
 
 use super::context::ExecutorContext;
-use super::failed;
-use super::http::{Exchange, ExchangeError};
 use spalla_engine::state::effect::{Attempt, ConnectionRequest, Repeat};
 use spalla_engine::{Accepted, Command, Effect, Outcome};
 use spalla_shared::connector::{
@@ -19,6 +17,8 @@ use spalla_shared::connector::{
 };
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
+use spalla_systems::http::{Exchange, ExchangeError};
+use spalla_systems::outcome::failed;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;

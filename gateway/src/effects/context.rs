@@ -1,15 +1,11 @@
 //! What all executors work with: the group, the connection to the devices, and the clients of external services.
 
 use super::connection::Connections;
-use super::http::HttpClient;
-use super::workbook::Workbooks;
 use crate::ack_router::AckRouter;
 use crate::auth::GatewayKey;
 use crate::device_codecs::DeviceCodecs;
 use crate::device_telemetry::Telemetry;
 use crate::mail_server::MailSettings;
-use crate::notification_webhook::Webhook;
-use crate::secrets::SecretFolder;
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use spalla_api::letters::{Draft, Mail};
@@ -18,6 +14,11 @@ use spalla_broker::server::{Broker, DeliverError};
 use spalla_consensus::GroupRef;
 use spalla_engine::Effect;
 use spalla_shared::id::{Actor, DeviceId, EffectId, NodeId};
+use spalla_systems::http::HttpClient;
+use spalla_systems::mail::Mailer;
+use spalla_systems::notification_webhook::Webhook;
+use spalla_systems::secrets::SecretFolder;
+use spalla_systems::workbook::Workbooks;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -78,6 +79,11 @@ pub struct ExecutorContext {
 }
 
 impl ExecutorContext {
+    /// `None`: there is no mail server.
+    pub(super) fn mailer(&self) -> Option<Mailer> {
+        self.options.mail.as_ref()?.mailer(&self.deps.secrets)
+    }
+
     pub fn new(options: ExecutorOptions, deps: ExecutorDeps, group: GroupRef, other_group: Option<GroupRef>) -> Arc<Self> {
         Arc::new(Self { options, deps, group, other_group, codecs: DeviceCodecs::default(), published: Mutex::default() })
     }

@@ -5,7 +5,7 @@
 
 use super::context::ExecutorContext;
 use super::credential_tokens::{TokenInserter, pass_placeholder, placeholder};
-use super::{connection_call, device, done, effect_span, failed, notification, visits};
+use super::{connection_call, device, effect_span, notification, visits};
 use crate::auth::credential_token;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
@@ -14,6 +14,7 @@ use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request, St
 use spalla_shared::id::{EffectId, NodeId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
+use spalla_systems::outcome::{done, failed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;

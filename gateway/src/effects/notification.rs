@@ -1,12 +1,14 @@
 //! `notify.send`: the chat channel of the role, otherwise e-mail, otherwise the webhook of the operator. A message can arrive twice, but is
 //! never lost without an error.
 
+use super::connection_call;
 use super::context::ExecutorContext;
-use super::{connection_call, done, failed, mail};
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::connector::SEND;
 use spalla_shared::value::Value;
+use spalla_systems::mail;
+use spalla_systems::outcome::{done, failed};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -21,7 +23,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, to: &str, template
         let state = context.group.state().read();
         (chat_messages(&state, to, template, data), mail::recipients(&state, to))
     };
-    let mailer = mail::mailer(context).filter(|_| !recipients.is_empty());
+    let mailer = context.mailer().filter(|_| !recipients.is_empty());
     let has_other_way = mailer.is_some() || context.options.webhook.is_some();
     let chat_until = if has_other_way { until.min(Instant::now() + CHAT_TIME_MAX) } else { until };
     let mut refused = None;

@@ -2,8 +2,6 @@
 
 use super::connection::{Activity, Connections, RemoteGateways, SendRequest};
 use super::context::DeviceLink;
-use super::http::{Exchange, ExchangeError, HttpClient, LocalCalls};
-use crate::secrets::SecretFolder;
 use async_trait::async_trait;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::wall_now;
@@ -18,6 +16,8 @@ use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId, SiteId};
 use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use spalla_systems::http::{Exchange, ExchangeError, HttpClient, LocalCalls};
+use spalla_systems::secrets::SecretFolder;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

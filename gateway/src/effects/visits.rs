@@ -2,8 +2,6 @@
 //! It goes by e-mail, otherwise to the webhook of the operator.
 
 use super::context::ExecutorContext;
-use super::mail::{self, Attachment, Letter, Mailer};
-use super::{done, failed};
 use crate::auth::credential_token::{self, Content};
 use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::WorkItemLink;
@@ -20,6 +18,8 @@ use spalla_shared::id::InstanceId;
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
+use spalla_systems::mail::{self, Attachment, Letter, Mailer};
+use spalla_systems::outcome::{done, failed};
 use std::sync::Arc;
 use tokio::time::Instant;
 
@@ -42,7 +42,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
         Some(to) => message.to_staff(effect, to),
         None => message.to_visitor().into_iter().collect(),
     };
-    let mailer = mail::mailer(context);
+    let mailer = context.mailer();
     let (mut via, mut problem) = (None, None);
     for (number, recipient) in recipients.iter().enumerate() {
         let key = format!("{}.{number}", effect.key);

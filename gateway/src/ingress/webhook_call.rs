@@ -1,6 +1,5 @@
 //! Verifies that the caller of a webhook has its secret, and reads the event from the call.
 
-use crate::secrets::{Secret, equals_secret};
 use axum::http::{HeaderMap, header};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -11,6 +10,7 @@ use spalla_shared::flow::plan::AuthenticationScheme;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::webhook::{Algorithm, CallerAuthentication, CompiledWebhook, Encoding, KeyEncoding, Signature, Webhook};
+use spalla_systems::secrets::{Secret, equals_secret};
 use std::collections::BTreeMap;
 
 /// Signatures in one header that are compared. Senders use two while they replace a key.

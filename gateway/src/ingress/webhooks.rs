@@ -8,7 +8,6 @@
 use super::Ingress;
 use super::rate_limit::RateLimit;
 use super::webhook_call::WebhookCall;
-use crate::secrets::SecretFolder;
 use parking_lot::Mutex;
 use spalla_broker::hooks::Principal;
 use spalla_broker::message::Message;
@@ -20,6 +19,7 @@ use spalla_shared::event::Event;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::webhook::Webhook;
+use spalla_systems::secrets::SecretFolder;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;

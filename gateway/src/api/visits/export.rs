@@ -5,12 +5,12 @@ use super::rights::Rights;
 use super::rows::VisitRow;
 use crate::api::{App, propose_to};
 use crate::auth::Principal;
-use crate::table_export::{Format, push_csv, workbook};
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use spalla_api::ApiError;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
+use spalla_systems::table_export::{Format, push_csv, workbook};
 
 type Column = (&'static str, fn(&VisitRow) -> Option<String>);
 

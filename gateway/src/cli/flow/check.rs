@@ -4,7 +4,6 @@ use super::diagnostic::DiagnosticRenderer;
 use crate::cli::error::usage_error;
 use crate::cli::input;
 use crate::cli::output::{self, outln};
-use crate::secrets::SecretFolder;
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
 use spalla_engine::State;
@@ -18,6 +17,7 @@ use spalla_shared::flow::{Diagnostic, Severity, check_caught_errors, check_conne
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::{Resource, egress_warning, read_with_warnings};
 use spalla_shared::suggest::nearest;
+use spalla_systems::secrets::SecretFolder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::ExitCode;

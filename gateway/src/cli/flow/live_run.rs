@@ -7,8 +7,6 @@
 
 use super::terminal::{self, Input};
 use crate::cli::error::CliError;
-use crate::effects::{HttpClient, LocalCalls};
-use crate::secrets::SecretFolder;
 use anyhow::{Result, bail};
 use spalla_engine::command::{Accepted, Command, FlowSelector, OperatorAction};
 use spalla_engine::flow_test::function_call::FunctionCall;
@@ -23,6 +21,8 @@ use spalla_shared::problem::Problem;
 use spalla_shared::resource::FlowSettings;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use spalla_systems::http::{HttpClient, LocalCalls};
+use spalla_systems::secrets::SecretFolder;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::sync::mpsc;

@@ -5,14 +5,10 @@
 //!                                                                                              -> LdapClient::exchange
 //! ```
 
-mod ldap;
 mod remote;
 
 pub use remote::{ConnectionService, MeshGateways, PREFIX, RemoteGateways, SendRequest};
 
-use super::http::{Exchange, ExchangeError, HttpClient};
-use crate::secrets::SecretFolder;
-use ldap::LdapClient;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use spalla_broker::clock::wall_now;
@@ -22,6 +18,9 @@ use spalla_shared::connector::{CompiledConnector, Connection, Connector, Outgoin
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
+use spalla_systems::http::{Exchange, ExchangeError, HttpClient};
+use spalla_systems::ldap::{self, LdapClient};
+use spalla_systems::secrets::SecretFolder;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,5 @@
 //! Requests that another gateway sends, because only its site reaches the system. The secrets stay on that gateway.
 
-use super::super::http::{Exchange, ExchangeError};
 use super::{Activity, Connections};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -10,6 +9,7 @@ use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::connector::OutgoingRequest;
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::problem::Problem;
+use spalla_systems::http::{Exchange, ExchangeError};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;

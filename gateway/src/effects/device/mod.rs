@@ -11,7 +11,6 @@ mod encoding;
 mod outcome;
 
 use super::context::ExecutorContext;
-use super::{done, failed};
 use crate::ack_router::AckWaiter;
 use crate::device_telemetry::{Quality, Telemetry};
 use crate::latency;
@@ -28,6 +27,7 @@ use spalla_shared::id::DeviceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use spalla_systems::outcome::{done, failed};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 

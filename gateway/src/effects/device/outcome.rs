@@ -3,13 +3,13 @@
 use super::{Progress, RunningCommand, with_spec};
 use crate::device_telemetry::Quality;
 use crate::effects::context::ExecutorContext;
-use crate::effects::failed;
 use spalla_broker::clock::wall_now;
 use spalla_broker::server::DeliverError;
 use spalla_engine::{EffectClass, Outcome};
 use spalla_shared::device::{Ack, AckStatus, Confirm};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::{Object, Value};
+use spalla_systems::outcome::failed;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};

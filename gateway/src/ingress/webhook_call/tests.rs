@@ -1,6 +1,6 @@
 use super::*;
-use crate::secrets::SecretFolder;
 use spalla_shared::resource::{Resource, read};
+use spalla_systems::secrets::SecretFolder;
 
 struct Sender {
     webhook: Webhook,

@@ -20,7 +20,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-use super::{done, failed};
+use crate::outcome::{done, failed};
 use calamine::Data;
 use file::{File, workbook_name};
 pub use list::{ListColumn, ListRow, read_list};
@@ -59,7 +59,7 @@ impl Workbooks {
 
     /// Adds one row, once per `key`. `values` is an object by column (new columns are added to the header) or an array. Without `sheet`:
     /// to the first visible one that has any of the columns. Output: `{row}`, as the spreadsheet program numbers it.
-    pub(super) async fn append(&self, workbook: &str, sheet: Option<&str>, values: &Value, key: &str) -> Outcome {
+    pub async fn append(&self, workbook: &str, sheet: Option<&str>, values: &Value, key: &str) -> Outcome {
         let (lock, sheet, values, key) = (self.lock.clone(), sheet.map(str::to_owned), values.clone(), key.to_owned());
         let path = match self.path(workbook) {
             Ok(path) => path,
@@ -77,7 +77,7 @@ impl Workbooks {
     }
 
     /// The first row that matches all `conditions`, as an object by column; null if there is none. `columns` must exist too.
-    pub(super) async fn find(&self, workbook: &str, sheet: Option<&str>, conditions: &Value, columns: &[Arc<str>]) -> Outcome {
+    pub async fn find(&self, workbook: &str, sheet: Option<&str>, conditions: &Value, columns: &[Arc<str>]) -> Outcome {
         let (sheet, conditions, columns) = (sheet.map(str::to_owned), conditions.clone(), columns.to_vec());
         let path = match self.path(workbook) {
             Ok(path) => path,

@@ -15,8 +15,8 @@ mod headers;
 mod still;
 
 use super::local_addresses::{self, LocalAddressRefused, RemoteResolver};
-use super::{done, failed};
 use crate::notification_webhook::Webhook;
+use crate::outcome::{done, failed};
 use crate::secrets::SecretFolder;
 use access_tokens::AccessTokens;
 use base64::Engine;
@@ -106,7 +106,7 @@ impl HttpClient {
     }
 
     /// The addresses of a service that does not speak HTTP.
-    pub(super) async fn resolve(&self, url: &Url, port: u16) -> Result<Vec<SocketAddr>, Problem> {
+    pub async fn resolve(&self, url: &Url, port: u16) -> Result<Vec<SocketAddr>, Problem> {
         let mut url = url.clone();
         // The scheme has no known port.
         let _ = url.set_port(Some(port));
@@ -141,7 +141,7 @@ impl HttpClient {
         client.as_ref().map_err(|error| Problem::standard("configuration", 500, format!("this gateway cannot make HTTP calls: {error}")))
     }
 
-    pub(crate) async fn run(&self, request: &HttpRequest, key: &str, secrets: &SecretFolder, until: Instant) -> Outcome {
+    pub async fn run(&self, request: &HttpRequest, key: &str, secrets: &SecretFolder, until: Instant) -> Outcome {
         match self.call(request, key, secrets, until).await {
             Ok(output) => Outcome::Done { output },
             Err(problem) if *problem.title == *UNKNOWN_OUTCOME => Outcome::Unknown { detail: problem.detail.unwrap_or_default() },
@@ -151,15 +151,7 @@ impl HttpClient {
 
     /// Sends a notification to the operator's webhook. Without a webhook it is only recorded: the effect and its outcome are in the
     /// audit trail. Output: `{delivered: true, via: "webhook"}` or `{delivered: false, via: "history"}`.
-    pub(super) async fn notify(
-        &self,
-        webhook: Option<&Webhook>,
-        key: &str,
-        to: &str,
-        template: &str,
-        data: &Value,
-        until: Instant,
-    ) -> Outcome {
+    pub async fn notify(&self, webhook: Option<&Webhook>, key: &str, to: &str, template: &str, data: &Value, until: Instant) -> Outcome {
         let Some(webhook) = webhook else {
             // Without the recipient, who may be a visitor with a phone number.
             tracing::warn!(

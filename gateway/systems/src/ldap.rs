@@ -7,7 +7,7 @@
 //! A directory knows the position in a search only in the connection that has started it. The connection therefore stays open between two pages,
 //! and `next` names it. If it is gone, the response has the status 410, and the run starts again.
 
-use super::super::http::{Exchange, ExchangeError, HttpClient};
+use crate::http::{Exchange, ExchangeError, HttpClient};
 use crate::secrets::SecretFolder;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -383,7 +383,7 @@ mod tests {
         };
         let connection = spalla_shared::resource::read("{ kind: connection, name: people, connector: ldap }").unwrap();
         let [spalla_shared::resource::Resource::Connection(connection)] = &*connection else { panic!("{connection:?}") };
-        let http = HttpClient::new(super::super::super::LocalCalls::Refused);
+        let http = HttpClient::new(crate::http::LocalCalls::Refused);
         let exchange =
             LdapClient::default().exchange(connection, None, &request, &http, &SecretFolder::default(), Instant::now()).await.unwrap();
         assert_eq!(exchange.answer.status, 410);

@@ -4,12 +4,11 @@ mod letter;
 
 pub use letter::{Attachment, Letter};
 
-use super::context::ExecutorContext;
-use crate::mail_server::{MailSettings, ServerInForce};
 use crate::secrets::SecretFolder;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
+use serde::{Deserialize, Serialize};
 use spalla_engine::State;
 use spalla_shared::diagram::sentence_case;
 use spalla_shared::flow::plan::AuthenticationScheme;
@@ -30,6 +29,30 @@ const TEMPORARY: i64 = 503;
 /// Fields of the data that are listed in a message without a text of its own.
 const FIELDS_MAX: usize = 50;
 
+/// `[notify.mail]` in the configuration file of a gateway.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ServerInFile {
+    /// `smtps://HOST`, or `smtp://HOST:587?tls=required`.
+    pub server: String,
+    /// The sender, `Name <address>`.
+    pub from: String,
+    /// Name of the secret with the login of the mail server. `None`: it needs none.
+    #[serde(default)]
+    pub login: Option<String>,
+}
+
+/// Not `Debug`, so that the password cannot be logged.
+#[derive(Clone)]
+pub enum ServerInForce {
+    File(ServerInFile),
+    /// `password` is `None` if the server needs no login.
+    Mesh {
+        server: MailServer,
+        password: Option<Result<String, String>>,
+    },
+}
+
 /// Sends through one mail server.
 #[derive(Clone)]
 pub struct Mailer {
@@ -40,15 +63,9 @@ pub struct Mailer {
 
 type Transport = AsyncSmtpTransport<Tokio1Executor>;
 
-/// The mailer in force for an executor. `None`: neither the configuration file nor the mesh has a mail server.
-pub(super) fn mailer(context: &ExecutorContext) -> Option<Mailer> {
-    Mailer::of(context.options.mail.as_ref()?, &context.deps.secrets)
-}
-
 impl Mailer {
-    /// `None`: there is no mail server.
-    pub fn of(settings: &MailSettings, secrets: &SecretFolder) -> Option<Self> {
-        Some(Self { server: settings.in_force()?, secrets: secrets.clone() })
+    pub fn new(server: ServerInForce, secrets: SecretFolder) -> Self {
+        Self { server, secrets }
     }
 
     /// Sends one letter to one address, and repeats after temporary errors, such as greylisting, until the deadline. `id` becomes the
@@ -131,7 +148,7 @@ impl Mailer {
         message.map_err(|error| Problem::standard("validation", 400, format!("the message is not valid: {error}")))
     }
 
-    pub(super) fn from(&self) -> Result<Mailbox, Problem> {
+    pub fn from(&self) -> Result<Mailbox, Problem> {
         match &self.server {
             ServerInForce::File(file) => file.from.parse().map_err(|error| configuration(format!("`from` in [notify.mail]: {error}"))),
             ServerInForce::Mesh { server, .. } => sender(server).map_err(|error| configuration(error.to_string())),
@@ -267,7 +284,7 @@ mod tests {
             }
             received.join("\n")
         });
-        let file = crate::config::Mail { server, from: "Spalla <spalla@example.com>".into(), login: None };
+        let file = ServerInFile { server, from: "Spalla <spalla@example.com>".into(), login: None };
         let mailer = Mailer { server: ServerInForce::File(file), secrets: SecretFolder::default() };
         let to = vec!["anna@example.com".parse().unwrap()];
         let data = Value::from_json(r#"{"visitor": "Vera"}"#).unwrap();

@@ -1,0 +1,11 @@
+//! Clients for the other systems of a company: web services, directories, mail servers and spreadsheets. Nothing here knows the mesh.
+
+pub mod http;
+pub mod ldap;
+mod local_addresses;
+pub mod mail;
+pub mod notification_webhook;
+pub mod outcome;
+pub mod secrets;
+pub mod table_export;
+pub mod workbook;
