@@ -43,8 +43,6 @@ mod visits;
 
 pub mod api;
 pub mod cli;
-#[cfg(feature = "cloud")]
-mod control_plane;
 pub mod init;
 pub mod run;
 

@@ -4,15 +4,12 @@
 //! A signature is `{valid until, milliseconds since 1970}.{Ed25519 signature, hex}`. It covers the organisation, the time and the documents.
 
 use ed25519_dalek::{Signature, VerifyingKey};
-#[cfg(any(test, feature = "cloud"))]
 use ed25519_dalek::{Signer, SigningKey};
 use spalla_shared::time::Timestamp;
 
 /// Meshes that are away for longer need a new signature.
-#[cfg(any(test, feature = "cloud"))]
 const VALID_MS: u64 = 30 * 86_400_000;
 
-#[cfg(any(test, feature = "cloud"))]
 pub fn sign(key: &SigningKey, organisation: &str, documents: &str, now: Timestamp) -> String {
     let valid_until = now.plus(VALID_MS);
     let signature = key.sign(message(organisation, valid_until, documents).as_bytes());

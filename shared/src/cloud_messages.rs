@@ -158,6 +158,16 @@ pub struct Aggregate {
     pub last: f64,
 }
 
+/// The login of a mesh at a control plane. All its gateways use the same.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct MeshLogin {
+    pub url: String,
+    pub username: String,
+    pub password: String,
+    /// Needed for `mqtts`.
+    pub ca: Option<String>,
+}
+
 /// An event with its number in the outbox of its group.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OutboxItem {

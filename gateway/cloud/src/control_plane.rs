@@ -1,10 +1,11 @@
 //! The control plane without its pages: a broker for the gateways, and a database.
 
-use crate::broker_hooks::{Access, Gatekeeper, username};
+use crate::ingest::broker_hooks::{Access, Gatekeeper, username};
 use crate::ingest::{self, Queue};
+use crate::lockdown;
 use crate::requests::{Requests, Waiting};
+use crate::rollout;
 use crate::store::{Store, StoreError};
-use crate::{lockdown_driver, rollout_driver};
 use spalla_broker::clock::wall_now;
 use spalla_broker::server::{Broker, BrokerConfig, Limits, StartError};
 use spalla_shared::time::Timestamp;
@@ -49,9 +50,9 @@ impl ControlPlane {
             tasks.spawn(follow_others(store.clone(), broker.clone(), stored_tx.clone()));
             tasks.spawn(exchange_requests(requests.clone()));
         }
-        tasks.spawn(rollout_driver::run(requests.clone()));
-        tasks.spawn(rollout_driver::compare(requests.clone()));
-        tasks.spawn(lockdown_driver::run(requests.clone()));
+        tasks.spawn(rollout::driver::run(requests.clone()));
+        tasks.spawn(rollout::driver::compare(requests.clone()));
+        tasks.spawn(lockdown::driver::run(requests.clone()));
         tasks.spawn(ingest::run(queued, store.clone(), broker.clone(), stored_tx));
         tasks.spawn(expire(store.clone(), events_kept));
         Ok(Self { broker, store, requests, stored, _tasks: tasks })

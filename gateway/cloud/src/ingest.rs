@@ -1,7 +1,10 @@
 //! The way of reports into the database: many in one transaction, because a transaction costs more than its rows. Events are acknowledged only
 //! after the commit.
 
-use crate::report::Report;
+pub mod broker_hooks;
+pub mod report;
+
+use crate::ingest::report::Report;
 use crate::store::{Position, Store, StoreError};
 use spalla_broker::message::Message;
 use spalla_broker::server::Broker;
@@ -122,7 +125,7 @@ fn acknowledgement(position: Position, window: Option<u32>) -> Option<Message> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::{Content, GroupName};
+    use crate::ingest::report::{Content, GroupName};
     use spalla_service::uplink::wire::Encoding;
     use spalla_shared::cloud_messages::NodeState;
     use spalla_shared::id::NodeId;

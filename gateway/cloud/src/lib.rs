@@ -1,42 +1,29 @@
-//! The messages between gateways and the cloud, and the control plane that receives them. gateway/docs/cloud.md describes the topics.
+//! The control plane: it receives the reports of many meshes, shows them, and sends requests, rollouts and lockdowns to them. It never has
+//! access to the log or the state of a gateway. `gateway/docs/cloud.md` describes the topics.
 //!
 //! ```text
-//! gateway -> MQTT broker -> access (may it?) -> report (decode) -> ingest -> store: one transaction for many reports
-//!                ^------------- ack ------------------------------------'        '-> fleet, events -> API and pages (gateway)
+//! gateway -> MQTT broker -> ingest (may it? decode) -> store: one transaction for many reports -> api -> pages
+//!                ^-- ack ------------------------------------'                                     |
+//!                '-- requests <- rollout, lockdown <-----------------------------------------------'
 //! ```
 
-#[cfg(feature = "control-plane")]
-mod broker_hooks;
-#[cfg(feature = "control-plane")]
+mod alarm_routes;
+mod api;
 mod control_plane;
-#[cfg(feature = "control-plane")]
 mod fleet;
-#[cfg(feature = "control-plane")]
 mod ingest;
-#[cfg(feature = "control-plane")]
 mod lockdown;
-#[cfg(feature = "control-plane")]
-mod lockdown_driver;
-#[cfg(feature = "control-plane")]
-mod report;
-#[cfg(feature = "control-plane")]
+mod pages;
 mod requests;
-#[cfg(feature = "control-plane")]
 pub mod rollout;
-#[cfg(feature = "control-plane")]
-mod rollout_driver;
-#[cfg(feature = "control-plane")]
+pub mod run;
 pub mod store;
-#[cfg(feature = "control-plane")]
 mod test_cloud;
 
-#[cfg(feature = "control-plane")]
-pub use {
-    broker_hooks::{Access, digest, username},
-    control_plane::{ControlPlane, broker_limits},
-    fleet::{Building, Connection, Fleet},
-    lockdown::BuildingState,
-    report::{EventClass, GroupName},
-    requests::{RequestError, Requests},
-    test_cloud::TestCloud,
-};
+pub use control_plane::{ControlPlane, broker_limits};
+pub use fleet::{Building, Connection, Fleet};
+pub use ingest::broker_hooks::{Access, digest, username};
+pub use ingest::report::{EventClass, GroupName};
+pub use lockdown::BuildingState;
+pub use requests::{RequestError, Requests};
+pub use test_cloud::TestCloud;

@@ -1,5 +1,7 @@
 //! Decides what a building still has to do for a lockdown that an operator has ordered.
 
+pub(crate) mod driver;
+
 use serde::{Deserialize, Serialize};
 use spalla_shared::time::Timestamp;
 

@@ -5,7 +5,7 @@
 //! call -> cmd -> gateway (any process may have its connection) -> cmd/{id}/res -> answer -> call
 //! ```
 
-use crate::report::GroupName;
+use crate::ingest::report::GroupName;
 use crate::store::{RoutedMessage, Store, StoreError};
 use parking_lot::Mutex;
 use serde_json::Value;

@@ -6,6 +6,8 @@
 //! wave 1, 2, …: apply -> wait for new problems -> next wave
 //! ```
 
+pub(crate) mod driver;
+
 use serde::{Deserialize, Serialize};
 use spalla_shared::time::Timestamp;
 

@@ -1,8 +1,8 @@
 //! A control plane in this process and in memory, which accepts every client. For tests.
 
-use crate::broker_hooks::Access;
 use crate::control_plane::ControlPlane;
-use crate::report::GroupName;
+use crate::ingest::broker_hooks::Access;
+use crate::ingest::report::GroupName;
 use crate::store::{Store, Totals};
 use anyhow::{Context, Result};
 use spalla_broker::server::BrokerConfig;

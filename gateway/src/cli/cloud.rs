@@ -5,9 +5,10 @@ use super::output::{self, cell, outln};
 use super::rollout::{self, RolloutArgs};
 use super::runtime;
 use crate::config::Config;
-use crate::control_plane::{self, CloudArgs, StoreArgs};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
+use spalla_cloud::run as control_plane;
+use spalla_cloud::run::{CloudArgs, StoreArgs};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -98,7 +99,7 @@ async fn claim(connection: &Connection, code: &str) -> Result<Vec<PathBuf>> {
         http = http.tls_certs_merge([reqwest::Certificate::from_pem(&pem)?]);
     }
     let login = control_plane::claim(code, &config.organisation, &config.mesh, &http.build()?).await?;
-    login.write(&path).map_err(anyhow::Error::msg)
+    crate::cloud_login_file::write(&login, &path).map_err(anyhow::Error::msg)
 }
 
 /// Shows which gateways have the login now. `connection` leads to the gateway that has it.

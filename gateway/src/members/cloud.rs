@@ -1,12 +1,12 @@
 //! Gives the login at a control plane to all gateways of the mesh, so that only one of them has to claim it.
 
 use super::{Members, MembershipError, REQUEST_TIMEOUT};
-use crate::cloud_login_file::MeshLogin;
 use crate::config::Config;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
+use spalla_shared::cloud_messages::MeshLogin;
 use spalla_shared::id::{NodeId, SiteId};
 
 /// The response tells whether the gateway has to restart to use it.
@@ -33,7 +33,7 @@ impl Members {
     pub async fn share_cloud_login(&self) -> Result<Vec<SharedLogin>, MembershipError> {
         let failed = |message: String| MembershipError::new(ErrorCode::Failed, message);
         let config = Config::read_with_environment(&self.config.file).map_err(|error| failed(error.to_string()))?;
-        let login = config.cloud.as_ref().map(MeshLogin::read).transpose().map_err(failed)?.flatten();
+        let login = config.cloud.as_ref().map(crate::cloud_login_file::read).transpose().map_err(failed)?.flatten();
         let missing = "this gateway has no login at a control plane; use `spalla cloud claim` first";
         let login = login.ok_or_else(|| MembershipError::new(ErrorCode::Conflict, missing))?;
         let members = self.group.state().read().roster.members.clone();
@@ -51,7 +51,9 @@ impl Members {
 
     pub(super) async fn set_cloud_login(&self, login: MeshLogin) -> Result<bool, String> {
         let file = self.config.file.clone();
-        let written = tokio::task::spawn_blocking(move || login.write(&file)).await.map_err(|error| error.to_string())??;
+        let written = tokio::task::spawn_blocking(move || crate::cloud_login_file::write(&login, &file))
+            .await
+            .map_err(|error| error.to_string())??;
         if !written.is_empty() {
             tracing::info!("this gateway has a login at a control plane now, and uses it from its next start on");
         }

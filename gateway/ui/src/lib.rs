@@ -13,7 +13,7 @@ mod assets;
 mod audit;
 mod browser_security;
 mod buildings;
-mod client;
+pub mod client;
 mod connections;
 mod deletion;
 mod devices;
@@ -22,8 +22,6 @@ mod doors;
 mod enter_tests;
 mod error;
 mod error_page;
-#[cfg(feature = "cloud")]
-pub mod fleet;
 mod floors;
 mod flow_start;
 mod flows;
@@ -41,7 +39,7 @@ mod passkeys;
 mod people;
 mod qr;
 mod scan;
-mod session;
+pub mod session;
 mod settings;
 mod site_editor;
 mod spreadsheet;
@@ -85,8 +83,7 @@ impl Ui {
 
 /// The pages. `api` is the router of the API; `has_tls`: browsers reach this gateway over HTTPS.
 pub fn router(api: Router, has_tls: bool) -> Router {
-    let ui = Ui::new(api, has_tls);
-    Router::new()
+    let pages = Router::new()
         .route("/", get(home))
         .route("/style", get(style))
         .merge(session::routes())
@@ -102,7 +99,6 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(flows::routes())
         .merge(flow_start::routes())
         .merge(guest::routes())
-        .merge(help::routes())
         .merge(kiosk::routes())
         .merge(library::routes())
         .merge(machine_login::routes())
@@ -118,7 +114,15 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(visit_import::routes())
         .merge(visits::routes())
         .merge(watch_list::routes())
-        .merge(work_items::routes())
+        .merge(work_items::routes());
+    frame(pages, api, has_tls)
+}
+
+/// Adds what the pages of gateways and of the control plane share: the manual, files, error pages and the protection of forms.
+pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
+    let ui = Ui::new(api, has_tls);
+    pages
+        .merge(help::routes())
         .merge(assets::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
@@ -153,6 +157,6 @@ async fn style(client: Client) -> Result<Response, PageError> {
 const UNRESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// Encodes a text as one segment of a path, or as a value in a query.
-fn segment(text: &str) -> String {
+pub fn segment(text: &str) -> String {
     utf8_percent_encode(text, UNRESERVED).to_string()
 }

@@ -26,7 +26,7 @@ pub(crate) use requests::RoutedMessage;
 pub(crate) use rollouts::Comparison;
 pub use rollouts::{NewRollout, Rollout};
 
-use crate::report::{GroupName, Report};
+use crate::ingest::report::{GroupName, Report};
 use parking_lot::Mutex;
 use spalla_service::uplink::wire::Encoding;
 use sql::Connection;

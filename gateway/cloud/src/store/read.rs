@@ -6,7 +6,7 @@ use super::usage::{self, HOUR_MS, Usage};
 use super::value::{Result, Row, Value, values};
 use super::{Store, VISIBLE};
 use crate::fleet::{BuildingRow, Fleet, Flows, GatewayRow, Mesh};
-use crate::report::{EventClass, GroupName};
+use crate::ingest::report::{EventClass, GroupName};
 use serde::Serialize;
 use spalla_broker::clock::wall_now;
 use spalla_service::uplink::event_sequence::{Counts, EventSequence};

@@ -2,7 +2,7 @@
 
 use super::Store;
 use super::value::{Result, Row, values};
-use crate::report::GroupName;
+use crate::ingest::report::GroupName;
 use spalla_shared::time::Timestamp;
 
 /// How long a message is kept for the other processes.

@@ -4,7 +4,7 @@
 mod lockdowns;
 
 use super::*;
-use crate::report::{Batch, Content, EventClass, ReceivedEvent};
+use crate::ingest::report::{Batch, Content, EventClass, ReceivedEvent};
 use crate::rollout::{RolloutState, Target, TargetState};
 use spalla_service::uplink::event_sequence::BatchHeader;
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};

@@ -5,7 +5,7 @@ use super::Position;
 use super::sql::{Access, Connection};
 use super::usage::{self, HOUR_MS, Hours, Usage};
 use super::value::{Result, Value, values};
-use crate::report::{Batch, Content, EndedAlarms, EventClass, GroupName, ReceivedEvent, Report};
+use crate::ingest::report::{Batch, Content, EndedAlarms, EventClass, GroupName, ReceivedEvent, Report};
 use serde::Serialize;
 use spalla_service::uplink::event_sequence::EventSequence;
 use spalla_service::uplink::wire::Encoding;

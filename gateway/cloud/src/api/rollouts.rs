@@ -1,6 +1,8 @@
 //! Changes of the configuration for all meshes of an organisation.
 
-use super::api::{Answer, App, Session, data};
+use super::{Answer, App, Session, data};
+use crate::rollout::RolloutState;
+use crate::store::{NewRollout, Role, Rollout};
 use axum::extract::{Path, State};
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -8,8 +10,6 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
-use spalla_cloud::rollout::RolloutState;
-use spalla_cloud::store::{NewRollout, Role, Rollout};
 use spalla_shared::resource;
 
 /// With its envelope and escaped characters, the change must fit into one message of 1 MiB.

@@ -2,15 +2,15 @@
 
 mod lockdowns;
 
-use super::client::Client;
-use super::session::{PasswordForm, session_cookie};
-use super::{PageError, Ui, assets, browser_security, error_page, form_responses, help, segment, session};
+use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use axum::{Router, middleware};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_ui::client::Client;
+use spalla_ui::session::{PasswordForm, session_cookie};
+use spalla_ui::{PageError, Ui, segment, session};
 use std::collections::BTreeSet;
 
 /// Address, icon, title and visibility of each page, as `parts/frame.html` expects them.
@@ -26,8 +26,7 @@ fn navigation(is_administrator: bool) -> [(&'static str, &'static str, &'static 
 }
 
 pub fn router(api: Router, has_tls: bool) -> Router {
-    let ui = Ui::new(api, has_tls);
-    Router::new()
+    let pages = Router::new()
         .route("/", get(async || Redirect::to("/fleet")))
         .route("/fleet", get(show))
         .route("/fleet/alarms/{id}", post(acknowledge))
@@ -46,14 +45,8 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .route("/events/labels", post(set_labels))
         .merge(lockdowns::routes())
         .route("/account", get(account))
-        .route("/account/password", post(change_password))
-        .merge(session::login_routes())
-        .merge(help::routes())
-        .merge(assets::routes())
-        .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
-        .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
-        .layer(middleware::from_fn(browser_security::protect))
-        .with_state(ui)
+        .route("/account/password", post(change_password));
+    spalla_ui::frame(pages.merge(session::login_routes()), api, has_tls)
 }
 
 async fn render(client: &Client, template: &str, mut values: Value) -> Result<Response, PageError> {

@@ -1,7 +1,7 @@
 //! Decides which gateways may connect to the broker of the control plane, and passes on what they publish.
 
 use crate::ingest::Queue;
-use crate::report::{self, GroupName, parse_topic};
+use crate::ingest::report::{self, GroupName, parse_topic};
 use crate::requests::{self, Waiting};
 use crate::store::{Digest, Store};
 use async_trait::async_trait;

@@ -5,8 +5,9 @@
 //! browser -> /doors -> pages of the gateways, over this API --------------+-> forward -> uplink -> API of the mesh
 //! ```
 
-use super::api::{App, Session, log_in};
-use crate::ui;
+use super::{App, Session, log_in};
+use crate::store::Role;
+use crate::{GroupName, RequestError};
 use axum::body::{Bytes, to_bytes};
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
@@ -18,8 +19,6 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::{ApiError, ErrorCode};
-use spalla_cloud::store::Role;
-use spalla_cloud::{GroupName, RequestError};
 use spalla_shared::cloud_messages::CloudRequest;
 use spalla_shared::topic::is_name;
 use std::collections::BTreeMap;
@@ -144,7 +143,7 @@ impl MeshPages {
         }
         let has_tls = self.app.has_tls;
         let api = || Router::new().route("/api/v1/{*path}", any(relay)).with_state((self.app.clone(), mesh.clone()));
-        pages.entry(mesh.clone()).or_insert_with(|| ui::router(api(), has_tls)).clone()
+        pages.entry(mesh.clone()).or_insert_with(|| spalla_ui::router(api(), has_tls)).clone()
     }
 }
 

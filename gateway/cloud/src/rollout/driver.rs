@@ -1,7 +1,7 @@
 //! Carries out the steps of running rollouts: sends the change to meshes, and stores what they answer. Later it finds out what people have changed
 //! there since.
 
-use crate::report::GroupName;
+use crate::ingest::report::GroupName;
 use crate::requests::{RequestError, Requests, refusal};
 use crate::rollout::{RolloutState, Step, Target, TargetState, next_step};
 use crate::store::{Comparison, Rollout, StoreError};

@@ -1,7 +1,8 @@
 //! Events of a period as a file, for auditors. CSV and JSON are written while they are read, so that millions of events need little memory.
 
-use super::api::{App, Session};
 use super::period::Period;
+use super::{App, Session};
+use crate::store::{EventPeriod, Store, StoredEvent};
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::{Query, State};
@@ -11,7 +12,6 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
-use spalla_cloud::store::{EventPeriod, Store, StoredEvent};
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::io;
 
@@ -106,7 +106,7 @@ impl Export {
         written.map_err(|error| ApiError::internal(error.to_string()))?.map_err(|error| ApiError::internal(error.to_string()))
     }
 
-    async fn next_events(&mut self) -> Result<Vec<StoredEvent>, spalla_cloud::store::StoreError> {
+    async fn next_events(&mut self) -> Result<Vec<StoredEvent>, crate::store::StoreError> {
         let events = self.store.events_between(&self.operator, self.period.clone()).await?;
         self.is_complete = events.len() < PAGE_LEN;
         if let Some(last) = events.last() {

@@ -1,6 +1,7 @@
 //! Lockdowns of many buildings, each with an end time.
 
-use super::api::{Answer, App, Session, data};
+use super::{Answer, App, Session, data};
+use crate::store::{NewLockdown, Role};
 use axum::extract::{Path, Query, State};
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -8,7 +9,6 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
-use spalla_cloud::store::{NewLockdown, Role};
 use spalla_shared::time::Timestamp;
 
 /// A week: a longer one is a decision of the building.

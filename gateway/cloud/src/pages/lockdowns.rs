@@ -1,6 +1,5 @@
 //! Lockdowns of many buildings, and the search in all of them.
 
-use super::super::{PageError, Ui, segment};
 use super::{Client, render, submit, with_role};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
@@ -8,6 +7,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_ui::{PageError, Ui, segment};
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/lockdowns", get(list).post(start)).route("/lockdowns/{id}/end", post(end)).route("/search", get(search))

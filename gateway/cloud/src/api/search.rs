@@ -1,6 +1,8 @@
 //! Searches devices and people in all buildings. The control plane has no list of them: it asks the meshes, which decide whether it may.
 
-use super::api::{Answer, App, Session, data};
+use super::{Answer, App, Session, data};
+use crate::GroupName;
+use crate::store::{Member, Role};
 use axum::Router;
 use axum::extract::{Query, State};
 use axum::routing::get;
@@ -8,8 +10,6 @@ use futures::StreamExt;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
-use spalla_cloud::GroupName;
-use spalla_cloud::store::{Member, Role};
 use spalla_shared::cloud_messages::CloudRequest;
 
 /// Meshes that are asked at the same time.

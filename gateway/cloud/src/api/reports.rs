@@ -1,7 +1,8 @@
 //! How buildings were used in a period, for people, spreadsheets and other systems.
 
-use super::api::{App, Session};
 use super::period::Period;
+use super::{App, Session};
+use crate::store::{HOUR_MS, Usage};
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -12,7 +13,6 @@ use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::ApiError;
-use spalla_cloud::store::{HOUR_MS, Usage};
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::collections::BTreeMap;
 
@@ -80,7 +80,7 @@ async fn report(State(app): State<App>, Session { operator, .. }: Session, Query
     let lines: Vec<Line> = match by {
         Grouping::Building => {
             let buildings = store.usage_by_building(&operator.name, from_hour, until_hour).await?;
-            let line = |found: spalla_cloud::store::BuildingUsage| {
+            let line = |found: crate::store::BuildingUsage| {
                 let building = found.site.is_some().then_some(found.building);
                 Line::new(format!("{}/{}", found.organisation, found.mesh), found.site.unwrap_or_default(), building, found.usage)
             };

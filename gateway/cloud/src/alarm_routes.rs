@@ -1,6 +1,7 @@
 //! Sends alarms that no operator has acknowledged to other systems: a chat, a pager, or the next person.
 
 use super::api::{Answer, App, Session, data};
+use crate::store::{AlarmRoute, Notice, Role, Store};
 use axum::extract::{Path, State};
 use axum::routing::{delete, get, put};
 use axum::{Json, Router};
@@ -8,7 +9,6 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
-use spalla_cloud::store::{AlarmRoute, Notice, Role, Store};
 use spalla_engine::state::effect::{HttpRequest, Outcome};
 use spalla_shared::flow::plan::HttpOutput;
 use spalla_shared::topic::{NAME_RULE, is_name};

@@ -1,6 +1,7 @@
 //! Who uses the control plane: roles in each organisation, and passwords.
 
-use super::api::{Answer, App, Session, check_password, data, start_session};
+use super::{Answer, App, Session, check_password, data, start_session};
+use crate::store::{Role, Store};
 use anyhow::Result;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
@@ -9,7 +10,6 @@ use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
-use spalla_cloud::store::{Role, Store};
 use spalla_service::passwords;
 use spalla_service::single_sign_on::{SingleSignOnError, StartedSignOn};
 use spalla_shared::topic::{NAME_RULE, is_name};

@@ -5,8 +5,8 @@
 //! store: wanted state of each building -> next_action -> API of the building: start the flow with the form `lockdown` or `end-lockdown`
 //! ```
 
+use crate::ingest::report::GroupName;
 use crate::lockdown::{Action, BuildingState, Order};
-use crate::report::GroupName;
 use crate::requests::{RequestError, Requests, refusal};
 use crate::store::StoreError;
 use serde_json::json;

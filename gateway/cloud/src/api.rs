@@ -1,6 +1,16 @@
 //! The HTTP API of the control plane. gateway/docs/cloud.md lists its paths.
 
-use crate::cloud_login_file::MeshLogin;
+pub mod event_file;
+pub mod lockdowns;
+pub mod meshes;
+pub mod operators;
+pub mod period;
+pub mod reports;
+pub mod rollouts;
+pub mod search;
+
+use crate::store::{ClaimResult, EventFilter, Member, Operator, Role, StoreError};
+use crate::{Building, Connection, ControlPlane, GroupName, digest, username};
 use axum::extract::{FromRequestParts, Path, Query, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri, header};
@@ -12,12 +22,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
-use spalla_cloud::store::{ClaimResult, EventFilter, Member, Operator, Role, StoreError};
-use spalla_cloud::{Building, Connection, ControlPlane, GroupName, digest, username};
 use spalla_service::cookies::{SESSION_COOKIE, cookie};
 use spalla_service::passwords::{PasswordCheck, PasswordChecker};
 use spalla_service::random_secret::new_secret;
 use spalla_service::single_sign_on::SingleSignOn;
+use spalla_shared::cloud_messages::MeshLogin;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -4,19 +4,9 @@
 //! gateways -> broker -> database (spalla-cloud) <- api <- pages (ui::fleet) <- browser
 //! ```
 
-mod alarm_routes;
-mod api;
-mod event_file;
-mod lockdowns;
-mod operators;
-mod period;
-mod reports;
-mod requests;
-mod rollouts;
-mod search;
-
-use crate::cloud_login_file::MeshLogin;
-use crate::ui;
+use crate::api::{self, event_file, lockdowns, meshes, operators, reports, rollouts, search};
+use crate::store::Store;
+use crate::{Access, ControlPlane, alarm_routes, broker_limits};
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use figment::Figment;
@@ -24,13 +14,12 @@ use figment::providers::{Format, Toml};
 use serde_json::Value;
 use spalla_broker::server::{BrokerConfig, Limits, TlsListener};
 use spalla_broker::tls::ServerTls;
-use spalla_cloud::store::Store;
-use spalla_cloud::{Access, ControlPlane, broker_limits};
 use spalla_service::limits::limit_bodies;
 use spalla_service::passwords::PasswordChecker;
 use spalla_service::server::{Tls, serve_routes};
 use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::{open_file_limit, process};
+use spalla_shared::cloud_messages::MeshLogin;
 use spalla_systems::http::{HttpClient, LocalCalls};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -126,9 +115,9 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
         single_sign_on: single_sign_on.map(Arc::new),
         public_url: public_url.into(),
     };
-    let mesh_pages = requests::MeshPages::new(app.clone());
+    let mesh_pages = meshes::MeshPages::new(app.clone());
     let api = router(app);
-    let routes = limit_bodies(mesh_pages.add_to(api.clone().merge(ui::fleet::router(api, tls.is_some()))));
+    let routes = limit_bodies(mesh_pages.add_to(api.clone().merge(crate::pages::router(api, tls.is_some()))));
     let server = serve_routes(args.listen, tls.as_ref(), routes).await?;
     let scheme = if tls.is_some() { "https" } else { "http" };
     if tls.is_none() && !(args.listen.ip().is_loopback() && args.mqtt.ip().is_loopback()) {
@@ -175,7 +164,7 @@ fn router(app: api::App) -> Router {
         search::routes(),
     ];
     let routes = parts.into_iter().fold(api::routes(), Router::merge);
-    Router::new().nest("/api/v1", routes).merge(requests::routes()).with_state(app)
+    Router::new().nest("/api/v1", routes).merge(meshes::routes()).with_state(app)
 }
 
 fn read_single_sign_on(file: &Path, public_url: &str) -> Result<SingleSignOn> {
