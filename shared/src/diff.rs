@@ -18,7 +18,7 @@ pub struct Line {
 
 /// The changed lines with some lines around them. Empty if the documents are equal. `before` is null for a new resource.
 pub fn lines(before: &Value, after: &Value) -> Vec<Line> {
-    let text = |document: &Value| if document.is_null() { String::new() } else { spalla_ui::yaml::text(document) };
+    let text = |document: &Value| if document.is_null() { String::new() } else { crate::yaml::text(document) };
     let (before, after) = (text(before), text(after));
     let diff = TextDiff::configure().algorithm(Algorithm::Myers).timeout(TIME_MAX).diff_lines(&*before, &*after);
     let mut lines = Vec::new();

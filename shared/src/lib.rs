@@ -31,3 +31,4 @@ pub mod uri_template;
 pub mod value;
 pub mod verb;
 pub mod webhook;
+pub mod yaml;

@@ -23,7 +23,7 @@ use crate::value::Value;
 pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
 pub const VERSION: u32 = 3;
-/// The newest version that a release contains. `shared/tests/golden` has frozen logs of each version up to this one.
+/// The newest version that a release contains. `shared/engine/tests/golden` has frozen logs of each version up to this one.
 pub const RELEASED: u32 = 2;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
 pub const EMERGENCIES: u32 = 2;

@@ -171,7 +171,7 @@ async fn openapi_documents_every_route(node: &Node) {
             assert_eq!(response.status, expected, "{method} {path}: {}", response.text);
         }
     }
-    let source = include_str!("../../gateway/src/api/mod.rs");
+    let source = include_str!("../../gateway/node/src/api/mod.rs");
     for line in source.lines().filter_map(|line| line.trim().strip_prefix(".route(\"")) {
         let (path, handlers) = line.split_once('"').expect("a path");
         for method in ["get", "post", "put", "delete", "patch"].into_iter().filter(|method| handlers.contains(&format!("{method}("))) {

@@ -4,11 +4,11 @@ use crate::PROGRAM;
 use crate::isolated_site::{add_entrance, apply, declare_device};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde_json::{Value, json};
-use spalla::config::Cloud;
 use spalla_broker::client::{Client, ClientConfig, ClientError, ClientEvent, Version};
 use spalla_broker::message::Qos;
 use spalla_cloud::TestCloud;
 use spalla_demo::proxy::TcpProxy;
+use spalla_node::config::Cloud;
 use spalla_service::uplink::wire::Encoding;
 use spalla_tests::{Device, Login, Mesh, mesh::config_folder, until};
 use std::collections::VecDeque;
@@ -103,7 +103,7 @@ async fn other_devices_are_served_while_an_attack_lasts() {
     let stolen: Login = declare_device(hq, json!({ "id": "hq/reader", "profile": "qr-reader", "opens": "hq/gate" })).await;
     let thief = Device::connect(&stolen, Version::V5).await;
     let mqtt = hq.devices_port;
-    let config = spalla::config::Config::load(&hq.config).expect("a config");
+    let config = spalla_node::config::Config::load(&hq.config).expect("a config");
     let (api, peers) = (config.api.listen.port(), config.peers.listen.port());
     let quiet = event_time_during(&gate, tokio::time::sleep(ATTACK_TIME)).await;
 
@@ -207,7 +207,7 @@ async fn guest_cannot_take_the_open_files_of_a_gateway() {
         apply(hq, &spalla_tests::mesh::profile("temperature-sensor")).await;
         declare_device(hq, json!({ "id": "hq/sensor", "profile": "temperature-sensor" })).await
     };
-    let config = spalla::config::Config::load(&hq.config).expect("a config");
+    let config = spalla_node::config::Config::load(&hq.config).expect("a config");
     let ports = [hq.devices_port, config.peers.listen.port()];
     let newest_snapshot = || std::fs::read_dir(hq.data.join("snapshots/mesh")).ok()?.flatten().map(|file| file.path()).max();
     let before = newest_snapshot();

@@ -270,7 +270,7 @@ async fn strangers_see_nothing(cloud: &Api) {
         "{*path}",
         "/open/{organisation}/{mesh}",
     ];
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../gateway/src/control_plane");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../gateway/cloud/src/api");
     for file in folder.read_dir().expect("a folder") {
         let source = std::fs::read_to_string(file.expect("a file").path()).expect("a text");
         for route in source.split(".route(\"").skip(1).filter_map(|rest| rest.split('"').next()) {

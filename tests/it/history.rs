@@ -4,7 +4,7 @@ use crate::membership::{mesh_status, wait_removed, write_note};
 use crate::snapshots::{FLOWS, write_many};
 use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::json;
-use spalla::history::archive_groups;
+use spalla_history::archive_groups;
 use spalla_shared::id::GroupId;
 use spalla_tests::mesh::{has_history_gaps, json_output};
 use spalla_tests::{Mesh, until};

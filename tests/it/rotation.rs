@@ -122,7 +122,7 @@ async fn mesh_authority_is_replaced_while_doors_open() {
     // Certificates of the old authority are refused, also that of a member.
     let new = read_tls(folder(&mesh.nodes[2]));
     let call = async |tls: &Tls| {
-        let address = spalla::config::Config::load(&mesh.nodes[0].config).expect("a config").peers.listen.to_string();
+        let address = spalla_node::config::Config::load(&mesh.nodes[0].config).expect("a config").peers.listen.to_string();
         let peer = Peer::new(&address, tls, "test").expect("valid certificates");
         peer.call("replica-statuses", Bytes::new(), Duration::from_secs(3)).await
     };

@@ -5,10 +5,10 @@ use crate::device::Login;
 use crate::node::Node;
 use crate::wait::until;
 use serde_json::{Value, json};
-use spalla::config::Config;
-use spalla::init::{BasePorts, InitOptions, SiteSpec, init};
 use spalla_demo::ports;
 use spalla_demo::proxy::TcpProxy;
+use spalla_node::config::Config;
+use spalla_node::init::{BasePorts, InitOptions, SiteSpec, init};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -251,7 +251,7 @@ pub fn json_output(output: &Output) -> Value {
 
 /// The address on which a gateway accepts connections from other gateways.
 fn mesh_address(config: &Path) -> SocketAddr {
-    let config = spalla::config::Config::read(config, []).expect("a config");
+    let config = spalla_node::config::Config::read(config, []).expect("a config");
     config.peers.listen
 }
 

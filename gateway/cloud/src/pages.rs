@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_ui::client::Client;
 use spalla_ui::session::{PasswordForm, session_cookie};
-use spalla_ui::{PageError, Ui, segment, session};
+use spalla_ui::{PageError, segment, session};
 use std::collections::BTreeSet;
 
 /// Address, icon, title and visibility of each page, as `parts/frame.html` expects them.

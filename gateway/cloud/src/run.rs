@@ -1,7 +1,7 @@
 //! `spalla cloud run`: the control plane with its API and pages.
 //!
 //! ```text
-//! gateways -> broker -> database (spalla-cloud) <- api <- pages (ui::fleet) <- browser
+//! gateways -> broker -> store <- api <- pages <- browser
 //! ```
 
 use crate::api::{self, event_file, lockdowns, meshes, operators, reports, rollouts, search};

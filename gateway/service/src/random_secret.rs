@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 /// Random bytes of a secret.
-const SECRET_LEN: usize = 32;
+pub const SECRET_LEN: usize = 32;
 
 /// SHA-256 of a secret, lower-case hex: what the log stores of it.
 pub fn hash_secret(secret: &str) -> String {

@@ -3,7 +3,7 @@
 //! ```text
 //! browser -> start -> provider, where the person logs in -> browser returns with a code -> finish -> who it is, and their groups
 //! ```
-//! Only finds out who somebody is; [`Authenticator::log_in_with_provider`](spalla::auth::Authenticator::log_in_with_provider) starts the session.
+//! Only finds out who somebody is; [`Authenticator::log_in_with_provider`](spalla_node::auth::Authenticator::log_in_with_provider) starts the session.
 //! Nothing here is needed for a login with a password.
 
 mod settings;

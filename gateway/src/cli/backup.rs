@@ -3,10 +3,10 @@
 use super::client::Client;
 use super::error::usage_error;
 use super::output::{self, outln};
-use crate::backup::{self, BackupFile, RecoveryRequest};
-use crate::config::Config;
 use anyhow::{Context, Result, bail};
 use serde_json::json;
+use spalla_node::backup::{self, BackupFile, RecoveryRequest};
+use spalla_node::config::Config;
 use spalla_shared::id::{Actor, GroupId};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -79,7 +79,7 @@ pub async fn backup(client: &Client, args: &BackupArgs, json: bool) -> Result<Ex
         if json {
             output::json(&json!({ "file": args.out, "size": size, "encrypted": true }));
         } else {
-            outln!("{}: {}, encrypted; a restore needs the private key", args.out.display(), crate::disk::format_size(size));
+            outln!("{}: {}, encrypted; a restore needs the private key", args.out.display(), spalla_history::disk::format_size(size));
             outln!("The backup does not contain the mesh-ca folder: store it with the backup, but not the private key.");
         }
         return Ok(ExitCode::SUCCESS);
@@ -88,7 +88,13 @@ pub async fn backup(client: &Client, args: &BackupArgs, json: bool) -> Result<Ex
         output::json(&json!({ "file": args.out, "size": size, "encrypted": false, "audit_records": audit_records, "manifest": manifest }));
         return Ok(ExitCode::SUCCESS);
     }
-    outln!("{}: {}, created {} on gateway {}", args.out.display(), crate::disk::format_size(size), manifest.taken_at, manifest.node);
+    outln!(
+        "{}: {}, created {} on gateway {}",
+        args.out.display(),
+        spalla_history::disk::format_size(size),
+        manifest.taken_at,
+        manifest.node
+    );
     for entry in &manifest.groups {
         outln!("  group {}: up to log index {}", entry.group, entry.applied);
     }

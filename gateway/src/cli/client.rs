@@ -65,7 +65,7 @@ impl Client {
         let config_path = connection.config_file();
         let config = if connection.config.is_some() || (connection.api.is_none() && config_path.exists()) {
             // Does not validate the files that the configuration names: an expired certificate, for example, must not block a revocation.
-            Some(crate::config::Config::read_with_environment(&config_path)?)
+            Some(spalla_node::config::Config::read_with_environment(&config_path)?)
         } else {
             None
         };
@@ -123,7 +123,7 @@ impl Client {
     /// All pages of a list, as one.
     pub async fn get_all(&self, path: &str) -> Result<Value> {
         let separator = if path.contains('?') { '&' } else { '?' };
-        let path = format!("{path}{separator}limit={}", crate::api::PAGE_LEN_MAX);
+        let path = format!("{path}{separator}limit={}", spalla_node::api::PAGE_LEN_MAX);
         let mut all = self.get(&path).await?;
         while let Some(next) = all["next"].as_str().map(encoded) {
             let mut page = self.get(&format!("{path}&after={next}")).await?;

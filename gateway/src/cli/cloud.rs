@@ -4,11 +4,11 @@ use super::client::{Client, Connection};
 use super::output::{self, cell, outln};
 use super::rollout::{self, RolloutArgs};
 use super::runtime;
-use crate::config::Config;
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 use spalla_cloud::run as control_plane;
 use spalla_cloud::run::{CloudArgs, StoreArgs};
+use spalla_node::config::Config;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -99,7 +99,7 @@ async fn claim(connection: &Connection, code: &str) -> Result<Vec<PathBuf>> {
         http = http.tls_certs_merge([reqwest::Certificate::from_pem(&pem)?]);
     }
     let login = control_plane::claim(code, &config.organisation, &config.mesh, &http.build()?).await?;
-    crate::cloud_login_file::write(&login, &path).map_err(anyhow::Error::msg)
+    spalla_node::uplink::login_file::write(&login, &path).map_err(anyhow::Error::msg)
 }
 
 /// Shows which gateways have the login now. `connection` leads to the gateway that has it.

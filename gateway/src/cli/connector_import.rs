@@ -4,11 +4,10 @@
 use super::error::usage_error;
 use super::input;
 use super::output::{self, outln};
-use crate::ui::yaml;
 use anyhow::Result;
 use serde_json::{Map, Value, json};
 use spalla_shared::flow::document::read_all;
-use spalla_shared::suggest;
+use spalla_shared::{suggest, yaml};
 use std::path::Path;
 use std::process::ExitCode;
 

@@ -3,10 +3,10 @@
 use super::client::{Client, encoded};
 use super::error::usage_error;
 use super::output::{self, cell, outln};
-use crate::disk::format_size;
-use crate::history::verify_export;
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
+use spalla_history::disk::format_size;
+use spalla_history::verify_export;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 

@@ -2,8 +2,8 @@
 
 use super::error::usage_error;
 use super::output::{self, outln};
-use crate::init::{BasePorts, InitOptions, SiteReport, SiteSpec, init};
 use anyhow::{Result, bail};
+use spalla_node::init::{BasePorts, InitOptions, SiteReport, SiteSpec, init};
 use std::path::PathBuf;
 use std::process::ExitCode;
 

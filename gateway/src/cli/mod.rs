@@ -47,9 +47,9 @@ mod visit;
 mod webhook;
 mod work_item;
 
-use crate::run::WebInterface;
 use anyhow::Result;
 use client::{Client, Connection};
+use spalla_node::run::WebInterface;
 use spalla_shared::id::Actor;
 use std::process::ExitCode;
 
@@ -73,7 +73,7 @@ struct Cli {
 #[derive(clap::Subcommand)]
 enum Command {
     /// Run a gateway.
-    Run(crate::run::Confirmations),
+    Run(spalla_node::run::Confirmations),
     /// Create the CA of a new mesh, and a configuration file, certificates and tokens for each site.
     Init(init::InitArgs),
     /// Run a demo on this machine: three gateways, simulated devices, a control plane and faults.
@@ -232,9 +232,11 @@ pub fn main() -> ExitCode {
 fn run(cli: Cli) -> Result<ExitCode> {
     let Cli { connection, json, command } = cli;
     match command {
-        Command::Run(confirmed) => {
-            crate::run::run(&connection.config_file(), confirmed, WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS })
-        }
+        Command::Run(confirmed) => spalla_node::run::run(
+            &connection.config_file(),
+            confirmed,
+            WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS },
+        ),
         Command::Init(args) => init::run(args, json),
         #[cfg(feature = "demo")]
         Command::Demo(args) => spalla_demo::run(args),

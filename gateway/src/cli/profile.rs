@@ -1,9 +1,8 @@
 //! `spalla profile test`: decodes one device message with a profile, without a gateway.
 
 use super::error::usage_error;
-use super::input;
-use super::on_deep_stack;
 use super::output::{self, cell, outln};
+use super::{input, on_deep_stack};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 use spalla_shared::device::convention::{Codec, CompiledConvention, DeviceMessage, Parameters, RawMessage};
@@ -55,12 +54,12 @@ fn test(args: &TestArgs, json: bool) -> Result<ExitCode> {
         None => args.payload.clone().into_bytes(),
     };
     let raw_message = RawMessage { topic: &args.topic, payload: &payload, retained: args.retained };
-    let result = codec.decode_with(&raw_message, &crate::home_assistant_templates::Jinja);
+    let result = codec.decode_with(&raw_message, &spalla_node::devices::mqtt::home_assistant_templates::Jinja);
     let decoded: Vec<Value> = result.messages.iter().map(|message| message_json(message, args.retained)).collect();
     let success = result.errors.is_empty() && !decoded.is_empty();
     // Another time zone gives another result only if the message has a time without an offset.
     let elsewhere = DeviceClock { rules: Arc::new(TimeZoneRules { initial_offset: 3600, transitions: Vec::new() }), ..DeviceClock::utc() };
-    let assumes_utc = codec.decode_at(&raw_message, &crate::home_assistant_templates::Jinja, &elsewhere) != result;
+    let assumes_utc = codec.decode_at(&raw_message, &spalla_node::devices::mqtt::home_assistant_templates::Jinja, &elsewhere) != result;
     if json {
         let may = codec.may_publish(&args.topic);
         output::json(

@@ -3,11 +3,11 @@
 use super::apply::read_documents;
 use super::client::{Client, Connection};
 use super::output::{self, outln};
-use crate::rollout_signature;
 use anyhow::{Context, Result, bail};
 use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
+use spalla_node::uplink::rollout_signature;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;

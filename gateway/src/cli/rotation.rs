@@ -7,11 +7,11 @@
 
 use super::client::Client;
 use super::output::{self, cell, outln};
-use crate::certificate_renewal::{self, CertificateRequest};
-use crate::init::{AuthorityRotation, CertificateAuthority};
-use crate::members::CertificatePurpose;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Value, json};
+use spalla_node::init::{AuthorityRotation, CertificateAuthority};
+use spalla_node::mesh::certificate_renewal::{self, CertificateRequest};
+use spalla_node::mesh::members::CertificatePurpose;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 

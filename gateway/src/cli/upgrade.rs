@@ -2,9 +2,9 @@
 
 use super::client::Client;
 use super::output::{self, cell, outln};
-use crate::members::CAUGHT_UP_LAG_MAX;
 use anyhow::Result;
 use serde_json::{Value, json};
+use spalla_node::mesh::members::CAUGHT_UP_LAG_MAX;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
@@ -13,7 +13,7 @@ const FREE_PERCENT_MIN: u64 = 10;
 
 pub async fn check(client: &Client, json: bool) -> Result<ExitCode> {
     let mesh = client.get("/mesh/status").await?["data"].take();
-    let problems = problems(&mesh, crate::supported_semantics::supported());
+    let problems = problems(&mesh, spalla_node::declare::supported_semantics::supported());
     let version = env!("CARGO_PKG_VERSION");
     if json {
         output::json(&json!({ "version": version, "ready": problems.is_empty(), "problems": problems }));

@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::error::ApiRefusal;
 use super::forms::{self, Typed};
-use super::{PageError, Ui, segment, yaml};
+use super::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
 use spalla_shared::schema::example_input;
+use spalla_shared::yaml;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/flows/start", get(show).post(start))

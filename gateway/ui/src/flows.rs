@@ -44,7 +44,7 @@ async fn edit(client: Client, Query(query): Query<EditQuery>) -> Result<Response
             let document = client.get(&format!("/resources/flow/{}", segment(flow))).await?["data"].take();
             // Others are started by events.
             start = flow.rsplit_once(':').filter(|_| document["schedule"]["on"].is_null()).map(|(name, _)| name);
-            let text = json!(super::yaml::text(&document));
+            let text = json!(spalla_shared::yaml::text(&document));
             let parts: Vec<String> = flow.split(['/', ':']).map(segment).collect();
             (text, format!("/api/v1/flows/{}/diagram", parts.join("/")))
         }

@@ -4,10 +4,11 @@
 //! schema -> fields -> parts/form.html -> typed texts -> answers: values of the types in the schema
 //! ```
 
-use super::{times, yaml};
+use super::times;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use spalla_shared::flow::document;
+use spalla_shared::yaml;
 use std::collections::BTreeMap;
 
 /// Prefix of the names of the fields in a form.

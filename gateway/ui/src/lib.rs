@@ -54,7 +54,6 @@ mod visit_mail;
 mod visits;
 mod watch_list;
 mod work_items;
-pub mod yaml;
 
 pub use error::PageError;
 

@@ -24,7 +24,7 @@ async fn show(client: Client, Query(chosen): Query<Chosen>) -> Result<Response, 
     let text = match edited {
         Some((kind, name)) => {
             let resource = client.get(&format!("/resources/{}/{}", super::segment(kind), super::segment(name))).await?["data"].take();
-            super::yaml::text(&resource)
+            spalla_shared::yaml::text(&resource)
         }
         None => String::new(),
     };

@@ -5,7 +5,7 @@
 use super::releases;
 use crate::PROGRAM;
 use serde_json::{Value, json};
-use spalla::config::Config;
+use spalla_node::config::Config;
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::topic::{CloudTopic, DeviceTopic};
 use spalla_tests::Mesh;

@@ -23,7 +23,7 @@ fn every_error_code_has_a_cause_and_a_remedy() {
     let page = std::fs::read_to_string(repository().join("gateway/docs/errors.md")).expect("the page");
     let (of_requests, of_flows) = page.split_once("## Errors in flows").expect("two tables");
     let mut files = Vec::new();
-    ["shared/src", "gateway"].iter().for_each(|folder| collect(&repository().join(folder), &["rs"], &mut files));
+    ["shared", "gateway"].iter().for_each(|folder| collect(&repository().join(folder), &["rs"], &mut files));
     files.retain(|file| !file.strip_prefix(repository()).expect("inside").to_string_lossy().contains("tests"));
     let sources: Vec<String> = files.iter().map(|file| std::fs::read_to_string(file).expect("UTF-8")).collect();
     for (table, calls) in

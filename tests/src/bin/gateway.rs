@@ -7,7 +7,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> std::process::ExitCode {
     // Tests of rolling upgrades start gateways that pass for an older or newer build.
     if let Some(version) = std::env::var("TEST_SUPPORTS_SEMANTICS").ok().and_then(|text| text.parse().ok()) {
-        spalla::supported_semantics::simulate_build(version);
+        spalla_node::declare::supported_semantics::simulate_build(version);
     }
     let tool = spalla_tests::mosquitto::run().or_else(spalla_tests::tools::run).or_else(spalla_tests::idle::run_as_host);
     tool.unwrap_or_else(spalla::cli::main)

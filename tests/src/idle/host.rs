@@ -1,8 +1,8 @@
 //! Host process: runs one gateway's replicas of the idle groups, with the consensus code of a gateway and nothing else.
 
-use spalla::config::Config;
 use spalla_broker::rpc::Tls;
 use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, NullSink};
+use spalla_node::config::Config;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::path::Path;
 use std::process::ExitCode;

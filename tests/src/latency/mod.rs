@@ -23,7 +23,7 @@ use crate::stats::{LatencySummary, millis, rounded};
 use crate::wait::until_within;
 use serde::Serialize;
 use serde_json::json;
-use spalla::config::Timing;
+use spalla_node::config::Timing;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -4,11 +4,11 @@
 //! Time is virtual: only the times of the records advance. Each visit writes as many rows, of the same sizes, as one of the demo.
 
 use serde_json::json;
-use spalla::history::{AuditFilter, History, InstanceFilter, Reader, Retention};
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
+use spalla_history::{AuditFilter, History, InstanceFilter, Reader, Retention};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::time::Timestamp;

@@ -1,0 +1,8 @@
+//! Areas, credentials, visits and roll calls.
+
+pub mod areas;
+pub mod credentials;
+pub mod muster;
+pub mod search;
+pub mod visits;
+pub mod watch_list;

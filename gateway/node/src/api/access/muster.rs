@@ -1,0 +1,373 @@
+//! The roll call of a site after an evacuation: everybody who may be inside, and the marks of the fire wardens.
+//!
+//! ```text
+//! mesh group: last passages, visits -----------------------------.
+//! site group: marks, and the same while the mesh is unreachable --+--> one row for each person
+//! ```
+
+use crate::api::{App, propose_to};
+use crate::auth::Principal;
+use crate::visits::people_inside::Known;
+use crate::visits::person_name;
+use axum::Json;
+use axum::extract::{Path, State};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use spalla_api::ApiError;
+use spalla_consensus::GroupRef;
+use spalla_engine::access::muster;
+use spalla_engine::command::{MusterCommand, NewMark};
+use spalla_engine::people::permission::Place;
+use spalla_engine::state::muster::{Mark, MarkState, RollCall};
+use spalla_engine::state::presence::LastSeen;
+use spalla_engine::state::visit::Visit;
+use spalla_engine::{Accepted, Command};
+use spalla_shared::freshness::Freshness;
+use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// People in one response. A roll call has no pages, because wardens keep the whole list on their phones.
+const PEOPLE_LEN_MAX: usize = 5_000;
+/// How long a response waits until this gateway has applied the marks, so that the next request finds them.
+const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
+/// The `state` that undoes a mark.
+const UNDONE: &str = "none";
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct MusterList {
+    site: String,
+    /// Time of the first mark; null if no roll call is in progress.
+    started_at: Option<String>,
+    /// Whether the caller may mark people.
+    may_mark: bool,
+    /// This gateway has no contact to the mesh: people whom other sites or flows of the mesh know may be missing.
+    isolated: bool,
+    /// By name, at most 5,000.
+    people: Vec<MusterPerson>,
+    totals: MusterTotals,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct MusterPerson {
+    id: String,
+    pub(crate) name: String,
+    /// employee, visitor, or other: somebody whom only a device or a warden knows
+    kind: &'static str,
+    pub(crate) company: Option<String>,
+    /// Name of the host of a visitor.
+    pub(crate) host: Option<String>,
+    /// Where the person was seen last; null for visitors who have not passed a door, and people whom a warden added.
+    door: Option<MusterDoor>,
+    since: Option<String>,
+    mark: Option<MusterMark>,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct MusterDoor {
+    id: String,
+    title: String,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct MusterMark {
+    /// safe, needs-help or missing
+    state: &'static str,
+    by: String,
+    /// Name of the person or device.
+    by_name: String,
+    at: String,
+}
+
+#[derive(Default, Serialize, utoipa::ToSchema)]
+pub struct MusterTotals {
+    people: usize,
+    /// Without a mark.
+    open: usize,
+    safe: usize,
+    needs_help: usize,
+    missing: usize,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct MusterResponse {
+    data: MusterList,
+    /// Of the site group.
+    #[schema(value_type = Object)]
+    freshness: Freshness,
+}
+
+/// Everybody who may be at the site: people whose last passage was inwards, visitors who have arrived, and everybody with a mark in the current
+/// roll call.
+#[utoipa::path(get, path = "/api/v1/muster/{site}", params(("site" = String, Path)),
+    responses((status = 200, description = "The roll call", body = MusterResponse), (status = 404, description = "This gateway has no replica of the site")))]
+pub async fn show(State(app): State<App>, principal: Principal, Path(site): Path<String>) -> Result<Json<MusterResponse>, ApiError> {
+    let site = SiteId::new(site);
+    let group = app.local_group(&GroupId::of_site(&site))?;
+    let isolated = app.group.freshness().stale;
+    // One lock at a time.
+    let (roll_call, local) = {
+        let state = group.state().read();
+        (state.roll_call.clone(), Known::of(&state, &site))
+    };
+    let mesh = app.group.state().read();
+    let (people, totals) = list(&mesh, &site, &roll_call, Known::of(&mesh, &site).merge(local));
+    let may_mark = principal.decide(&mesh, Verb::Approve, &Place::Site(site.clone())).is_ok();
+    drop(mesh);
+    let started_at = roll_call.started_at.map(Timestamp::to_rfc3339);
+    let data = MusterList { site: site.to_string(), started_at, may_mark, isolated, people, totals };
+    Ok(Json(MusterResponse { data, freshness: group.freshness() }))
+}
+
+/// Everybody who may be at the site, by name.
+pub(crate) fn people_at(mesh: &spalla_engine::State, site: &SiteId) -> Vec<MusterPerson> {
+    list(mesh, site, &RollCall::default(), Known::of(mesh, site)).0
+}
+
+/// The rows, sorted by name, and the totals.
+fn list(mesh: &spalla_engine::State, site: &SiteId, roll_call: &RollCall, known: Known) -> (Vec<MusterPerson>, MusterTotals) {
+    let marked = roll_call.marks.iter().filter(|(_, mark)| mark.state.is_some()).map(|(person, _)| person);
+    let all: BTreeSet<&Arc<str>> = known.people_at(site).chain(marked).collect();
+    let mut totals = MusterTotals { people: all.len(), ..MusterTotals::default() };
+    let mut people: Vec<MusterPerson> = Vec::with_capacity(all.len());
+    for person in all {
+        let seen = known.inside(person, site);
+        // Who came in again after the mark has to be found again.
+        let present = known.visits.get(person).filter(|visit| visit.state.is_present());
+        let came_at = seen.map(|seen| seen.at).max(present.and_then(|visit| visit.journey.as_ref()?.moved_at));
+        let mark = roll_call.marks.get(person).filter(|mark| came_at.is_none_or(|at| at <= mark.at));
+        match mark.and_then(|mark| mark.state) {
+            None => totals.open += 1,
+            Some(MarkState::Safe) => totals.safe += 1,
+            Some(MarkState::NeedsHelp) => totals.needs_help += 1,
+            Some(MarkState::Missing) => totals.missing += 1,
+        }
+        people.push(row(mesh, person, seen, known.visits.get(person), roll_call.marks.get(person), mark));
+    }
+    people.sort_by_cached_key(|row| (row.name.to_lowercase(), row.id.clone()));
+    people.truncate(PEOPLE_LEN_MAX);
+    (people, totals)
+}
+
+/// `newest` may be outdated; `mark` is what counts.
+fn row(
+    mesh: &spalla_engine::State,
+    person: &Arc<str>,
+    seen: Option<&LastSeen>,
+    visit: Option<&Visit>,
+    newest: Option<&Mark>,
+    mark: Option<&Mark>,
+) -> MusterPerson {
+    let employee = mesh.people.get(person);
+    let names = [
+        visit.map(|visit| &visit.visitor.name),
+        employee.map(|employee| &employee.name),
+        newest.and_then(|mark| mark.name.as_ref()),
+        Some(person),
+    ];
+    let kind = match (visit, employee) {
+        (Some(_), _) => "visitor",
+        (None, Some(_)) => "employee",
+        (None, None) => "other",
+    };
+    MusterPerson {
+        id: person.to_string(),
+        name: names.into_iter().flatten().find(|name| !name.is_empty()).map(ToString::to_string).unwrap_or_default(),
+        kind,
+        company: visit.and_then(|visit| visit.visitor.company.as_ref()).map(ToString::to_string),
+        host: visit.and_then(|visit| visit.host.as_ref()).map(|host| person_name(mesh, host)),
+        door: seen.map(|seen| door(mesh, &seen.device)),
+        since: seen.map(|seen| seen.at).or(visit.and_then(|visit| visit.arrived_at)).map(Timestamp::to_rfc3339),
+        mark: mark.and_then(|mark| {
+            let by_name = mark_author(mesh, &mark.by);
+            Some(MusterMark { state: mark.state?.as_str(), by: mark.by.to_string(), by_name, at: mark.at.to_rfc3339() })
+        }),
+    }
+}
+
+fn mark_author(mesh: &spalla_engine::State, by: &Actor) -> String {
+    match by.as_str().split_once(':') {
+        Some(("user", person)) => person_name(mesh, person),
+        Some(("device", device)) => door(mesh, &DeviceId::new(device)).title,
+        _ => by.to_string(),
+    }
+}
+
+/// The door that a reader opens, or the device itself.
+fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
+    let opens = mesh.devices.get(device).and_then(|reader| reader.device.opens.as_ref()).unwrap_or(device);
+    let title = mesh.devices.get(opens).map(|door| &*door.device.title).filter(|title| !title.is_empty());
+    MusterDoor { id: opens.to_string(), title: title.unwrap_or(opens.as_str()).to_owned() }
+}
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MarksRequest {
+    /// At most 1,000.
+    marks: Vec<MarkRequest>,
+}
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MarkRequest {
+    /// A random text. A mark that is sent again with the same id has no effect.
+    id: Option<String>,
+    /// `id` of a person in the list. Without it, somebody called `name` is added to the list.
+    person: Option<String>,
+    name: Option<String>,
+    /// safe, needs-help, missing, or none to undo the mark of the person.
+    state: String,
+    /// When the mark was made, RFC 3339; default: now. Of several marks of a person, the newest one counts.
+    at: Option<String>,
+}
+
+/// Marks people. The first mark starts the roll call. Each mark is recorded in the audit trail of the site. `duplicate`: all of them were
+/// committed before.
+#[utoipa::path(post, path = "/api/v1/muster/{site}/marks", params(("site" = String, Path)), request_body = MarksRequest,
+    responses((status = 200, description = "The marks are committed", body = serde_json::Value)))]
+pub async fn mark(
+    State(app): State<App>,
+    principal: Principal,
+    Path(site): Path<String>,
+    Json(request): Json<MarksRequest>,
+) -> Result<Json<Value>, ApiError> {
+    let now = app.group.now();
+    let marks = request.marks.into_iter().map(|mark| new_mark(mark, now)).collect::<Result<_, _>>()?;
+    commit(&app, &site, MusterCommand::Mark { marks, by: principal.actor }).await
+}
+
+fn new_mark(request: MarkRequest, now: Timestamp) -> Result<NewMark, ApiError> {
+    let MarkRequest { id, person, name, state, at } = request;
+    let id = id.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
+    let given = |text: Option<String>| text.map(|text| text.trim().to_owned()).filter(|text| !text.is_empty());
+    let (person, name) = (given(person), given(name));
+    if person.is_none() && name.is_none() {
+        return Err(ApiError::invalid(format!(
+            "mark `{id}` does not name a person; send `person` (an `id` of the list), or `name` to add somebody"
+        )));
+    }
+    let state = match MarkState::parse(&state) {
+        None if state != UNDONE => {
+            let known = MarkState::ALL.map(MarkState::as_str).join(", ");
+            return Err(ApiError::invalid(format!("invalid `state` `{state}` in mark `{id}`; use {known} or {UNDONE}")));
+        }
+        state => state,
+    };
+    let at = at.map_or(Ok(now), |at| {
+        let message = format!("invalid `at` `{at}` in mark `{id}`; use an RFC 3339 timestamp, e.g. 2026-11-23T09:00:00Z");
+        Timestamp::parse_rfc3339(&at).ok_or_else(|| ApiError::invalid(message))
+    })?;
+    let person = person.unwrap_or_else(|| format!("added:{id}"));
+    Ok(NewMark { id: id.into(), person: person.into(), name: name.map(Into::into), state, at })
+}
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FinishRequest {
+    /// `started_at` of the roll call to finish.
+    started_at: String,
+}
+
+/// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals.
+#[utoipa::path(post, path = "/api/v1/muster/{site}/finish", params(("site" = String, Path)), request_body = FinishRequest,
+    responses((status = 200, description = "The roll call is over", body = serde_json::Value), (status = 409, description = "Another one has started since")))]
+pub async fn finish(
+    State(app): State<App>,
+    principal: Principal,
+    Path(site): Path<String>,
+    Json(FinishRequest { started_at }): Json<FinishRequest>,
+) -> Result<Json<Value>, ApiError> {
+    let message = || format!("invalid `started_at` `{started_at}`; use the value of GET /api/v1/muster/{site}");
+    let started_at = Timestamp::parse_rfc3339(&started_at).ok_or_else(|| ApiError::invalid(message()))?;
+    commit(&app, &site, MusterCommand::Finish { started_at, by: principal.actor }).await
+}
+
+async fn commit(app: &App, site: &str, command: MusterCommand) -> Result<Json<Value>, ApiError> {
+    let group: GroupRef = app.local_group(&GroupId::of_site(&SiteId::new(site)))?;
+    muster::check_supported(&group.state().read())?;
+    let (receipt, accepted) = propose_to(&group, Command::Muster(command)).await?;
+    let mut applied = group.applied();
+    let _ = tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await;
+    Ok(Json(json!({ "data": { "index": receipt.index, "group": group.id(), "duplicate": accepted == Accepted::Duplicate } })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeMap;
+
+    const SITE: &str = "hq";
+
+    fn at(minute: i64) -> Timestamp {
+        Timestamp(minute * 60_000)
+    }
+
+    fn seen(site: &str, inside: bool, minute: i64) -> LastSeen {
+        LastSeen { inside, site: site.into(), zone: None, device: DeviceId::new(format!("{site}/door")), at: at(minute) }
+    }
+
+    fn names(known: Known, roll_call: &RollCall) -> Vec<String> {
+        let mesh = spalla_engine::State::new(GroupId::mesh());
+        let (people, totals) = list(&mesh, &SITE.into(), roll_call, known);
+        assert_eq!(totals.people, totals.open + totals.safe + totals.needs_help + totals.missing);
+        people.iter().map(|person| format!("{} {}", person.name, person.mark.as_ref().map_or("open", |mark| mark.state))).collect()
+    }
+
+    fn known(seen: &[(&str, LastSeen)]) -> Known {
+        Known { seen: seen.iter().map(|(person, seen)| ((*person).into(), seen.clone())).collect(), visits: BTreeMap::new() }
+    }
+
+    fn marked(person: &str, state: Option<MarkState>, minute: i64) -> (Arc<str>, Mark) {
+        (person.into(), Mark { id: "1".into(), state, name: None, by: Actor::user("gus"), at: at(minute) })
+    }
+
+    #[test]
+    fn the_newest_passage_of_both_groups_decides_who_is_inside() {
+        let mesh = known(&[("anna", seen("hq", true, 1)), ("ben", seen("hq", true, 5)), ("cem", seen("plant", true, 1))]);
+        let site = known(&[("anna", seen("hq", false, 2)), ("ben", seen("hq", false, 4)), ("dora", seen("hq", true, 3))]);
+        assert_eq!(names(mesh.merge(site), &RollCall::default()), ["ben open", "dora open"]);
+    }
+
+    #[test]
+    fn a_marked_person_stays_on_the_list_until_they_come_in_again() {
+        let marks = [marked("anna", Some(MarkState::Safe), 3), marked("ben", Some(MarkState::Safe), 3), marked("cem", None, 3)];
+        let roll_call = RollCall { marks: marks.into(), ..RollCall::default() };
+        let all = known(&[("anna", seen("hq", false, 4)), ("ben", seen("hq", true, 4)), ("cem", seen("hq", false, 1))]);
+        assert_eq!(names(all, &roll_call), ["anna safe", "ben open"]);
+    }
+
+    #[test]
+    fn a_visitor_is_on_the_list_from_the_arrival_until_the_exit() {
+        let visit = |state, arrived: Option<i64>| {
+            let visit = json!({ "state": state, "site": SITE, "visitor": { "name": "", "company": null, "email": null, "phone": null, "plate": null },
+                "host": null, "room": null, "from": null, "until": null, "credential": null, "created_at": 0, "arrived_at": arrived.map(at), "left_at": null,
+                "changed_at": 0, "remove_at": 0 });
+            serde_json::from_value::<Visit>(visit).unwrap()
+        };
+        let visits = [
+            ("expected", visit("expected", None)),
+            ("waiting", visit("waiting", Some(2))),
+            ("left", visit("inside", Some(2))),
+            ("again", visit("inside", Some(6))),
+        ];
+        let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), visit)).collect();
+        let known = Known { visits, ..known(&[("left", seen("hq", false, 5)), ("again", seen("hq", false, 5))]) };
+        assert_eq!(names(known, &RollCall::default()), ["again open", "waiting open"]);
+    }
+
+    #[test]
+    fn a_mark_names_somebody_and_a_state() {
+        let read = |text: &str| new_mark(serde_json::from_str(text).unwrap(), at(1));
+        let added = read(r#"{ "id": "7", "name": " Bob ", "state": "safe" }"#).unwrap();
+        assert_eq!((&*added.person, added.name.as_deref(), added.at), ("added:7", Some("Bob"), at(1)));
+        assert_eq!(read(r#"{ "person": "anna", "state": "none" }"#).unwrap().state, None);
+        for wrong in
+            [r#"{ "state": "safe" }"#, r#"{ "person": "anna", "state": "lost" }"#, r#"{ "person": "anna", "state": "safe", "at": "now" }"#]
+        {
+            assert!(read(wrong).is_err(), "{wrong}");
+        }
+    }
+}

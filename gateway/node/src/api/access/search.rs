@@ -1,0 +1,85 @@
+//! Finds devices and people in all buildings of the mesh, for operators who do not know the building.
+
+use super::muster::{MusterPerson, people_at};
+use crate::api::{App, with_freshness};
+use crate::auth::Principal;
+use axum::Json;
+use axum::extract::{Query, State};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use spalla_api::ApiError;
+use spalla_engine::state::DeviceState;
+use spalla_shared::id::SiteId;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+
+/// Shortest text: a single letter would find everything.
+const TEXT_LEN_MIN: usize = 2;
+const LIMIT_DEFAULT: usize = 20;
+const LIMIT_MAX: usize = 100;
+
+#[derive(Deserialize, utoipa::IntoParams)]
+pub struct SearchQuery {
+    /// Part of a name or id, at least 2 characters, upper and lower case alike.
+    text: String,
+    /// Results of each kind. Default 20, at most 100.
+    limit: Option<usize>,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+struct FoundDevice {
+    /// `site/name`
+    id: String,
+    site: String,
+    title: String,
+    online: bool,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+struct FoundPerson {
+    site: String,
+    #[serde(flatten)]
+    person: MusterPerson,
+}
+
+/// Devices by id, title or profile, and people who are inside by their name, company or host.
+#[utoipa::path(get, path = "/api/v1/search", params(SearchQuery),
+    responses((status = 200, description = "{devices: [{id, site, title, online}], people: [{site, id, name, kind, company, host, door, since}]}", body = serde_json::Value)))]
+pub async fn find(State(app): State<App>, principal: Principal, Query(query): Query<SearchQuery>) -> Result<Json<Value>, ApiError> {
+    let text = query.text.trim().to_lowercase();
+    if text.chars().count() < TEXT_LEN_MIN {
+        return Err(ApiError::invalid(format!("`text` needs at least {TEXT_LEN_MIN} characters")));
+    }
+    let limit = query.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
+    let contains = |field: &str| field.to_lowercase().contains(&text);
+    let (devices, sites) = {
+        let state = app.group.state().read();
+        let visible = principal.sites(&state, Verb::View);
+        let is_found = |entry: &&DeviceState| {
+            let device = &entry.device;
+            // The name of the building would find all its devices.
+            let id = if text.contains('/') { device.id.as_str() } else { device.id.name() };
+            visible.contains(Some(&device.id.site())) && [id, &device.title, &device.profile].into_iter().any(contains)
+        };
+        let device = |entry: &DeviceState| FoundDevice {
+            id: entry.device.id.to_string(),
+            site: entry.device.id.site().to_string(),
+            title: entry.device.title.to_string(),
+            online: entry.attached.is_some(),
+        };
+        let devices: Vec<_> = state.devices.values().filter(is_found).take(limit).map(device).collect();
+        let sites = state.nodes.values().map(|node| node.site.clone()).filter(|site| visible.contains(Some(site)));
+        (devices, sites.collect::<BTreeSet<SiteId>>())
+    };
+    let is_found = |person: &MusterPerson| {
+        [Some(&person.name), person.company.as_ref(), person.host.as_ref()].into_iter().flatten().any(|field| contains(field))
+    };
+    let mut people = Vec::new();
+    for site in sites {
+        // Locked for one site at a time, so that `apply` waits only briefly.
+        let inside = people_at(&app.group.state().read(), &site);
+        let found = inside.into_iter().filter(is_found).take(limit - people.len());
+        people.extend(found.map(|person| FoundPerson { site: site.to_string(), person }));
+    }
+    Ok(with_freshness(&app, json!({ "devices": devices, "people": people })))
+}

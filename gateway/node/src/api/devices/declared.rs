@@ -1,0 +1,234 @@
+//! Devices: show one, add one with a generated password, and rotate or revoke a password. Never returns an existing password.
+
+use crate::api::people::passwords;
+use crate::api::{App, with_freshness};
+use crate::auth::Principal;
+use crate::declare::deploy::update;
+use crate::devices::telemetry::DeviceView;
+use axum::Json;
+use axum::extract::{Path, State};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use spalla_api::{ApiError, ErrorCode};
+use spalla_broker::clock::wall_now;
+use spalla_engine::people::permission::Place;
+use spalla_shared::device::convention::{Codec, CompiledConvention};
+use spalla_shared::id::{DeviceId, NodeId};
+use spalla_shared::resource::{Device, Egress, Resource};
+use spalla_shared::topic::{DeviceTopic, device_publish_filters, is_level};
+use spalla_shared::verb::Verb;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewDevice {
+    /// `site/name`.
+    id: String,
+    /// Required for a new device. An existing device keeps every field that is absent from the request.
+    profile: Option<String>,
+    title: Option<String>,
+    groups: Option<Vec<String>>,
+    zone: Option<String>,
+    /// For a reader: the id of the door that it controls.
+    opens: Option<String>,
+    /// Default: a generated password, which is returned only once.
+    password: Option<String>,
+    /// Parameters that the convention of the profile requires, e.g. a topic prefix.
+    parameters: Option<BTreeMap<String, String>>,
+    /// The device through which this one is connected. A device behind a bridge has no login of its own.
+    bridge: Option<String>,
+    /// For a door: how people leave while no gateway works, tested on site: `mechanical`, `wired` or `none`.
+    #[schema(value_type = Option<String>)]
+    egress: Option<Egress>,
+    /// For a reader or a door that does not report it: whether people come `in` or go `out` there.
+    #[schema(value_type = Option<String>)]
+    direction: Option<spalla_shared::resource::Direction>,
+}
+
+/// Adds a device. For an existing one, updates it and sets a new password.
+#[utoipa::path(post, path = "/api/v1/devices", request_body = NewDevice,
+    responses((status = 200, description = "The device with user name and password; the password is returned only once", body = serde_json::Value)))]
+pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<NewDevice>) -> Result<Json<Value>, ApiError> {
+    let by = principal.actor.clone();
+    let id = parse_device_id(&new.id)?;
+    principal.require(&app, Verb::Devices, &Place::Site(id.site()))?;
+    let opens = new.opens.as_deref().map(parse_device_id).transpose()?;
+    let password = match new.password {
+        Some(password) if password.len() < 8 || password.len() > 256 => {
+            return Err(ApiError::invalid("`password` must have 8 to 256 characters; omit it to generate one"));
+        }
+        password => password,
+    };
+    let new_bridge = new.bridge.as_deref().map(parse_device_id).transpose()?;
+    let bridge_of = |existing: Option<&Device>| new_bridge.clone().or_else(|| existing.and_then(|device| device.bridge.clone()));
+    let bridge = bridge_of(find_device(&app, &id).as_ref());
+    let login = match (password, &bridge) {
+        (Some(_), Some(bridge)) => {
+            return Err(ApiError::invalid(format!(
+                "device `{id}` has no login because it is connected through `{bridge}`; remove `password`"
+            )));
+        }
+        (None, Some(_)) => None,
+        (Some(password), None) => Some(passwords::chosen(password).await?),
+        (None, None) => Some(passwords::generate()?),
+    };
+    let (password, hash) = login.unzip();
+    let declare = |state: &spalla_engine::State| {
+        let existing = state.devices.get(&id).map(|entry| entry.device.clone());
+        if bridge_of(existing.as_ref()) != bridge {
+            let message = format!("another request has just changed how device `{id}` is connected; try again");
+            return Err(ApiError::new(ErrorCode::Conflict, message));
+        }
+        let mut device = match (existing, &new.profile) {
+            (Some(device), _) => device,
+            (None, Some(_)) => Device::new(id.clone()),
+            (None, None) => {
+                let similar = spalla_shared::suggest::nearest(id.as_str(), state.devices.keys().map(DeviceId::as_str));
+                let hint = similar.map(|similar| format!(". Did you mean `{similar}`?")).unwrap_or_default();
+                let message = format!("device `{id}` does not exist yet; a new device requires `profile`, e.g. `turnstile`{hint}");
+                return Err(ApiError::invalid(message));
+            }
+        };
+        device.profile = new.profile.as_deref().map_or(device.profile, Into::into);
+        device.title = new.title.as_deref().map_or(device.title, Into::into);
+        device.groups = new.groups.as_ref().map_or(device.groups, |groups| groups.iter().map(|group| group.as_str().into()).collect());
+        device.zone = new.zone.as_deref().map(Into::into).or(device.zone);
+        device.opens = opens.clone().or(device.opens);
+        device.bridge = bridge.clone();
+        device.egress = new.egress.or(device.egress);
+        device.direction = new.direction.or(device.direction);
+        device.parameters = match &new.parameters {
+            Some(parameters) => parameters.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect(),
+            None => device.parameters,
+        };
+        device.password_hash = hash.clone().or(device.password_hash);
+        let declared = Resource::Device(device.clone());
+        principal.require_declaration(&app, state, &declared)?;
+        Ok((vec![declared], device))
+    };
+    let (deployed, device) = update(&app.group, &by, declare).await?;
+    let (publishes, subscribes) = mqtt_topics(&app, &device);
+    let username = password.as_ref().map(|_| &id);
+    Ok(Json(json!({ "data": {
+        "id": id, "username": username, "password": password, "bridge": device.bridge, "index": deployed.index,
+        "publishes": publishes, "subscribes": subscribes, "findings": missing_egress(&app, std::slice::from_ref(&id)),
+    } })))
+}
+
+/// One device: declaration, login, topics, connection and telemetry. `reported_by` is the gateway that the telemetry comes from; null if
+/// the gateway to which the device is connected did not answer and the telemetry may be outdated.
+#[utoipa::path(get, path = "/api/v1/devices/{site}/{name}", params(("site" = String, Path), ("name" = String, Path)),
+    responses((status = 200, description = "The device", body = serde_json::Value)))]
+pub async fn show(State(app): State<App>, Path((site, name)): Path<(String, String)>) -> Result<Json<Value>, ApiError> {
+    let id = parse_device_id(&format!("{site}/{name}"))?;
+    let (device, attached) = {
+        let state = app.group.state().read();
+        let entry = state
+            .devices
+            .get(&id)
+            .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
+        (entry.device.clone(), entry.attached.clone())
+    };
+    let (publishes, subscribes) = mqtt_topics(&app, &device);
+    let login = match &device.bridge {
+        _ if device.has_password() => "password",
+        _ if device.is_revoked() => "revoked",
+        Some(_) => "bridge",
+        None => "none",
+    };
+    let (telemetry, reported_by) = telemetry_of(&app, &id).await;
+    let connection = attached.as_ref().map(|at| json!({ "node": at.node, "session": at.session, "since": at.since.to_rfc3339() }));
+    let data = json!({
+        "id": device.id, "profile": device.profile, "title": device.title, "zone": device.zone, "groups": device.groups,
+        "opens": device.opens, "bridge": device.bridge, "parameters": device.parameters, "login": login,
+        "online": attached.is_some(), "attached": connection, "publishes": publishes, "subscribes": subscribes, "telemetry": telemetry, "reported_by": reported_by,
+    });
+    Ok(with_freshness(&app, data))
+}
+
+/// The telemetry of a device, and the gateway that it comes from. The gateway to which the device is connected has it. For a disconnected
+/// device, use what this gateway has.
+pub(crate) async fn telemetry_of(app: &App, id: &DeviceId) -> (Option<DeviceView>, Option<NodeId>) {
+    let node = app.group.state().read().devices.get(id).and_then(|known| known.attached.as_ref()).map(|at| at.node);
+    let local = || app.devices.telemetry.device(id, wall_now());
+    match node.filter(|node| app.remote_devices.nodes().contains(node)) {
+        Some(node) => match app.remote_devices.telemetry(node, id).await {
+            Ok(telemetry) => (telemetry, Some(node)),
+            Err(_) => (local(), None),
+        },
+        None => (local(), Some(app.config.node)),
+    }
+}
+
+/// `rotate` generates a new password, which is returned only once. `revoke` removes the password. Both end existing sessions within a
+/// second.
+#[utoipa::path(post, path = "/api/v1/devices/{site}/{name}/{action}",
+    params(("site" = String, Path), ("name" = String, Path), ("action" = String, Path, description = "rotate or revoke")),
+    responses((status = 200, description = "The login; after rotate with the new password", body = serde_json::Value)))]
+pub async fn operate(
+    State(app): State<App>,
+    principal: Principal,
+    Path((site, name, action)): Path<(String, String, String)>,
+) -> Result<Json<Value>, ApiError> {
+    let by = principal.actor.clone();
+    let id = parse_device_id(&format!("{site}/{name}"))?;
+    let device_with_login = |state: &spalla_engine::State| {
+        let entry = state
+            .devices
+            .get(&id)
+            .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
+        match &entry.device.bridge {
+            Some(bridge) => Err(ApiError::invalid(format!(
+                "device `{id}` has no login: it is connected through `{bridge}`; change the login of `{bridge}`"
+            ))),
+            None => Ok(entry.device.clone()),
+        }
+    };
+    device_with_login(&app.group.state().read())?;
+    let (password, hash) = passwords::change(&action, "a device")?;
+    let change = |state: &spalla_engine::State| {
+        let device = Device { password_hash: Some(hash.clone()), ..device_with_login(state)? };
+        Ok::<_, ApiError>((vec![Resource::Device(device)], ()))
+    };
+    let (deployed, ()) = update(&app.group, &by, change).await?;
+    let mut data = json!({ "id": id, "login": if password.is_some() { "password" } else { "revoked" }, "index": deployed.index });
+    if let Some(password) = password {
+        data["username"] = json!(id);
+        data["password"] = json!(password);
+    }
+    Ok(Json(json!({ "data": data })))
+}
+
+/// The doors among `resources` that do not declare how people leave, each with what to do.
+pub(crate) fn missing_egress(app: &App, devices: &[DeviceId]) -> Vec<String> {
+    let state = app.group.state().read();
+    let finding = |id: &DeviceId| {
+        let device = &state.devices.get(id)?.device;
+        let fix = device.missing_egress(state.profiles.get(&device.profile)?)?;
+        Some(format!("`{id}` has no declared way out while no gateway works; {fix}: `spalla device check {id} --egress mechanical`"))
+    };
+    devices.iter().filter_map(finding).collect()
+}
+
+pub(crate) fn find_device(app: &App, id: &DeviceId) -> Option<Device> {
+    app.group.state().read().devices.get(id).map(|entry| entry.device.clone())
+}
+
+/// Topic filters that the device publishes and subscribes to, for its configuration.
+pub(crate) fn mqtt_topics(app: &App, device: &Device) -> (Vec<String>, Vec<String>) {
+    let profile = app.group.state().read().profiles.get(&device.profile).cloned();
+    let compiled = profile.and_then(|profile| CompiledConvention::of(&profile).ok().flatten());
+    match compiled.map(|compiled| Codec::bind(Arc::new(compiled), &device.id, &device.parameters)) {
+        Some(Ok(codec)) => (codec.publish_filters(), codec.subscribe_filters()),
+        Some(Err(_)) => (Vec::new(), Vec::new()),
+        None => (device_publish_filters(&device.id).to_vec(), vec![DeviceTopic::Command(device.id.clone()).to_string()]),
+    }
+}
+
+pub(crate) fn parse_device_id(text: &str) -> Result<DeviceId, ApiError> {
+    match text.split_once('/') {
+        Some((site, name)) if is_level(site) && is_level(name) => Ok(DeviceId::new(text)),
+        _ => Err(ApiError::invalid(format!("invalid device id `{text}`; use SITE/NAME without `+`, `#` and `$`, e.g. `hq/reader-1`"))),
+    }
+}

@@ -1,0 +1,189 @@
+//! The list of devices, with their connections and, on request, their states at all gateways.
+
+use super::states::{States, states_of};
+use crate::api::App;
+use crate::api::group_selection::GroupQuery;
+use crate::api::pagination::{self, Page};
+use crate::auth::Principal;
+use axum::Json;
+use axum::extract::{Query, State};
+use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
+use spalla_broker::clock::wall_now;
+use spalla_engine::access::control::opening_command;
+use spalla_engine::state::DeviceState;
+use spalla_shared::device::Profile;
+use spalla_shared::id::{DeviceId, NodeId};
+use spalla_shared::verb::Verb;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+#[derive(Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceQuery {
+    site: Option<String>,
+    profile: Option<String>,
+    /// A group of devices, for example `doors`. `mesh` or `site:<name>` selects the Raft group whose state is read; default: `mesh`.
+    group: Option<String>,
+    /// `door`, or what the device can do: lock, switch, sensor, counter, reader, camera, barrier, charger, tracker, alarm or display.
+    kind: Option<String>,
+    online: Option<bool>,
+    /// Ids, separated by commas: only these devices.
+    ids: Option<String>,
+    /// Part of the id, title, zone or profile.
+    search: Option<String>,
+    /// Adds the last known states and readings, which the gateways of the devices are asked for.
+    #[serde(default)]
+    states: bool,
+    /// Default 100, at most 1,000.
+    limit: Option<usize>,
+    /// `next` of the previous page.
+    after: Option<String>,
+}
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub struct DeviceRow {
+    /// `site/name`
+    id: String,
+    site: String,
+    title: String,
+    profile: String,
+    zone: Option<String>,
+    groups: Vec<String>,
+    /// For a reader: the door that it controls.
+    opens: Option<String>,
+    /// The device through which this one is connected.
+    bridge: Option<String>,
+    is_door: bool,
+    /// Of a door: the command that opens it for one passage.
+    open_command: Option<String>,
+    /// Of a door: the device that tells whether it is open.
+    contact: Option<String>,
+    /// The camera that shows the device.
+    watched_by: Option<String>,
+    /// It is a camera with a still picture.
+    has_still: bool,
+    online: bool,
+    /// The gateway to which it is connected.
+    node: Option<u64>,
+    /// When it connected or disconnected.
+    since: String,
+    has_password: bool,
+    /// By property, for example `open`. Only with `states=true`; null if its gateway did not answer or has not received any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    states: Option<Option<States>>,
+    /// The states of `contact`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    contact_states: Option<States>,
+}
+
+/// Devices in the order of their ids. `totals`: online and offline. With `states=true`, `unreachable` names the gateways that did not answer
+/// within a second.
+#[utoipa::path(get, path = "/api/v1/devices", params(DeviceQuery), responses((status = 200, description = "Devices", body = Page<DeviceRow>)))]
+pub async fn list(
+    State(app): State<App>,
+    principal: Principal,
+    Query(query): Query<DeviceQuery>,
+) -> Result<Json<Page<DeviceRow>>, ApiError> {
+    let (raft_group, device_group) = match query.group {
+        Some(group) if group == "mesh" || group.starts_with("site:") => (Some(group), None),
+        group => (None, group),
+    };
+    let group = app.requested_group(&GroupQuery { group: raft_group, site: None })?;
+    let sites = principal.sites(&app.group.state().read(), Verb::View);
+    let search = query.search.as_deref().map(str::to_lowercase);
+    let ids: Option<BTreeSet<&str>> = query.ids.as_deref().map(|ids| ids.split(',').map(str::trim).collect());
+    let mut totals = BTreeMap::from([("online", 0), ("offline", 0)]);
+    let (mut rows, total, next, gateways) = {
+        let state = group.state().read();
+        let matches = |entry: &&DeviceState| {
+            let device = &entry.device;
+            let site = device.id.site();
+            let texts = [device.id.as_str(), &device.title, &device.profile, device.zone.as_deref().unwrap_or_default()];
+            sites.contains(Some(&site))
+                && ids.as_ref().is_none_or(|ids| ids.contains(device.id.as_str()))
+                && query.profile.as_deref().is_none_or(|profile| *device.profile == *profile)
+                && device_group.as_deref().is_none_or(|group| device.groups.iter().any(|own| **own == *group))
+                && search.as_ref().is_none_or(|search| texts.iter().any(|text| text.to_lowercase().contains(search)))
+                && query
+                    .kind
+                    .as_deref()
+                    .is_none_or(|kind| state.profiles.get(&device.profile).is_some_and(|profile| is_kind(profile, kind)))
+        };
+        let mut found: Vec<(String, &DeviceState)> = Vec::new();
+        // The page of all buildings asks for the devices of each site.
+        let of_site = query.site.as_ref().map(|site| format!("{site}/")).unwrap_or_default();
+        let devices = state.devices.range(DeviceId::new(&*of_site)..).take_while(|(id, _)| id.as_str().starts_with(&of_site));
+        for entry in devices.map(|(_, entry)| entry).filter(matches) {
+            let online = entry.attached.is_some();
+            *totals.entry(if online { "online" } else { "offline" }).or_default() += 1;
+            if query.online.is_none_or(|wanted| wanted == online) {
+                found.push((entry.device.id.to_string(), entry));
+            }
+        }
+        let total = found.len();
+        let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
+        let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profiles.get(&entry.device.profile))).collect();
+        let contacts = page.iter().filter_map(|entry| state.devices.get(entry.device.contact.as_ref()?));
+        let gateways: BTreeSet<(NodeId, DeviceId)> =
+            page.iter().copied().chain(contacts).filter_map(|entry| Some((last_gateway(entry)?, entry.device.id.clone()))).collect();
+        (rows, total, next, gateways)
+    };
+    let mut page = Page { totals: Some(totals), ..Page::new(&app, Vec::new(), total, next) };
+    if query.states {
+        let (states, unreachable) = states(&app, gateways.into_iter().collect()).await;
+        for row in &mut rows {
+            row.states = Some(states.get(&row.id).cloned());
+            row.contact_states = row.contact.as_ref().and_then(|contact| states.get(contact).cloned());
+        }
+        page.unreachable = Some(unreachable.iter().map(|node| node.0).collect());
+    }
+    page.data = rows;
+    Ok(Json(page))
+}
+
+/// The states of devices by id, and the gateways that did not answer.
+async fn states(app: &App, devices: Vec<(NodeId, DeviceId)>) -> (BTreeMap<String, States>, BTreeSet<NodeId>) {
+    let (local, remote): (Vec<_>, Vec<_>) = devices.into_iter().partition(|(node, _)| *node == app.config.node);
+    let (views, unreachable) = app.remote_devices.states(&remote).await;
+    let now = wall_now();
+    let local = local.into_iter().filter_map(|(_, id)| Some((id.clone(), app.devices.telemetry.device(&id, now)?)));
+    (local.chain(views).map(|(id, view)| (id.to_string(), states_of(&view, now))).collect(), unreachable)
+}
+
+/// The gateway that has the newest states of a device.
+fn last_gateway(entry: &DeviceState) -> Option<NodeId> {
+    entry.attached.as_ref().map(|attached| attached.node).or_else(|| entry.outage.as_ref().map(|outage| outage.last_node))
+}
+
+fn is_kind(profile: &Profile, kind: &str) -> bool {
+    match kind {
+        "door" => profile.is_door(),
+        _ => profile.capabilities.iter().any(|capability| serde_json::to_value(capability.kind).is_ok_and(|own| own == kind)),
+    }
+}
+
+fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>) -> DeviceRow {
+    let device = &entry.device;
+    DeviceRow {
+        id: device.id.to_string(),
+        site: device.id.site().to_string(),
+        title: device.title.to_string(),
+        profile: device.profile.to_string(),
+        zone: device.zone.as_ref().map(ToString::to_string),
+        groups: device.groups.iter().map(ToString::to_string).collect(),
+        opens: device.opens.as_ref().map(ToString::to_string),
+        bridge: device.bridge.as_ref().map(ToString::to_string),
+        is_door: profile.is_some_and(|profile| profile.is_door()),
+        open_command: profile.and_then(|profile| opening_command(profile)).map(|(command, _)| command.to_string()),
+        contact: device.contact.as_ref().map(ToString::to_string),
+        watched_by: device.watched_by.as_ref().map(ToString::to_string),
+        has_still: device.still_url.is_some(),
+        online: entry.attached.is_some(),
+        node: entry.attached.as_ref().map(|attached| attached.node.0),
+        since: entry.changed_at.to_rfc3339(),
+        has_password: device.has_password(),
+        states: None,
+        contact_states: None,
+    }
+}

@@ -1,0 +1,12 @@
+//! Devices and their buildings.
+
+pub mod cameras;
+pub mod commissioning;
+pub mod declared;
+pub mod floors;
+pub mod list;
+pub mod proposals;
+pub mod remote;
+pub mod sites;
+pub mod states;
+pub mod watch;

@@ -1,0 +1,107 @@
+//! The buildings of the mesh: title, time zone and address.
+
+use crate::api::{App, Changed, Read};
+use crate::auth::Principal;
+use crate::declare::deploy;
+use axum::Json;
+use axum::extract::{Path, State};
+use serde::{Deserialize, Serialize};
+use spalla_api::ApiError;
+use spalla_shared::resource::{Resource, Site};
+use std::collections::BTreeSet;
+use utoipa::ToSchema;
+
+/// Characters of a title.
+const TITLE_LEN_MAX: usize = 200;
+
+#[derive(Serialize, ToSchema)]
+pub struct Building {
+    name: String,
+    /// Empty if there is none.
+    title: String,
+    /// Null until the building is declared; its times are in UTC until then.
+    time_zone: Option<String>,
+    /// Lines, separated by line feeds; empty if there is none.
+    address: String,
+}
+
+/// What is left out stays as it is, and so do the floor plans.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BuildingChange {
+    /// One line of at most 200 characters.
+    title: Option<String>,
+    /// IANA name, such as `Europe/London`. Required if the building has none yet.
+    time_zone: Option<String>,
+    /// Several lines, at most 500 characters; empty: none.
+    address: Option<String>,
+}
+
+/// The declared sites, and those that only have a gateway.
+pub(crate) fn names(state: &spalla_engine::State) -> BTreeSet<&str> {
+    let of_members = state.roster.members.values().map(|member| member.site.as_str());
+    state.sites.keys().map(|name| &**name).chain(state.nodes.values().map(|node| node.site.as_str())).chain(of_members).collect()
+}
+
+/// A building, also one that is not declared yet.
+#[utoipa::path(get, path = "/api/v1/sites/{site}", params(("site" = String, Path)),
+    responses((status = 200, description = "The building", body = Read<Building>), (status = 404, description = "The mesh has no such building")))]
+pub async fn show(State(app): State<App>, Path(name): Path<String>) -> Result<Json<Read<Building>>, ApiError> {
+    let building = building(&app.group.state().read(), &name)?;
+    Ok(Read::json(&app, building))
+}
+
+/// Changes a building, or declares it.
+#[utoipa::path(post, path = "/api/v1/sites/{site}", params(("site" = String, Path)), request_body = BuildingChange,
+    responses((status = 200, description = "The building as it is now", body = Changed<Building>)))]
+pub async fn change(
+    State(app): State<App>,
+    principal: Principal,
+    Path(name): Path<String>,
+    Json(change): Json<BuildingChange>,
+) -> Result<Json<Changed<Building>>, ApiError> {
+    let changed = |state: &spalla_engine::State| Ok::<_, ApiError>((vec![Resource::Site(changed(state, &name, &change)?)], ()));
+    deploy::update(&app.group, &principal.actor, changed).await?;
+    Ok(Changed::json(building(&app.group.state().read(), &name)?))
+}
+
+fn building(state: &spalla_engine::State, name: &str) -> Result<Building, ApiError> {
+    if !names(state).contains(name) {
+        return Err(ApiError::not_found(format!("there is no site `{name}`; `spalla site list` shows all")));
+    }
+    let site = state.sites.get(name);
+    Ok(Building {
+        name: name.into(),
+        title: site.map(|site| site.title.to_string()).unwrap_or_default(),
+        time_zone: site.map(|site| site.time_zone.to_string()),
+        address: site.map(|site| site.address_lines().collect::<Vec<_>>().join("\n")).unwrap_or_default(),
+    })
+}
+
+fn changed(state: &spalla_engine::State, name: &str, change: &BuildingChange) -> Result<Site, ApiError> {
+    let time_zone = change.time_zone.as_deref().map(str::trim);
+    let mut site = match (state.sites.get(name), time_zone) {
+        // A declaration without floors keeps them.
+        (Some(site), _) => Site { floors: None, time_zone: time_zone.map_or(site.time_zone.clone(), Into::into), ..Site::clone(site) },
+        (None, _) if name.contains(|letter: char| letter == ':' || letter.is_whitespace()) => {
+            return Err(ApiError::invalid("the name of a site has no spaces and no `:`; use `title` for the name that people read"));
+        }
+        (None, Some(time_zone)) => Site::new(name, time_zone),
+        (None, None) => return Err(ApiError::invalid(format!("site `{name}` has no time zone yet; set that too, e.g. `Europe/London`"))),
+    };
+    if let Some(title) = change.title.as_deref().map(str::trim) {
+        if title.chars().count() > TITLE_LEN_MAX || title.contains(char::is_control) {
+            return Err(ApiError::invalid(format!("`title` must be one line of at most {TITLE_LEN_MAX} characters")));
+        }
+        site.title = title.into();
+    }
+    // Without an address, a site can also be changed while some gateways run an older version.
+    if let Some(address) = change.address.as_deref().map(str::trim).filter(|address| !address.is_empty() || site.address.is_some()) {
+        let address = address.lines().map(str::trim).collect::<Vec<_>>().join("\n");
+        if address.chars().count() > Site::ADDRESS_LEN_MAX {
+            return Err(ApiError::invalid(format!("`address` is too long: at most {} characters fit on a pass", Site::ADDRESS_LEN_MAX)));
+        }
+        site.address = Some(address.into());
+    }
+    Ok(site)
+}

@@ -1,0 +1,36 @@
+//! The connection and the newest readings of a device, as lists and streams show them.
+
+use crate::devices::telemetry::{DeviceView, Quality};
+use serde::Serialize;
+use serde_json::Value;
+use spalla_shared::time::Timestamp;
+use std::collections::BTreeMap;
+
+/// The newest value of one property.
+#[derive(Clone, Debug, PartialEq, Serialize, utoipa::ToSchema)]
+pub struct State {
+    value: Value,
+    /// When the device reported it.
+    at: String,
+    age_s: u64,
+    /// False: the value is old, or the device is offline. Do not show it as the current one.
+    live: bool,
+}
+
+/// By property, for example `open` or `locked`.
+pub type States = BTreeMap<String, State>;
+
+pub fn states_of(view: &DeviceView, now: Timestamp) -> States {
+    let state = |reading: &crate::devices::telemetry::Reading| State {
+        value: serde_json::to_value(&reading.value).unwrap_or_default(),
+        at: reading.observed_at.to_rfc3339(),
+        age_s: now.since(reading.observed_at) / 1_000,
+        live: reading.quality == Quality::Live,
+    };
+    view.properties.iter().map(|(name, reading)| (name.clone(), state(reading))).collect()
+}
+
+/// Whether the device can be reached. A device behind a bridge has no connection of its own.
+pub fn is_online(view: &DeviceView) -> bool {
+    view.connected != Some(false) && view.reported_online != Some(false)
+}

@@ -1,0 +1,111 @@
+//! Live device messages of all gateways, raw and decoded, as a stream of server-sent events.
+
+use crate::api::App;
+use crate::devices::ingress::WatchPage;
+use axum::extract::{Query, State};
+use axum::response::sse::{Event, KeepAlive, Sse};
+use futures::Stream;
+use futures::future::join_all;
+use serde::Deserialize;
+use serde_json::json;
+use spalla_api::{ApiError, ErrorCode};
+use spalla_shared::id::NodeId;
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+/// Events that are buffered for one client. When the buffer is full, the gateways buffer as much as they can and count what they drop.
+const BUFFER_LEN: usize = 64;
+/// How long one read waits for messages of this gateway; then a closed connection is detected.
+const PAGE_WAIT: Duration = Duration::from_secs(2);
+/// Delay before the next request to a gateway that did not answer.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+#[derive(Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct WatchQuery {
+    /// Only messages of this device, or of the bridge that connects it.
+    device: Option<String>,
+}
+
+/// Live messages of devices. Events: `message` with the `node` that received it; `dropped` with a `count` if the client reads too slowly;
+/// `unreachable` and `reachable` when a gateway stops answering and answers again.
+#[utoipa::path(get, path = "/api/v1/devices/watch", params(WatchQuery),
+    responses((status = 200, description = "Server-sent events", content_type = "text/event-stream", body = String)))]
+pub async fn watch(
+    State(app): State<App>,
+    Query(query): Query<WatchQuery>,
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
+    let Some(watcher) = app.devices.watch.subscribe() else {
+        return Err(ApiError::new(
+            ErrorCode::Limit,
+            "too many clients are watching devices on this gateway; close one of them or use another gateway",
+        ));
+    };
+    let (sender, receiver) = mpsc::channel(BUFFER_LEN);
+    // Read before the response starts, so that the stream contains every message from now on.
+    let local_cursor = app.devices.watch.page(None, None, Duration::ZERO).await.next;
+    let nodes = app.remote_devices.nodes();
+    let cursors = join_all(nodes.iter().map(|node| app.remote_devices.messages(*node, None, None))).await;
+    for (node, cursor) in nodes.iter().zip(cursors) {
+        tokio::spawn(forward_remote_messages(app.clone(), *node, cursor.ok().map(|page| page.next), query.device.clone(), sender.clone()));
+    }
+    tokio::spawn(async move {
+        let mut from = local_cursor;
+        while !sender.is_closed() {
+            let page = app.devices.watch.page(Some(from), query.device.as_deref(), PAGE_WAIT).await;
+            from = page.next;
+            if !send_page(&sender, app.config.node, page).await {
+                break;
+            }
+        }
+        drop(watcher);
+    });
+    let stream = futures::stream::unfold(receiver, |mut receiver| async move { Some((Ok(receiver.recv().await?), receiver)) });
+    Ok(Sse::new(stream).keep_alive(KeepAlive::default()))
+}
+
+/// Forwards the messages of another gateway until the client disconnects.
+async fn forward_remote_messages(app: App, node: NodeId, mut from: Option<u64>, device: Option<String>, sender: mpsc::Sender<Event>) {
+    let mut reachable = true;
+    while !sender.is_closed() {
+        let page = app.remote_devices.messages(node, from, device.as_deref()).await;
+        if page.is_ok() != reachable {
+            reachable = page.is_ok();
+            let kind = if reachable { "reachable" } else { "unreachable" };
+            if !send(&sender, kind, &json!({ "node": node })).await {
+                return;
+            }
+        }
+        match page {
+            Ok(page) => {
+                from = Some(page.next);
+                if !send_page(&sender, node, page).await {
+                    return;
+                }
+            }
+            Err(_) => tokio::time::sleep(RETRY_DELAY).await,
+        }
+    }
+}
+
+/// Returns `false` if the client has disconnected.
+async fn send_page(sender: &mpsc::Sender<Event>, node: NodeId, page: WatchPage) -> bool {
+    if page.lost > 0 && !send(sender, "dropped", &json!({ "count": page.lost, "node": node })).await {
+        return false;
+    }
+    for message in page.messages {
+        let mut message = json!(*message);
+        message["node"] = json!(node);
+        if !send(sender, "message", &message).await {
+            return false;
+        }
+    }
+    true
+}
+
+async fn send(sender: &mpsc::Sender<Event>, kind: &str, data: &serde_json::Value) -> bool {
+    // Serializing a JSON value cannot fail.
+    let Ok(event) = Event::default().event(kind).json_data(data) else { return true };
+    sender.send(event).await.is_ok()
+}

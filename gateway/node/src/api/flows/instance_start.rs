@@ -1,0 +1,157 @@
+//! Starts a flow instance: finds the flow and the group in which it runs, and checks the permission.
+
+use super::versions;
+use crate::api::group_selection::{GroupQuery, scope_of};
+use crate::api::{App, propose_to};
+use crate::auth::Principal;
+use axum::Json;
+use axum::extract::{Query, State};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use spalla_api::ApiError;
+use spalla_consensus::GroupRef;
+use spalla_engine::command::FlowSelector;
+use spalla_engine::people::permission::Place;
+use spalla_engine::{Accepted, Command};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::SiteId;
+use spalla_shared::value::Value as FlowValue;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long a start waits for a site group to receive a flow that the mesh group has. Leaves time for an election and a retry.
+const MIRROR_TIME_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewInstance {
+    /// `namespace/name` (the current version) or `namespace/name:version`.
+    #[serde(default)]
+    flow: Option<String>,
+    /// Instead of `flow`: its tag `form`, for example `lockdown`.
+    #[serde(default)]
+    form: Option<String>,
+    #[schema(value_type = Object)]
+    #[serde(default)]
+    input: FlowValue,
+    /// Idempotency key: a repeated key returns the instance that the first request started.
+    key: Option<String>,
+}
+
+/// Starts a flow. A flow with site scope starts at the site of this gateway unless `group` or `site` is given.
+#[utoipa::path(post, path = "/api/v1/instances", request_body = NewInstance,
+    params(("group" = Option<String>, Query, description = "mesh (default) or site:<name>"), ("site" = Option<String>, Query, description = "Site name; short for group=site:<name>")),
+    responses((status = 200, description = "{instance, index}", body = serde_json::Value), (status = 404, description = "No such flow")))]
+pub async fn start(
+    State(app): State<App>,
+    Query(query): Query<GroupQuery>,
+    principal: Principal,
+    Json(new): Json<NewInstance>,
+) -> Result<Json<Value>, ApiError> {
+    let by = principal.actor.clone();
+    let is_form = new.form.is_some();
+    let flow = match (new.flow, new.form) {
+        (Some(flow), None) => {
+            let flow = parse_selector(&flow)?;
+            if scope_of(&app.group, &flow).is_none() {
+                catch_up(&app, &principal).await;
+            }
+            flow
+        }
+        (None, Some(form)) => match current_with_form(&app, &form) {
+            Ok(flow) => flow,
+            Err(_) => {
+                catch_up(&app, &principal).await;
+                current_with_form(&app, &form)?
+            }
+        },
+        _ => return Err(ApiError::invalid("give either `flow` or `form`")),
+    };
+    let default_group = app.group_for_flow(&flow)?;
+    let is_site_flow = default_group.id().site().is_some();
+    // With a form, people choose the building, also for a flow that runs in the mesh group.
+    let is_in_mesh = is_form && !is_site_flow;
+    let group = if query.is_empty() || is_in_mesh { default_group } else { app.requested_group(&query)? };
+    if is_site_flow {
+        // Returns at once, except in the moment after a deploy.
+        let mut applied = group.applied();
+        drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| scope_of(&group, &flow).is_some())).await);
+    }
+    require_start(&app, &principal, &group, &flow, &new.input)?;
+    let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
+    let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
+    let command = Command::StartInstance { flow, input: new.input, key: key.into(), by, on_behalf_of };
+    let (receipt, accepted) = propose_to(&group, command).await?;
+    let instance = match accepted {
+        Accepted::Started { instance } => Some(instance),
+        _ => None,
+    };
+    Ok(Json(json!({ "data": { "instance": instance, "index": receipt.index, "group": group.id() } })))
+}
+
+/// A flow that this gateway does not know may have been deployed at another one a moment ago. Catching up costs a log entry, so only those
+/// who may start flows can cause it.
+async fn catch_up(app: &App, principal: &Principal) {
+    let may = |verb| principal.decide(&app.group.state().read(), verb, &Place::Anywhere).is_ok();
+    if !app.group.current_leadership().is_self && [Verb::Start, Verb::Open, Verb::Lockdown].into_iter().any(may) {
+        crate::declare::deploy::catch_up(&app.group).await;
+    }
+}
+
+/// Requires what the flow needs to be started with `input`. A flow that opens or locks doors needs it at every site that the input names.
+pub(crate) fn require_start(
+    app: &App,
+    principal: &Principal,
+    group: &GroupRef,
+    flow: &FlowSelector,
+    input: &FlowValue,
+) -> Result<(), ApiError> {
+    let permission = {
+        let state = group.state().read();
+        let versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
+        // The version that starts is chosen later, so the strictest permission of all versions is required.
+        versions.map(|(_, plan)| plan.permission).max()
+    };
+    let Some(verb) = permission else {
+        let title = format!("{}/{}", flow.namespace, flow.name);
+        return Err(ApiError::not_found(format!("no flow `{title}` is deployed; if it was deployed just now, try again in a moment")));
+    };
+    if let Some(site) = group.id().site() {
+        return principal.require(app, verb, &Place::Site(site));
+    }
+    if verb == Verb::Start {
+        return principal.require(app, verb, &Place::Anywhere);
+    }
+    let text = |key: &str| input.get(key).and_then(FlowValue::as_str);
+    let of_devices = ["device", "door"].into_iter().filter_map(text).map(|device| device.split_once('/').map_or(device, |(site, _)| site));
+    let sites: BTreeSet<SiteId> = text("site").into_iter().chain(of_devices).map(SiteId::new).collect();
+    if sites.is_empty() {
+        return principal.require(app, verb, &Place::Everywhere);
+    }
+    sites.into_iter().try_for_each(|site| principal.require(app, verb, &Place::Site(site)))
+}
+
+/// The enabled flow with this value of the tag `form`. A flow of the company takes precedence over one of the library.
+fn current_with_form(app: &App, form: &str) -> Result<FlowSelector, ApiError> {
+    let current = app.group.state().read().current_flows.clone();
+    let flow = versions::with_form(app, form).into_iter().filter(|flow| current.contains(flow));
+    let flow = flow.min_by_key(|flow| spalla_library::find(&flow.full_name()).is_some());
+    let FlowKey { namespace, name, .. } =
+        flow.ok_or_else(|| ApiError::not_found(format!("no enabled flow has the tag `form: {form}`; apply one, e.g. from the library")))?;
+    Ok(FlowSelector { namespace, name, version: None })
+}
+
+/// Parses `namespace/name[:version]`.
+fn parse_selector(text: &str) -> Result<FlowSelector, ApiError> {
+    let (path, version) = match text.split_once(':') {
+        Some((path, version)) => (path, Some(version.into())),
+        None => (text, None),
+    };
+    match path.split_once('/') {
+        Some((namespace, name)) if !namespace.is_empty() && !name.is_empty() => {
+            Ok(FlowSelector { namespace: namespace.into(), name: name.into(), version })
+        }
+        _ => Err(ApiError::invalid(format!("invalid flow `{text}`; use NAMESPACE/NAME or NAMESPACE/NAME:VERSION, e.g. `spalla/visitor`"))),
+    }
+}

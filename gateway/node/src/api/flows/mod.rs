@@ -1,0 +1,11 @@
+//! Flows, their instances and work items.
+
+pub mod diagrams;
+pub mod instance_start;
+pub mod instance_trace;
+pub mod instances;
+pub mod scenarios;
+pub mod settings;
+pub mod versions;
+pub mod work_item_links;
+pub mod work_items;

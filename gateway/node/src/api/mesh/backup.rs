@@ -1,0 +1,45 @@
+//! Download of a mesh backup, created from the data of this gateway.
+
+use crate::api::App;
+use crate::backup::{self, BackupError};
+use axum::body::{Body, Bytes};
+use axum::extract::State;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use spalla_api::{ApiError, ErrorCode};
+use tokio::io::AsyncReadExt;
+
+const CHUNK_LEN: usize = 64 * 1024;
+
+/// A consistent snapshot of all groups on this gateway with their history, in one file. The gateway keeps working meanwhile.
+#[utoipa::path(get, path = "/api/v1/backup", responses((status = 200, description = "The backup file", content_type = "application/octet-stream"),
+    (status = 429, description = "Another backup is in progress"), (status = 507, description = "Not enough free disk space")))]
+pub async fn download(State(app): State<App>) -> Result<Response, ApiError> {
+    // A backup needs as much disk space as the data itself.
+    let Ok(permit) = app.backups.clone().try_acquire_owned() else {
+        return Err(ApiError::new(ErrorCode::Busy, "another backup is in progress on this gateway; retry when it is complete"));
+    };
+    let mesh = app
+        .members
+        .mesh
+        .upgrade()
+        .ok_or_else(|| ApiError::new(ErrorCode::Stopping, "this gateway is shutting down; use another gateway"))?;
+    let created = backup::create(&app.config, &mesh, &app.history_file).await;
+    let (folder, path) = created.map_err(|error| match error {
+        BackupError::NoSpace { .. } => ApiError::new(ErrorCode::NoSpace, error.to_string()),
+        other => ApiError::internal(other.to_string()),
+    })?;
+    drop(mesh);
+    let failed = |error: std::io::Error| ApiError::internal(error.to_string());
+    let file = tokio::fs::File::open(&path).await.map_err(failed)?;
+    let len = file.metadata().await.map_err(failed)?.len();
+    // The temporary folder is deleted when the stream ends or the client disconnects.
+    let chunks = futures::stream::try_unfold((file, folder, permit), |(mut file, folder, permit)| async move {
+        let mut chunk = vec![0; CHUNK_LEN];
+        let read = file.read(&mut chunk).await?;
+        chunk.truncate(read);
+        Ok::<_, std::io::Error>((read > 0).then(|| (Bytes::from(chunk), (file, folder, permit))))
+    });
+    let headers = [(header::CONTENT_TYPE, "application/octet-stream".to_owned()), (header::CONTENT_LENGTH, len.to_string())];
+    Ok((headers, Body::from_stream(chunks)).into_response())
+}

@@ -1,0 +1,8 @@
+//! This gateway and its mesh.
+
+pub mod backup;
+pub mod certificates;
+pub mod change_stream;
+pub mod live_feed;
+pub mod members;
+pub mod status;

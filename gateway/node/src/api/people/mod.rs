@@ -1,0 +1,12 @@
+//! People, their logins, tokens and permissions.
+
+pub mod list;
+pub mod login_links;
+pub mod machine_logins;
+pub mod passkeys;
+pub mod passwords;
+pub mod personal_data;
+pub mod scim;
+pub mod sessions;
+pub mod single_sign_on;
+pub mod tokens;

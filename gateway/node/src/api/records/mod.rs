@@ -1,0 +1,5 @@
+//! The audit trail and the history.
+
+pub mod audit;
+pub mod audit_file;
+pub mod history;

@@ -1,0 +1,106 @@
+//! Deletes declared resources.
+
+use super::declarations::Precondition;
+use crate::api::App;
+use crate::auth::Principal;
+use crate::declare::change_control::{self, Reason};
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use axum::http::HeaderMap;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use spalla_api::ApiError;
+use spalla_engine::command::FlowAction;
+use spalla_engine::declare::deletion::{in_use, running_users};
+use spalla_engine::people::permission::Place;
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{DeviceId, GroupId};
+use spalla_shared::resource::{ResourceKey, ResourceKind};
+use spalla_shared::verb::Verb;
+
+#[derive(Deserialize)]
+pub struct DeleteQuery {
+    /// What the deletion is for. People who must approve it see the text.
+    #[serde(default)]
+    reason: String,
+    /// The reason of an emergency change: it takes effect without the approvals that policies require.
+    #[serde(default, rename = "override")]
+    emergency: Option<String>,
+}
+
+/// Deletes a declared resource. Rejected while flows, other resources or running instances use it; the message names them.
+///
+/// A deleted device or service client is disconnected, and its login no longer works. A deleted person loses all passes, sessions and tokens; the
+/// history keeps their name until `POST /api/v1/people/{person}/erase`.
+#[utoipa::path(delete, path = "/api/v1/resources/{kind}/{name}",
+    params(("kind" = String, Path, description = "flow, settings, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
+        ("name" = String, Path, description = "Name or id; write `/` as `%2F`"),
+        ("reason" = Option<String>, Query, description = "What the deletion is for, if other people must approve it"),
+        ("override" = Option<String>, Query, description = "The reason of an emergency change: it takes effect without approval and is reviewed later"),
+        ("If-Match" = Option<String>, Header, description = "Delete only this version, as in the header `ETag` of `GET`")),
+    responses((status = 200, description = "{deleted, pending, index}", body = serde_json::Value),
+        (status = 409, description = "The resource is in use; nothing was deleted")))]
+pub async fn delete(
+    State(app): State<App>,
+    principal: Principal,
+    Path((kind, name)): Path<(String, String)>,
+    Query(query): Query<DeleteQuery>,
+    headers: HeaderMap,
+) -> Result<Json<Value>, ApiError> {
+    if kind == "flow" {
+        return delete_flow(&app, &principal, &name).await;
+    }
+    let resource = ResourceKind::parse(&kind).map(|kind| ResourceKey::new(kind, name.as_str()));
+    let resource = resource.ok_or_else(|| {
+        let kinds: Vec<&str> = ResourceKind::ALL.into_iter().map(ResourceKind::as_str).collect();
+        ApiError::invalid(format!("there is no kind of resource `{kind}`; use flow, {}", kinds.join(", ")))
+    })?;
+    let not_found = || ApiError::not_found(format!("{resource} is not declared"));
+    {
+        let state = app.group.state().read();
+        let declared = state.declared(&resource);
+        // Without this permission, the answer must not show which resources exist.
+        match &declared {
+            Some(declared) => principal.require_declaration(&app, &state, declared)?,
+            None => principal.require_in(&app, &state, Verb::View, &Place::Anywhere)?,
+        }
+        declared.ok_or_else(not_found)?;
+    }
+    if resource.kind == ResourceKind::Device {
+        check_site(&app, &resource)?;
+    }
+    if query.emergency.as_ref().is_some_and(|reason| reason.trim().is_empty()) {
+        return Err(ApiError::invalid("`override` needs a reason, which the people who review the change read"));
+    }
+    let reason = Reason { is_emergency: query.emergency.is_some(), text: query.emergency.unwrap_or(query.reason).into() };
+    let precondition = Precondition::of(&headers)?;
+    let check = |state: &spalla_engine::State| match (&precondition, state.declared(&resource)) {
+        (Some(required), Some(declared)) => required.check(state, &[declared]),
+        _ => Ok(()),
+    };
+    let deleted = change_control::delete(&app.group, &resource, &principal.actor, &reason, check).await?;
+    Ok(Json(json!({ "data": { "deleted": resource.to_string(), "pending": deleted.pending, "index": deleted.index } })))
+}
+
+async fn delete_flow(app: &App, principal: &Principal, name: &str) -> Result<Json<Value>, ApiError> {
+    principal.require(app, Verb::Flows, &Place::Everywhere)?;
+    let parts = name.split_once(':').and_then(|(path, version)| Some((path.split_once('/')?, version)));
+    let Some(((namespace, name), version)) = parts else {
+        return Err(ApiError::invalid(format!("`{name}` is not a version of a flow; use NAMESPACE/NAME:VERSION")));
+    };
+    let flow = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
+    let deleted = change_control::change_flow(&app.group, &flow, FlowAction::Remove, &principal.actor).await?;
+    Ok(Json(json!({ "data": { "deleted": format!("flow {flow}"), "pending": deleted.pending, "index": deleted.index } })))
+}
+
+/// Flows of the site can keep a door open or locked, which only the group of the site knows.
+fn check_site(app: &App, device: &ResourceKey) -> Result<(), ApiError> {
+    let site = DeviceId::new(&*device.name).site();
+    let has_gateways = app.group.state().read().roster.members.values().any(|member| member.site == site);
+    if !has_gateways {
+        return Ok(());
+    }
+    let group = app.local_group(&GroupId::of_site(&site))?;
+    let users = running_users(&group.state().read(), device);
+    if users.is_empty() { Ok(()) } else { Err(in_use(device, &users).into()) }
+}

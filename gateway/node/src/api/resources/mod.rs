@@ -1,0 +1,11 @@
+//! Declared resources, the library, and the policies and approvals that govern them.
+
+pub mod apply;
+pub mod declarations;
+pub mod deletions;
+pub mod library;
+pub mod organisation;
+pub mod pending_changes;
+pub mod permissions;
+pub mod pictures;
+pub mod policies;

@@ -1,0 +1,6 @@
+//! Other systems: connections, webhooks, MQTT clients and the mail server.
+
+pub mod connections;
+pub mod mail;
+pub mod service_clients;
+pub mod webhooks;

@@ -1,0 +1,136 @@
+//! Creates a backup of all groups and the history of this gateway, while it runs.
+
+use super::BackupError;
+use super::file::{BackupFile, ERASURES, FORMAT, GroupEntry, Manifest, Part, SECRETS};
+use super::restore::check_history;
+use crate::config::Config;
+use spalla_broker::clock::wall_now;
+use spalla_consensus::{GroupSnapshot, Mesh};
+use spalla_history::disk::disk_space;
+use spalla_history::{FILE_NAME, History};
+use spalla_shared::id::GroupId;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
+
+/// Name prefix of the temporary folders for backups.
+const PREFIX: &str = "backup-";
+/// Reserved for the gateway's own writes in the meantime: some snapshots and part of its log.
+const RESERVED: u64 = 64 * 1024 * 1024;
+
+/// Deletes temporary folders that a crash left behind.
+pub fn remove_leftovers(data: &Path) {
+    for entry in std::fs::read_dir(data).into_iter().flatten().flatten() {
+        if entry.file_name().to_string_lossy().starts_with(PREFIX)
+            && let Err(error) = std::fs::remove_dir_all(entry.path())
+        {
+            tracing::warn!(path = %entry.path().display(), %error, "cannot delete a temporary backup folder");
+        }
+    }
+}
+
+/// Returns the path of the backup and its temporary folder; dropping the folder deletes both.
+pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(TempDir, PathBuf), BackupError> {
+    // In the data folder, which other users cannot read.
+    let folder = tempfile::Builder::new().prefix(PREFIX).tempdir_in(&config.data);
+    let folder = folder.map_err(|error| BackupError::File { path: config.data.clone(), error })?;
+    let (snapshots, history_snapshot) = mesh.snapshot_groups(|| history.snapshot()).await?;
+    let (config, path) = (config.clone(), folder.path().join("mesh.backup"));
+    let written = tokio::task::spawn_blocking(move || {
+        let history_snapshot = history_snapshot.recv().map_err(|_| BackupError::Failed("cannot read the history".into()))?;
+        let history_snapshot = history_snapshot.map_err(BackupError::Failed)?;
+        let needed = needed_space(history_snapshot.size().map_err(BackupError::Failed)?, &snapshots);
+        check_space(&config.data, needed, disk_space(&config.data).map(|disk| disk.free))?;
+        let history = path.with_file_name(FILE_NAME);
+        history_snapshot.copy_to(&history).map_err(BackupError::Failed)?;
+        write(&config, &path, &history, snapshots).map(|()| (folder, path))
+    });
+    written.await.map_err(|error| BackupError::Failed(error.to_string()))?
+}
+
+fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnapshot>) -> Result<(), BackupError> {
+    let mut files = vec![(FILE_NAME.to_owned(), history.to_owned())];
+    for (at, snapshot) in snapshots.iter().enumerate() {
+        let file = path.with_file_name(format!("group-{at}"));
+        std::fs::write(&file, &snapshot.encoded).map_err(|error| BackupError::File { path: file.clone(), error })?;
+        files.push((snapshot.group.to_string(), file));
+    }
+    // A restore of an older backup erases these people again.
+    let mesh = snapshots.iter().find(|snapshot| snapshot.group == GroupId::mesh());
+    if let Some(mesh) = mesh.filter(|mesh| !mesh.state.erasures.is_empty()) {
+        files.push(write_part(path, ERASURES, &mesh.state.erasures)?);
+    }
+    // A restore checks that it can decrypt them before it writes anything.
+    if let Some(mesh) = mesh.filter(|mesh| !mesh.state.secrets.stored.is_empty()) {
+        files.push(write_part(path, SECRETS, &mesh.state.secrets.stored)?);
+    }
+    let mut parts = Vec::with_capacity(files.len());
+    for (name, file) in &files {
+        let size = std::fs::metadata(file).map_err(|error| BackupError::File { path: file.clone(), error })?.len();
+        parts.push(Part { name: name.clone(), size });
+    }
+    let entry = |snapshot: &GroupSnapshot| GroupEntry {
+        group: snapshot.group.clone(),
+        applied: snapshot.applied,
+        audit_seq: snapshot.state.audit.seq,
+        audit_head: snapshot.state.audit.head.to_string(),
+    };
+    let manifest = Manifest {
+        format: FORMAT,
+        organisation: config.organisation.clone(),
+        mesh: config.mesh.clone(),
+        node: config.node,
+        taken_at: wall_now().to_rfc3339(),
+        version: env!("CARGO_PKG_VERSION").into(),
+        semantics: snapshots.iter().map(|snapshot| snapshot.state.semantics).max().unwrap_or_default(),
+        epoch: mesh.map_or(0, |mesh| mesh.state.roster.recoveries),
+        groups: snapshots.iter().map(entry).collect(),
+        parts,
+    };
+    let keys = config.backup.public_keys().map_err(BackupError::Failed)?;
+    if !keys.is_empty()
+        && let Some(mesh) = manifest.groups.iter().find(|entry| entry.group == GroupId::mesh())
+    {
+        // The client that receives the backup cannot read it.
+        check_history(history, mesh)?;
+    }
+    let paths: Vec<&Path> = files.iter().map(|(_, file)| file.as_path()).collect();
+    BackupFile::write(path, &manifest, &paths, &keys)
+}
+
+/// Writes JSON into a file next to `backup`. Returns the name of the part and the file.
+fn write_part(backup: &Path, name: &str, content: &impl serde::Serialize) -> Result<(String, PathBuf), BackupError> {
+    let file = backup.with_file_name(name);
+    let json = serde_json::to_vec(content).map_err(|error| BackupError::Failed(error.to_string()))?;
+    std::fs::write(&file, json).map_err(|error| BackupError::File { path: file.clone(), error })?;
+    Ok((name.to_owned(), file))
+}
+
+/// Disk space needed to create a backup: each part is stored as a file of its own, and again in the backup file.
+fn needed_space(history: u64, snapshots: &[GroupSnapshot]) -> u64 {
+    let snapshots = snapshots.iter().map(|snapshot| snapshot.encoded.len() as u64);
+    snapshots.fold(history, u64::saturating_add).saturating_mul(2).saturating_add(RESERVED)
+}
+
+/// A gateway stops when its disk is full, so nothing is written unless the backup fits. `free` is the free space of the disk with `folder`; `None` if it is unknown, which passes the check.
+fn check_space(folder: &Path, needed: u64, free: Option<u64>) -> Result<(), BackupError> {
+    match free {
+        Some(free) if free < needed => Err(BackupError::NoSpace { folder: folder.to_owned(), needed, free }),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backup_without_enough_disk_space_is_rejected_with_the_needed_size() {
+        let folder = Path::new("/var/lib/spalla");
+        let needed = needed_space(1_500_000_000, &[]);
+        assert_eq!(needed, 3_067_108_864, "twice the history, and the reserve");
+        let error = check_space(folder, needed, Some(needed - 1)).expect_err("a byte too few").to_string();
+        assert!(["/var/lib/spalla", "needs 3.0 GB", "3.0 GB are free"].iter().all(|part| error.contains(part)), "{error}");
+        check_space(folder, needed, Some(needed)).expect("exactly enough space");
+        check_space(folder, needed, None).expect("unknown free space");
+    }
+}

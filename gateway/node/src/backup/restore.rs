@@ -1,0 +1,204 @@
+//! Restores a mesh from a backup into an empty data folder, or recovers it from the data folder of the last gateway. Works on files while
+//! no gateway is running. Both operations are recorded in the audit trail.
+
+use super::secrets::{AuthorityFolder, BackupSecrets};
+use super::{BackupError, BackupFile, GroupEntry};
+use crate::config::Config;
+use spalla_broker::clock::wall_now;
+use spalla_consensus::offline_recovery::{self, RecoveryPoint, Survivor};
+use spalla_consensus::{Engine, RecordSink};
+use spalla_engine::Command;
+use spalla_engine::command::MemberCommand;
+use spalla_history::{FILE_NAME, History, Verification, archive_groups, archive_suffix, verify_audit};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::id::{Actor, GroupId};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Who requested the operation, and why. Recorded in the audit trail.
+pub struct RecoveryRequest {
+    pub reason: String,
+    pub by: Actor,
+}
+
+impl RecoveryRequest {
+    fn check(&self) -> Result<(), BackupError> {
+        if self.reason.trim().is_empty() {
+            return Err(BackupError::Refused("--reason is empty; enter a short reason, which is recorded in the audit trail".into()));
+        }
+        Ok(())
+    }
+}
+
+/// The position from which the mesh continues.
+pub struct RecoveredMesh {
+    pub at: RecoveryPoint,
+    pub audit_records: u64,
+    /// People who were erased again, because a newer backup lists them.
+    pub erased: usize,
+    /// Names of the secrets that could not be decrypted, and must be entered again.
+    pub lost_secrets: Vec<Arc<str>>,
+}
+
+/// Restores `backup` into the empty data folder of `config`, which must be the only gateway of its mesh.
+pub async fn restore(
+    config: &Config,
+    backup: &BackupFile,
+    authority: &AuthorityFolder,
+    request: RecoveryRequest,
+) -> Result<RecoveredMesh, BackupError> {
+    request.check()?;
+    let others = config.peers.gateways.iter().filter(|gateway| gateway.node != config.node).count();
+    if others > 0 {
+        return Err(BackupError::Refused(format!(
+            "the configuration names {others} other gateways, but a restored mesh starts with one: create a new folder with \
+             `spalla init` and one --site, restore into it, and let the other gateways join"
+        )));
+    }
+    if config.data.exists() && std::fs::read_dir(&config.data).is_ok_and(|mut files| files.next().is_some()) {
+        return Err(BackupError::Refused(format!(
+            "the data folder {} is not empty, and a restore does not overwrite data; choose an empty folder",
+            config.data.display()
+        )));
+    }
+    if backup.manifest.semantics > spalla_shared::semantics::VERSION {
+        return Err(BackupError::Refused(format!(
+            "the backup uses semantics {}, but this build supports them up to {} only: use version {} or newer",
+            backup.manifest.semantics,
+            spalla_shared::semantics::VERSION,
+            backup.manifest.version
+        )));
+    }
+    let group = GroupId::mesh();
+    check_audit(backup, &group)?;
+    let secrets = BackupSecrets::read(backup, authority)?;
+    std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
+    extract_files(config, backup)?;
+    // People who were erased after this backup was made.
+    let erasures = backup.later_erasures();
+    let recovered = recover_mesh(config, request, erasures, secrets.commands(config)?).await?;
+    Ok(RecoveredMesh { lost_secrets: secrets.lost(), ..recovered })
+}
+
+/// Extracts the history and the snapshots of the groups. The voters of the site groups no longer exist: each site group continues from
+/// here in a new incarnation, as soon as its site has a gateway.
+fn extract_files(config: &Config, backup: &BackupFile) -> Result<(), BackupError> {
+    let history = config.data.join(FILE_NAME);
+    backup.extract(FILE_NAME, &history)?;
+    let groups: Vec<GroupId> = backup.manifest.groups.iter().map(|entry| entry.group.clone()).collect();
+    archive_groups(&history, &groups, &archive_suffix(backup.manifest.epoch + 1))?;
+    for entry in &backup.manifest.groups {
+        let part = config.data.join("restored.part");
+        backup.extract(entry.group.as_str(), &part)?;
+        let fail = |error| BackupError::File { path: part.clone(), error };
+        let bytes = std::fs::read(&part).map_err(fail)?;
+        offline_recovery::restore_snapshot(&config.data, &entry.group, bytes.into())?;
+        std::fs::remove_file(&part).map_err(fail)?;
+    }
+    Ok(())
+}
+
+/// Verifies the audit trail in the backup, and that it ends where the state says.
+pub fn check_audit(backup: &BackupFile, group: &GroupId) -> Result<u64, BackupError> {
+    let folder = tempfile::tempdir().map_err(|error| BackupError::File { path: std::env::temp_dir(), error })?;
+    let file = folder.path().join(FILE_NAME);
+    backup.extract(FILE_NAME, &file)?;
+    check_history(&file, backup.group(group)?)
+}
+
+/// Verifies the audit trail of a group in a history file, and that it ends where `entry` says. Returns the number of records.
+pub fn check_history(file: &Path, entry: &GroupEntry) -> Result<u64, BackupError> {
+    match verify_audit(file, &entry.group)? {
+        Verification::Verified { count, last, head, .. } if head == entry.audit_head && last == entry.audit_seq => Ok(count),
+        Verification::Verified { last, .. } => Err(BackupError::Failed(format!(
+            "the audit trail in the backup ends at record {last} instead of {}: the history of the gateway was incomplete. \
+             Back up another gateway, or retry after `spalla mesh status` shows a complete history",
+            entry.audit_seq
+        ))),
+        Verification::Broken { seq, reason } => {
+            Err(BackupError::Failed(format!("the audit trail in the backup is broken at record {seq}: {reason}")))
+        }
+    }
+}
+
+/// The position from which [`recover`] would continue.
+pub async fn inspect(config: &Config) -> Result<RecoveryPoint, BackupError> {
+    check_data_folder(&config.data)?;
+    Ok(offline_recovery::inspect(&survivor(config)?, &GroupId::mesh()).await?)
+}
+
+/// Recovers the mesh from the data folder of `config` alone; all other gateways are removed.
+pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<RecoveredMesh, BackupError> {
+    request.check()?;
+    check_data_folder(&config.data)?;
+    recover_mesh(config, request, Vec::new(), Vec::new()).await
+}
+
+fn check_data_folder(data: &Path) -> Result<(), BackupError> {
+    if data.join(FILE_NAME).exists() {
+        return Ok(());
+    }
+    Err(BackupError::Refused(format!("{} is not the data folder of a gateway; check `data` in the configuration file", data.display())))
+}
+
+async fn recover_mesh(
+    config: &Config,
+    request: RecoveryRequest,
+    erasures: Vec<Erasure>,
+    secrets: Vec<Command>,
+) -> Result<RecoveredMesh, BackupError> {
+    let survivor = survivor(config)?;
+    let history = open_history(config)?;
+    let sink: Arc<dyn RecordSink> = Arc::new(history.clone());
+    let command = Command::Member(MemberCommand::Recover {
+        node: config.node,
+        site: config.site.clone(),
+        address: survivor.address.into(),
+        reason: request.reason.into(),
+        by: request.by.clone(),
+    });
+    let erased = erasures.len();
+    let erasures = erasures.into_iter().map(|erasure| Command::Erase { erasure, by: request.by.clone() });
+    let commands = std::iter::once(command).chain(erasures).chain(secrets).collect();
+    let group = GroupId::mesh();
+    let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), sink).await?;
+    drop(history);
+    match verify_audit(&config.data.join(FILE_NAME), &group)? {
+        Verification::Verified { count, .. } => Ok(RecoveredMesh { at, audit_records: count, erased, lost_secrets: Vec::new() }),
+        Verification::Broken { seq, reason } => Err(BackupError::Failed(format!(
+            "the mesh is recovered, but its audit trail is broken at record {seq} ({reason}): earlier records are lost or were changed"
+        ))),
+    }
+}
+
+fn open_history(config: &Config) -> Result<History, BackupError> {
+    Ok(History::open(&config.data, Box::new(|reason| tracing::error!(reason, "cannot write the history")))?)
+}
+
+fn survivor(config: &Config) -> Result<Survivor<'_>, BackupError> {
+    let own = config.peers.gateways.iter().find(|gateway| gateway.node == config.node);
+    let own = own.ok_or_else(|| {
+        BackupError::Refused(format!("gateway {} is missing from `peers.gateways` of the configuration file", config.node))
+    })?;
+    Ok(Survivor {
+        node: config.node,
+        address: &own.address,
+        data: &config.data,
+        engine: Engine::new(crate::declare::supported_semantics::supported()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recovery_requires_a_reason() {
+        let request = |reason: &str| RecoveryRequest { reason: reason.into(), by: Actor::new("user:anna") };
+        for blank in ["", " ", "\t\n", "\u{a0}"] {
+            let error = request(blank).check().expect_err("blank").to_string();
+            assert!(error.contains("--reason"), "{error}");
+        }
+        request("fire at hq").check().expect("a reason");
+    }
+}

@@ -1,0 +1,135 @@
+//! Proposes changes of rules. If a policy asks for it, a change waits until other people have approved it.
+//!
+//! ```text
+//! resources -> validated -> approvals needed? -> no:  Command::Deploy
+//!                                             -> yes: ChangeCommand::Propose (or Override, in an emergency)
+//! vote -> the change is validated again -> WorkItemAction::DecideChange
+//! ```
+
+use crate::declare::deploy::{DeployError, Deployed, propose};
+use spalla_consensus::GroupRef;
+use spalla_engine::command::{ChangeCommand, Checked, FlowAction, WorkItemAction};
+use spalla_engine::declare::change_control::required_approvals;
+use spalla_engine::declare::references;
+use spalla_engine::declare::validation::{self, Deployment};
+use spalla_engine::state::pending_change::Change;
+use spalla_engine::{Command, Rejection, State};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::policy::PolicyMode;
+use spalla_shared::resource::{Resource, ResourceKey};
+use spalla_shared::semantics::BASELINE;
+use std::sync::Arc;
+
+/// Why a change is made, and whether it can wait.
+#[derive(Clone, Debug, Default)]
+pub struct Reason {
+    pub text: Arc<str>,
+    /// The change takes effect without approval, and is reviewed later.
+    pub is_emergency: bool,
+}
+
+/// Declares the resources that `check` accepts, or proposes them as a change.
+pub async fn declare<E: From<DeployError>>(
+    group: &GroupRef,
+    resources: Vec<Resource>,
+    by: &Actor,
+    reason: &Reason,
+    check: impl Fn(&State) -> Result<(), E>,
+) -> Result<Deployed, E> {
+    let deployment = Deployment::check(resources).map_err(DeployError::from)?;
+    propose(group, |state| {
+        check(state)?;
+        let command = deployment.command(state, by.clone()).map_err(DeployError::from)?;
+        let Command::Deploy { resources, checked, by } = command else { return Ok(command) };
+        let change = Change::Resources(resources);
+        Ok(match hold(state, &change, checked, &by, reason).map_err(DeployError::from)? {
+            Some(held) => held,
+            None => {
+                let Change::Resources(resources) = change else { unreachable!("it is still the same change") };
+                Command::Deploy { resources, checked, by }
+            }
+        })
+    })
+    .await
+}
+
+/// Enables, disables or removes a version of a flow, or proposes that as a change.
+pub async fn change_flow(group: &GroupRef, flow: &FlowKey, action: FlowAction, by: &Actor) -> Result<Deployed, DeployError> {
+    propose(group, |state| {
+        let checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
+        let held = hold(state, &Change::Flow { flow: flow.clone(), action }, checked, by, &Reason::default())?;
+        Ok(held.unwrap_or_else(|| Command::Flow { flow: flow.clone(), action, by: by.clone() }))
+    })
+    .await
+}
+
+/// Deletes a resource that nothing uses, or proposes that as a change. `check` is called with the state that the deletion is for.
+pub async fn delete<E: From<DeployError>>(
+    group: &GroupRef,
+    resource: &ResourceKey,
+    by: &Actor,
+    reason: &Reason,
+    check: impl Fn(&State) -> Result<(), E>,
+) -> Result<Deployed, E> {
+    propose(group, |state| {
+        check(state)?;
+        let command = references::deletion(state, resource, by.clone()).map_err(DeployError::from)?;
+        let Command::Delete { checked, .. } = command else { return Ok(command) };
+        let held = hold(state, &Change::Deletion(resource.clone()), checked, by, reason).map_err(DeployError::from)?;
+        Ok(held.unwrap_or(command))
+    })
+    .await
+}
+
+/// The command that proposes the change, if policies ask for approvals.
+fn hold(state: &State, change: &Change, checked: Checked, by: &Actor, reason: &Reason) -> Result<Option<Command>, Rejection> {
+    let approvals = required_approvals(state, change, PolicyMode::Enforce);
+    if approvals.is_empty() {
+        return Ok(None);
+    }
+    let (change, by, text) = (change.clone(), by.clone(), reason.text.clone());
+    if reason.is_emergency {
+        return Ok(Some(Command::Change(ChangeCommand::Override { change, checked, by, reason: text, approvals })));
+    }
+    // Whoever reads the token file could otherwise propose a change with it, and approve it as a person.
+    if by.as_str().starts_with("local:") {
+        let message = "this change needs the approval of another person: log in with `spalla login` first, so that it is clear who proposes \
+                       it; in an emergency, use `spalla apply --override REASON`";
+        return Err(Rejection::new("forbidden", message));
+    }
+    Ok(Some(Command::Change(ChangeCommand::Propose { change, checked, by, reason: text, approvals })))
+}
+
+/// Votes on the change that `item` belongs to, after validating it again: something else may have been declared since.
+pub async fn vote(
+    group: &GroupRef,
+    item: &WorkItemId,
+    choice: &Arc<str>,
+    comment: Option<Arc<str>>,
+    by: &Actor,
+    key: &Arc<str>,
+) -> Result<Deployed, DeployError> {
+    propose(group, |state| {
+        let change = state.change_of(item).map(|(_, pending)| pending.clone());
+        let change = change.ok_or_else(|| Rejection::new("not-found", format!("there is no open work item {item}")))?;
+        let mut checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
+        if let Change::Resources(resources) = &change.change
+            && !change.is_in_effect
+            && **choice == *spalla_engine::declare::pending_change::APPROVE
+            && let Command::Deploy { checked: again, .. } = validation::deploy(state, resources.clone(), by.clone())?
+        {
+            checked = again;
+        }
+        if let Change::Deletion(resource) = &change.change
+            && !change.is_in_effect
+            && **choice == *spalla_engine::declare::pending_change::APPROVE
+        {
+            references::check_unused(state, resource)?;
+            checked.semantics = references::semantics_of_deletion(resource);
+        }
+        let action = WorkItemAction::DecideChange { choice: choice.clone(), comment: comment.clone(), checked };
+        Ok(Command::WorkItem { id: item.clone(), action, by: by.clone(), key: key.clone() })
+    })
+    .await
+}

@@ -1,0 +1,165 @@
+//! Declares resources: validates them on this gateway and proposes them. If other resources were declared in between, it starts again from
+//! the new state.
+
+use crate::declare::supported_semantics;
+use spalla_api::ApiError;
+use spalla_consensus::{GroupRef, ProposeError};
+use spalla_engine::declare::deploy::STALE;
+use spalla_engine::declare::validation;
+use spalla_engine::mesh::semantics;
+use spalla_engine::{Accepted, Command, Rejection, State};
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::Resource;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long concurrent deploys may keep this one from being accepted. Of those in flight, one is accepted each time.
+const RETRY_TIME_MAX: Duration = Duration::from_secs(10);
+
+#[derive(Debug, thiserror::Error)]
+pub enum DeployError {
+    #[error(transparent)]
+    Rejected(#[from] Rejection),
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+}
+
+impl From<DeployError> for ApiError {
+    fn from(error: DeployError) -> Self {
+        match error {
+            DeployError::Rejected(rejection) => rejection.into(),
+            DeployError::Propose(error) => error.into(),
+        }
+    }
+}
+
+pub struct Deployed {
+    /// Log index of the deploy.
+    pub index: u64,
+    /// Titles of the resources that changed: `device hq/door-1`.
+    pub changed: Vec<Arc<str>>,
+    /// Nothing has changed yet: the change waits for the votes on these work items.
+    pub pending: Vec<WorkItemId>,
+}
+
+/// Declares the resources that `derive` makes from the declared ones, with what they refer to in the library, all or none.
+/// `derive` is called again if others were declared in
+/// between, so that their changes are kept. Also returns the second result of its last call.
+pub async fn update<T, E: From<DeployError>>(
+    group: &GroupRef,
+    by: &Actor,
+    derive: impl Fn(&State) -> Result<(Vec<Resource>, T), E>,
+) -> Result<(Deployed, T), E> {
+    let mut derived = None;
+    let deployed = propose(group, |state| {
+        let (mut resources, result) = derive(state)?;
+        spalla_library::add_missing(state, &mut resources).map_err(DeployError::from)?;
+        derived = Some(result);
+        validation::deploy(state, resources, by.clone()).map_err(|rejection| E::from(rejection.into()))
+    });
+    let deployed = deployed.await?;
+    match derived {
+        Some(result) => Ok((deployed, result)),
+        None => unreachable!("a command is proposed only after `derive` returned"),
+    }
+}
+
+/// Whether new semantics that all gateways support are being switched on, which takes a moment after the start of a mesh or after an upgrade.
+fn is_enabling_semantics(group: &GroupRef) -> bool {
+    let (state, supported) = (group.state().read(), supported_semantics::supported());
+    // A gateway that has just started reports in a moment what its build supports.
+    let has_reported = |node| state.supported_semantics.contains_key(&node);
+    state.semantics < supported && !semantics::unsupported_by(&state, supported).is_some_and(has_reported)
+}
+
+/// Waits until this gateway has applied everything that was accepted before the call. The leader fires due timers anyway.
+pub async fn catch_up(group: &GroupRef) -> bool {
+    group.propose(Command::TimersDue).await.is_ok()
+}
+
+/// `command` is called with the state that the command is for. The log accepts the command only if that state is still the current one.
+pub async fn propose<E: From<DeployError>>(group: &GroupRef, mut command: impl FnMut(&State) -> Result<Command, E>) -> Result<Deployed, E> {
+    let deadline = Instant::now() + RETRY_TIME_MAX;
+    let mut applied = group.applied();
+    let mut is_current = group.current_leadership().is_self;
+    loop {
+        applied.borrow_and_update();
+        let checked = command(&group.state().read());
+        let command = match checked {
+            Ok(command) => command,
+            // What is missing may have been declared at another gateway a moment ago.
+            Err(_) if !is_current && catch_up(group).await => {
+                is_current = true;
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
+        let receipt = group.propose(command).await.map_err(DeployError::from)?;
+        match receipt.reply {
+            Ok(accepted) => {
+                let (changed, pending) = match accepted {
+                    Accepted::Deployed { changed } => (changed, Vec::new()),
+                    Accepted::Flow { key } => (vec![key.to_string().into()], Vec::new()),
+                    Accepted::ChangePending { work_items, .. } => (Vec::new(), work_items),
+                    _ => (Vec::new(), Vec::new()),
+                };
+                return Ok(Deployed { index: receipt.index, changed, pending });
+            }
+            // The local state contains the other deploy by now: a proposal returns after this gateway has applied it.
+            Err(rejection) if &*rejection.code == STALE && Instant::now() < deadline => {}
+            Err(rejection) if &*rejection.code == "unsupported" && Instant::now() < deadline && is_enabling_semantics(group) => {
+                // Ends early at any change, also the awaited one.
+                let _ = tokio::time::timeout_at(deadline, applied.changed()).await;
+            }
+            Err(rejection) => return Err(DeployError::from(rejection).into()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+    use spalla_shared::id::DeviceId;
+    use spalla_shared::resource::Device;
+
+    #[tokio::test]
+    async fn a_concurrent_change_of_the_same_device_is_kept() {
+        let local = LocalGroup::new(1, &["hq/door-1"]);
+        let group: GroupRef = local.clone();
+        let id = DeviceId::new("hq/door-1");
+        let declared = |state: &State| state.devices[&id].device.clone();
+        let renamed = Device { title: "North door".into(), ..declared(&group.state().read()) };
+        let competing = validation::deploy(&group.state().read(), vec![Resource::Device(renamed)], Actor::system()).unwrap();
+        *local.competing.lock() = Some(competing);
+        let moved = |state: &State| -> Result<_, DeployError> {
+            let device = Device { zone: Some("lobby".into()), ..declared(state) };
+            Ok((vec![Resource::Device(device.clone())], device))
+        };
+        let (_, device) = update(&group, &Actor::system(), moved).await.unwrap();
+        assert_eq!((&*device.title, device.zone.as_deref()), ("North door", Some("lobby")));
+        assert_eq!(declared(&group.state().read()), device);
+    }
+
+    #[tokio::test]
+    async fn a_follower_knows_what_was_declared_at_another_gateway_a_moment_ago() {
+        let local = LocalGroup::new(1, &["hq/door-1"]);
+        local.set_leader(false);
+        let group: GroupRef = local.clone();
+        let declared = |state: &State| state.devices[&DeviceId::new("hq/door-1")].device.clone();
+        let renamed = Device { title: "North door".into(), ..declared(&group.state().read()) };
+        *local.competing.lock() =
+            Some(validation::deploy(&group.state().read(), vec![Resource::Device(renamed)], Actor::system()).unwrap());
+        let move_north_door = |state: &State| -> Result<_, DeployError> {
+            let device = declared(state);
+            let is_known = &*device.title == "North door";
+            let moved = Resource::Device(Device { zone: Some("lobby".into()), ..device });
+            if is_known { Ok((vec![moved], ())) } else { Err(Rejection::new("invalid", "there is no north door").into()) }
+        };
+        update(&group, &Actor::system(), move_north_door).await.unwrap();
+        assert_eq!(declared(&group.state().read()).zone.as_deref(), Some("lobby"));
+        let invalid = |_: &State| -> Result<(Vec<Resource>, ()), DeployError> { Err(Rejection::new("invalid", "never valid").into()) };
+        assert!(update(&group, &Actor::system(), invalid).await.is_err());
+    }
+}

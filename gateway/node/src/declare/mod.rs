@@ -1,0 +1,6 @@
+//! Changes of resources: this gateway validates and proposes them, and removes erased people from its files.
+
+pub mod change_control;
+pub mod deploy;
+pub mod person_erasure;
+pub mod supported_semantics;

@@ -1,0 +1,5 @@
+//! Devices that speak MQTT.
+
+pub mod codecs;
+pub mod home_assistant_templates;
+pub mod tls_reload;

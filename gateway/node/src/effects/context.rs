@@ -1,0 +1,132 @@
+//! What all executors work with: the group, the connection to the devices, and the clients of external services.
+
+use super::connection::Connections;
+use crate::auth::GatewayKey;
+use crate::devices::acks::AckRouter;
+use crate::devices::mqtt::codecs::DeviceCodecs;
+use crate::devices::telemetry::Telemetry;
+use crate::effects::mail_server::MailSettings;
+use async_trait::async_trait;
+use parking_lot::Mutex;
+use spalla_api::letters::{Draft, Mail};
+use spalla_broker::message::Message;
+use spalla_broker::server::{Broker, DeliverError};
+use spalla_consensus::GroupRef;
+use spalla_engine::Effect;
+use spalla_shared::id::{Actor, DeviceId, EffectId, NodeId};
+use spalla_systems::http::HttpClient;
+use spalla_systems::mail::Mailer;
+use spalla_systems::notification_webhook::Webhook;
+use spalla_systems::secrets::SecretFolder;
+use spalla_systems::workbook::Workbooks;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Executors stop waiting this long before the deadline, so that the outcome is committed before the deadline closes the effect.
+const ANSWER_MARGIN: Duration = Duration::from_millis(100);
+
+#[derive(Clone)]
+pub struct ExecutorOptions {
+    pub node: NodeId,
+    /// Boot number of this gateway. An attempt recorded under an earlier boot is never resumed.
+    pub boot: u64,
+    pub signing_key: GatewayKey,
+    /// Issuer written into credentials: the name of the mesh.
+    pub issuer: String,
+    /// Names the organisation in messages until the mesh has a title for it.
+    pub organisation: String,
+    /// Address of the web interface, for links in messages.
+    pub public_url: String,
+    /// Receives notifications for recipients without an e-mail address, and all of them without a mail server.
+    pub webhook: Option<Webhook>,
+    /// `None`: no mail is sent.
+    pub mail: Option<MailSettings>,
+    pub write_visit_mail: fn(&Draft) -> Mail,
+    /// How long to wait for the answer to an opening that an earlier boot of this gateway attempted, before its outcome is
+    /// `unknown`.
+    pub takeover_wait: Duration,
+}
+
+impl ExecutorOptions {
+    pub const TAKEOVER_WAIT_DEFAULT: Duration = Duration::from_secs(2);
+}
+
+/// What the executors of all groups share.
+#[derive(Clone)]
+pub struct ExecutorDeps {
+    pub link: Arc<dyn DeviceLink>,
+    pub telemetry: Arc<Telemetry>,
+    pub acks: Arc<AckRouter>,
+    pub http: HttpClient,
+    pub connections: Connections,
+    pub secrets: SecretFolder,
+    pub workbooks: Option<Workbooks>,
+}
+
+/// What the executors of one group work with.
+pub struct ExecutorContext {
+    pub(super) options: ExecutorOptions,
+    pub(super) deps: ExecutorDeps,
+    pub(super) group: GroupRef,
+    /// The other group whose flows command devices of this site: the site group for the mesh group, and the mesh group for the site
+    /// group.
+    pub(super) other_group: Option<GroupRef>,
+    pub(super) codecs: DeviceCodecs,
+    /// Opening commands that this process has passed to the link or was about to. Pruned by the dispatcher.
+    published: Mutex<BTreeSet<EffectId>>,
+}
+
+impl ExecutorContext {
+    /// `None`: there is no mail server.
+    pub(super) fn mailer(&self) -> Option<Mailer> {
+        self.options.mail.as_ref()?.mailer(&self.deps.secrets)
+    }
+
+    pub fn new(options: ExecutorOptions, deps: ExecutorDeps, group: GroupRef, other_group: Option<GroupRef>) -> Arc<Self> {
+        Arc::new(Self { options, deps, group, other_group, codecs: DeviceCodecs::default(), published: Mutex::default() })
+    }
+
+    /// The monotonic instant by which an executor must have its outcome. `None` once the deadline has passed.
+    pub(super) fn answer_deadline(&self, effect: &Effect) -> Option<Instant> {
+        let remaining = effect.deadline.since(self.group.now());
+        (remaining > 0).then(|| {
+            let remaining = Duration::from_millis(remaining);
+            Instant::now() + remaining - ANSWER_MARGIN.min(remaining / 10)
+        })
+    }
+
+    /// Whether `effect` is still open in the local copy of the state.
+    pub(super) fn is_open(&self, effect: EffectId) -> bool {
+        self.group.state().read().effects.contains_key(&effect)
+    }
+
+    /// Records that an opening command is about to be published. `false` if it was published before.
+    pub(super) fn mark_published(&self, effect: EffectId) -> bool {
+        self.published.lock().insert(effect)
+    }
+
+    pub(super) fn was_published(&self, effect: EffectId) -> bool {
+        self.published.lock().contains(&effect)
+    }
+
+    pub(super) fn forget_published(&self, keep: impl Fn(&EffectId) -> bool) {
+        self.published.lock().retain(keep);
+    }
+}
+
+#[async_trait]
+pub trait DeviceLink: Send + Sync + 'static {
+    /// Sends `message` to the session of `device` that is connected now. `Ok` once the device's client has acknowledged it, or with QoS 0, once it is written. Nothing
+    /// is queued for a later connection, and nothing is sent at or past `message.expires_at`. Dropping the future withdraws a
+    /// message that has not been sent yet.
+    async fn deliver(&self, device: &DeviceId, message: Message) -> Result<(), DeliverError>;
+}
+
+#[async_trait]
+impl DeviceLink for Broker {
+    async fn deliver(&self, device: &DeviceId, message: Message) -> Result<(), DeliverError> {
+        Broker::deliver(self, Actor::device(device).as_str(), message).await
+    }
+}

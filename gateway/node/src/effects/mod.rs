@@ -1,0 +1,36 @@
+//! Executes the effects that `apply` requested. Exactly one gateway executes each open effect; the outcome returns to the log as a
+//! command.
+//!
+//! An executor never calls ingress or another executor, and changes the state only by proposing commands.
+//!
+//! ```text
+//! state.effects -> dispatcher -> credential_tokens -> executor (device | http | connection | workbook)
+//!                                    |-> EffectAttempt (before something is sent that must not be repeated)
+//!                                    \-> EffectDone
+//! state.timers, state.ready -> timers (leader only) -> TimersDue, ResumeYielded
+//! ```
+
+mod connection;
+mod connection_call;
+mod context;
+mod credential_tokens;
+mod device;
+mod dispatcher;
+mod effect_span;
+pub mod feeds;
+pub mod mail_server;
+mod notification;
+#[cfg(test)]
+pub(crate) mod test_support;
+mod timers;
+mod visits;
+
+pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways};
+pub use context::{DeviceLink, ExecutorContext, ExecutorDeps, ExecutorOptions};
+pub use dispatcher::{ConcurrencyLimits, Dispatcher};
+pub use timers::drive_timers;
+
+#[cfg(test)]
+mod broker_tests;
+#[cfg(test)]
+mod tests;

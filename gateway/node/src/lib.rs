@@ -1,0 +1,23 @@
+//! The gateway: one process. Every site runs at least one. `run` starts the modules and connects them.
+//!
+//! ```text
+//! devices -> broker -> ingress -> consensus (storage) -> engine::apply -> effects -> broker -> devices
+//!                                     \-> history      \-> uplink -> cloud
+//! people  -> cli, ui -> api -> consensus
+//! mesh group <- site_sync -> site group
+//! ```
+//! `gateway/docs/architecture.md` follows a QR code from the reader to the open door.
+
+pub mod api;
+pub mod auth;
+pub mod backup;
+pub mod config;
+pub mod declare;
+pub mod devices;
+pub mod effects;
+pub mod init;
+pub mod mesh;
+pub mod run;
+mod trace_export;
+pub mod uplink;
+mod visits;

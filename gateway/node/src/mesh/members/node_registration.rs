@@ -1,0 +1,80 @@
+//! Registers the start of a gateway in the log: the site it serves, its new boot number, and the semantics version that its build
+//! supports. The last gateway of a mesh to be upgraded thereby enables a new version for all.
+
+use spalla_consensus::GroupRef;
+use spalla_engine::Command;
+use spalla_engine::mesh::semantics;
+use spalla_shared::id::SiteId;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Pause between attempts, so that a group without quorum is not flooded with proposals.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+
+/// Proposes `NodeUp` until the local state contains this boot, which device effects wait for, then reports the supported semantics
+/// version. `api`: base URL of the API, if it accepts remote connections.
+pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: u64, version: Arc<str>, api: Option<Arc<str>>) {
+    let (node, supported) = (group.node(), crate::declare::supported_semantics::supported());
+    let mut applied = group.applied();
+    loop {
+        applied.borrow_and_update();
+        let command = {
+            let state = group.state().read();
+            if state.nodes.get(&node).is_none_or(|entry| entry.boot < boot) {
+                Command::NodeUp { node, site: site.clone(), boot, version: version.clone(), api: api.clone() }
+            } else if state.supported_semantics.get(&node) != Some(&supported) {
+                Command::ReportSemantics { node, semantics: supported }
+            } else {
+                break;
+            }
+        };
+        match group.propose(command).await {
+            Ok(receipt) => {
+                if let Err(rejection) = receipt.reply {
+                    tracing::warn!(group = %group.id(), code = %rejection.code, reason = %rejection.message, "node registration was rejected");
+                    tokio::time::sleep(RETRY_DELAY).await;
+                }
+                // A follower applies the entry slightly later than the leader.
+                let _ = tokio::time::timeout(RETRY_DELAY, applied.wait_for(|applied| *applied >= receipt.index)).await;
+            }
+            Err(error) => {
+                tracing::debug!(group = %group.id(), %error, "node registration is not committed yet");
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
+        }
+    }
+    enable_semantics(&group, &mesh, supported).await;
+}
+
+/// Enables the version as soon as every gateway of the mesh supports it. A site group follows the mesh: any gateway can join the group, and
+/// one that does not support the semantics in force could not apply its log.
+async fn enable_semantics(group: &GroupRef, mesh: &GroupRef, supported: u32) {
+    let (mut applied, mut mesh_applied) = (group.applied(), mesh.applied());
+    let mut reported = None;
+    while group.state().read().semantics < supported {
+        applied.borrow_and_update();
+        mesh_applied.borrow_and_update();
+        let blocking = semantics::unsupported_by(&mesh.state().read(), supported);
+        let blocking = blocking.or_else(|| semantics::unsupported_by(&group.state().read(), supported));
+        if let Some(gateway) = blocking.filter(|gateway| *gateway != group.node() && reported != blocking) {
+            tracing::info!(group = %group.id(), semantics = supported, %gateway, "semantics version not enabled yet; that gateway must be started or upgraded first");
+            reported = blocking;
+        }
+        let is_next = group.id() == mesh.id() || mesh.state().read().semantics >= supported;
+        if blocking.is_some() || !is_next {
+            tokio::select! {
+                changed = applied.changed() => if changed.is_err() { return },
+                changed = mesh_applied.changed() => if changed.is_err() { return },
+            }
+            continue;
+        }
+        match group.propose(Command::EnableSemantics { version: supported }).await {
+            // A follower applies the entry slightly later than the leader.
+            Ok(receipt) => drop(tokio::time::timeout(RETRY_DELAY, applied.wait_for(|applied| *applied >= receipt.index)).await),
+            Err(error) => {
+                tracing::debug!(group = %group.id(), %error, "enabling the semantics version is not committed yet");
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
+        }
+    }
+}

@@ -1,0 +1,352 @@
+//! Computes the resources that the mesh declares for a site and that its group does not have yet, split into commands that fit into
+//! log entries.
+
+use spalla_engine::State;
+use spalla_engine::command::SiteCommand;
+use spalla_engine::declare::deletion::running_users;
+use spalla_shared::envelope;
+use spalla_shared::erasure::Erasure;
+use spalla_shared::flow::plan::{FlowKey, Scope};
+use spalla_shared::id::SiteId;
+use spalla_shared::resource::{Area, Device, FlowDocument, Organisation, Resource, ResourceKey, ResourceKind, Site};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Largest command, bytes: well below the limit of one log entry.
+const COMMAND_SIZE_MAX: usize = 256 * 1024;
+const COMMAND_LEN_MAX: usize = 200;
+
+/// The commands in the order in which they must be applied; the last one marks the end.
+pub fn mirror_commands(mesh: &State, site: &State) -> Vec<SiteCommand> {
+    let Some(id) = site.group.site() else { return Vec::new() };
+    let mut commands = Vec::new();
+    let (mut resources, mut size) = (Vec::new(), 0);
+    for resource in missing_resources(mesh, site, &id) {
+        let len = envelope::encode(&resource).len();
+        if !resources.is_empty() && (size + len > COMMAND_SIZE_MAX || resources.len() >= COMMAND_LEN_MAX) {
+            commands.push(SiteCommand::Mirror {
+                resources: std::mem::take(&mut resources),
+                semantics: mesh.semantics,
+                flows: None,
+                upto: None,
+                deleted: Vec::new(),
+                erasures: Vec::new(),
+            });
+            size = 0;
+        }
+        size += len;
+        resources.push(resource);
+    }
+    let declared = site_flows(mesh, &id);
+    let present: Vec<(FlowKey, bool)> = site.flows.iter().map(|(key, flow)| (key.clone(), flow.enabled)).collect();
+    let mirrored = site.mesh_mirror.as_ref().map_or(0, |mirror| mirror.mirrored_index);
+    let flows = (declared != present).then_some(declared);
+    for deleted in deleted_resources(mesh, site).chunks(COMMAND_LEN_MAX) {
+        let deleted = deleted.to_vec();
+        commands.push(SiteCommand::Mirror {
+            resources: Vec::new(),
+            semantics: mesh.semantics,
+            flows: None,
+            upto: None,
+            deleted,
+            erasures: Vec::new(),
+        });
+    }
+    let upto = Some(mesh.declared_index.max(mirrored));
+    // First, so that the site does not record that a person was deleted whom it erases.
+    let erasures: Vec<Erasure> = mesh.erasures.values().filter(|known| !site.erasures.contains_key(&known.pseudonym)).cloned().collect();
+    for erasures in erasures.chunks(COMMAND_LEN_MAX) {
+        let (erasures, deleted) = (erasures.to_vec(), Vec::new());
+        let command = SiteCommand::Mirror { resources: Vec::new(), semantics: mesh.semantics, flows: None, upto: None, deleted, erasures };
+        commands.insert(0, command);
+    }
+    let (deleted, erasures) = (Vec::new(), Vec::new());
+    commands.push(SiteCommand::Mirror { resources, semantics: mesh.semantics, flows, upto, deleted, erasures });
+    commands
+}
+
+/// Whether the commands would change nothing.
+pub fn are_no_ops(commands: &[SiteCommand]) -> bool {
+    let is_no_op = |command: &SiteCommand| matches!(command, SiteCommand::Mirror { resources, flows: None, deleted, erasures, .. } if resources.is_empty() && deleted.is_empty() && erasures.is_empty());
+    commands.iter().all(is_no_op)
+}
+
+/// What the site has and the mesh has deleted, except for what is still in use there: a later mirror deletes it.
+fn deleted_resources(mesh: &State, site: &State) -> Vec<ResourceKey> {
+    fn keys<'a>(kind: ResourceKind, names: impl Iterator<Item = &'a Arc<str>>) -> Vec<ResourceKey> {
+        names.map(|name| ResourceKey::new(kind, name.clone())).collect()
+    }
+    let devices = site.devices.keys().filter(|id| !mesh.devices.contains_key(id));
+    let mut all: Vec<ResourceKey> = devices.map(|id| ResourceKey::new(ResourceKind::Device, id.as_str())).collect();
+    all.extend(keys(ResourceKind::Profile, site.profiles.keys().filter(|name| !mesh.profiles.contains_key(*name))));
+    all.extend(keys(ResourceKind::Area, site.areas.keys().filter(|name| !mesh.areas.contains_key(*name))));
+    all.extend(keys(ResourceKind::Person, site.people.keys().filter(|name| !mesh.people.contains_key(*name))));
+    all.extend(keys(ResourceKind::Policy, site.policies.keys().filter(|name| !mesh.policies.contains_key(*name))));
+    all.extend(keys(ResourceKind::Connection, site.connections.keys().filter(|name| !mesh.connections.contains_key(*name))));
+    all.extend(keys(ResourceKind::Connector, site.connectors.keys().filter(|name| !mesh.connectors.contains_key(*name))));
+    all.extend(keys(ResourceKind::Site, site.sites.keys().filter(|name| !mesh.sites.contains_key(*name))));
+    all.extend(keys(ResourceKind::Settings, site.settings.keys().filter(|name| !mesh.settings.contains_key(*name))));
+    if site.organisation.is_some() && mesh.organisation.is_none() {
+        all.push(ResourceKey::new(ResourceKind::Organisation, Organisation::NAME));
+    }
+    all.retain(|resource| running_users(site, resource).is_empty());
+    all
+}
+
+/// The flows that run in the site group, and whether each is enabled.
+fn site_flows(mesh: &State, id: &SiteId) -> Vec<(FlowKey, bool)> {
+    let runs_at_site = |key: &FlowKey| mesh.plans.get(key).is_some_and(|plan| plan.scope == Scope::Site && plan.runs_at(id));
+    mesh.flows.iter().filter(|(key, _)| runs_at_site(key)).map(|(key, flow)| (key.clone(), flow.enabled)).collect()
+}
+
+/// The missing resources in order of their dependencies: profiles before devices, doors before their readers, devices before areas.
+fn missing_resources(mesh: &State, site: &State, id: &SiteId) -> Vec<Resource> {
+    let devices: Vec<Device> = mesh
+        .devices
+        .values()
+        .filter(|declared| declared.device.id.site() == *id)
+        .map(|declared| device_for_site(&declared.device, id))
+        .collect();
+    let used_profiles: BTreeSet<_> = devices.iter().map(|device| device.profile.clone()).collect();
+    let profiles = mesh.profiles.values().filter(|profile| used_profiles.contains(&profile.name));
+    let mut out: Vec<Resource> = profiles
+        .filter(|profile| site.profiles.get(&profile.name) != Some(profile))
+        .map(|profile| Resource::Profile((**profile).clone()))
+        .collect();
+    let changed = devices.into_iter().filter(|device| site.devices.get(&device.id).is_none_or(|declared| declared.device != *device));
+    let (with_references, plain): (Vec<Device>, Vec<Device>) =
+        changed.partition(|device| device.opens.is_some() || device.bridge.is_some());
+    out.extend(plain.into_iter().chain(with_references).map(Resource::Device));
+    let areas = mesh.areas.values().map(|area| area_for_site(area, id));
+    // An area that lost its last door at this site is mirrored without doors, so that grants for it no longer open any.
+    let is_relevant = |area: &Area| !area.doors.is_empty() || site.areas.contains_key(&area.name);
+    out.extend(areas.filter(|area| is_relevant(area) && site.areas.get(&area.name) != Some(area)).map(Resource::Area));
+    out.extend(mesh.people.values().filter(|person| site.people.get(&person.id) != Some(person)).cloned().map(Resource::Person));
+    // Policies are mirrored before the flows that they apply to.
+    let policies = mesh.policies.values().filter(|policy| site.policies.get(&policy.name) != Some(policy));
+    out.extend(policies.map(|policy| Resource::Policy((**policy).clone())));
+    // Connectors are mirrored before their connections, and both before the flows that call them.
+    let connectors = mesh.connectors.keys().filter_map(|name| mesh.connector(name));
+    let connectors = connectors.filter(|connector| site.connector(&connector.name) != Some(connector));
+    out.extend(connectors.map(|connector| Resource::Connector((**connector).clone())));
+    let connections = mesh.connections.values().filter(|connection| site.connections.get(&connection.name) != Some(connection));
+    out.extend(connections.map(|connection| Resource::Connection((**connection).clone())));
+    let organisation = mesh.organisation.as_deref().map(organisation_for_site);
+    out.extend(organisation.filter(|declared| site.organisation.as_deref() != Some(declared)).map(Resource::Organisation));
+    // All sites: flows can ask for the time at another one.
+    let sites = mesh.sites.values().map(|declared| site_for_site(declared, site));
+    out.extend(sites.filter(|declared| site.sites.get(&declared.name).is_none_or(|known| **known != *declared)).map(Resource::Site));
+    // Before the flows, so that none starts with other values than it has in the mesh.
+    let settings = mesh.settings.iter().filter(|(_, settings)| settings.site.as_ref().is_none_or(|own| own == id));
+    let settings = settings.filter(|(name, settings)| site.settings.get(*name) != Some(settings));
+    out.extend(settings.map(|(_, settings)| Resource::Settings(settings.clone())));
+    let documents = site_flows(mesh, id).into_iter().filter(|(key, _)| !site.flows.contains_key(key));
+    let documents = documents.filter_map(|(key, _)| mesh.flows.get(&key)).map(|flow| flow.document.clone());
+    out.extend(documents.map(|document| Resource::Flow(FlowDocument { document })));
+    out
+}
+
+/// The device without its password, which only the broker needs, and without references to other sites.
+fn device_for_site(device: &Device, id: &SiteId) -> Device {
+    let at_site = |other: &spalla_shared::id::DeviceId| other.site() == *id;
+    Device {
+        password_hash: None,
+        opens: device.opens.clone().filter(at_site),
+        bridge: device.bridge.clone().filter(at_site),
+        contact: device.contact.clone().filter(at_site),
+        ..device.clone()
+    }
+}
+
+/// The site without its floor plans, which only pages need.
+fn site_for_site(declared: &Site, site: &State) -> Site {
+    // A site that was deleted and declared again has no address, but a declaration without one would keep that of the copy.
+    let had_address = site.sites.get(&declared.name).is_some_and(|known| known.address.is_some());
+    Site { floors: None, address: declared.address.clone().or_else(|| had_address.then(|| "".into())), ..declared.clone() }
+}
+
+/// Executors read the logo and the mail server in the state of the mesh group, which every gateway has.
+fn organisation_for_site(organisation: &Organisation) -> Organisation {
+    Organisation { logo: None, mail: None, ..organisation.clone() }
+}
+
+/// The area with the doors of this site only.
+fn area_for_site(area: &Area, id: &SiteId) -> Area {
+    Area { doors: doors_of_site(area, id), ..area.clone() }
+}
+
+fn doors_of_site(area: &Area, id: &SiteId) -> Vec<spalla_shared::id::DeviceId> {
+    area.doors.iter().filter(|door| door.site() == *id).cloned().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_engine::command::FlowAction;
+    use spalla_engine::{Command, Entry, apply};
+    use spalla_shared::id::{Actor, DeviceId, GroupId};
+    use spalla_shared::resource;
+    use spalla_shared::time::Timestamp;
+
+    const FLOWS: &str = "
+document: { dsl: '1.0.3', namespace: it, name: all, version: '1.0.0', metadata: { spalla/scope: site } }
+do: [ { a: { set: { n: 1 } } } ]
+---
+document: { dsl: '1.0.3', namespace: it, name: plant, version: '1.0.0', metadata: { spalla/scope: site, spalla/sites: [ plant ] } }
+do: [ { a: { set: { n: 1 } } } ]
+---
+document: { dsl: '1.0.3', namespace: it, name: mesh, version: '1.0.0' }
+do: [ { a: { set: { n: 1 } } } ]
+";
+
+    fn apply_command(state: &mut State, command: Command) {
+        let entry = Entry { index: state.applied + 1, at: Timestamp(1), command };
+        let reply = apply(state, &entry).reply;
+        assert!(reply.is_ok(), "{reply:?}");
+    }
+
+    fn campus() -> State {
+        let mut mesh = State::new(GroupId::mesh());
+        mesh.semantics = spalla_shared::semantics::VERSION;
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config");
+        let mut profiles: Vec<_> = std::fs::read_dir(folder.join("profiles")).unwrap().map(|entry| entry.unwrap().path()).collect();
+        profiles.sort();
+        let others = ["people.yaml", "pools.yaml", "three-buildings/devices.yaml", "areas.yaml"].map(|name| folder.join(name));
+        let mut resources = Vec::new();
+        for file in profiles.into_iter().chain(others) {
+            resources
+                .extend(resource::read(&std::fs::read_to_string(&file).unwrap()).unwrap_or_else(|found| panic!("{file:?}: {found:?}")));
+        }
+        resources.extend(resource::read(FLOWS).unwrap());
+        for resource in &mut resources {
+            if let Resource::Device(device) = resource {
+                device.password_hash = Some("a hash".into());
+            }
+        }
+        let command = spalla_engine::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        mesh
+    }
+
+    fn empty_site() -> State {
+        let mut site = State::new(GroupId::of_site(&"hq".into()));
+        site.semantics = spalla_shared::semantics::VERSION;
+        site
+    }
+
+    fn sync(mesh: &State, site: &mut State) -> usize {
+        let commands = mirror_commands(mesh, site);
+        let count = commands.len();
+        commands.into_iter().for_each(|command| apply_command(site, Command::Site(command)));
+        assert_eq!(site.mesh_mirror.as_ref().unwrap().mirrored_index, mesh.declared_index);
+        count
+    }
+
+    #[test]
+    fn a_site_receives_only_what_it_needs_and_only_once() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        sync(&mesh, &mut site);
+        let own: Vec<&DeviceId> = mesh.devices.keys().filter(|id| id.site().as_str() == "hq").collect();
+        assert_eq!(site.devices.keys().collect::<Vec<_>>(), own);
+        assert!(site.devices.values().all(|declared| declared.device.password_hash.is_none()));
+        assert_eq!(site.people.len(), mesh.people.len());
+        assert!(site.pools.is_empty(), "pools belong to the mesh group");
+        assert!(!site.areas.is_empty() && site.areas.values().flat_map(|area| &area.doors).all(|door| door.site().as_str() == "hq"));
+        assert_eq!(site.flows.keys().map(|key| &*key.name).collect::<Vec<_>>(), ["all"]);
+
+        let again = mirror_commands(&mesh, &site);
+        assert!(are_no_ops(&again), "{again:?}");
+
+        let flow = site.flows.keys().next().unwrap().clone();
+        apply_command(&mut mesh, Command::Flow { flow: flow.clone(), action: FlowAction::Disable, by: Actor::system() });
+        sync(&mesh, &mut site);
+        assert!(!site.flows[&flow].enabled && site.current_flows.is_empty());
+        apply_command(&mut mesh, Command::Flow { flow, action: FlowAction::Remove, by: Actor::system() });
+        sync(&mesh, &mut site);
+        assert!(site.flows.is_empty() && site.plans.is_empty());
+    }
+
+    #[test]
+    fn a_site_deletes_what_the_mesh_has_deleted() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        sync(&mesh, &mut site);
+        let person = ResourceKey::new(ResourceKind::Person, mesh.people.keys().next().unwrap().clone());
+        assert!(site.declared(&person).is_some());
+        let command = spalla_engine::declare::references::deletion(&mesh, &person, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert!(site.declared(&person).is_none());
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    #[test]
+    fn a_site_has_its_own_settings_and_those_for_all_buildings() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        let settings = |rest: &str| format!("{{ kind: settings, flow: it/all, {rest} }}");
+        let all = [settings("enabled: false"), settings("site: hq, enabled: true"), settings("site: plant, enabled: true")];
+        let command =
+            spalla_engine::declare::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert_eq!(site.settings.keys().map(AsRef::as_ref).collect::<Vec<&str>>(), ["it/all", "it/all@hq"]);
+        let own = ResourceKey::new(ResourceKind::Settings, "it/all@hq");
+        let command = spalla_engine::declare::references::deletion(&mesh, &own, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert!(!site.is_switched_on(site.current_flow("it/all").unwrap(), Some(&"hq".into())));
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    /// Regression: the site kept the doors of the area, and its flows kept granting them.
+    #[test]
+    fn an_area_without_doors_at_the_site_loses_them_there() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        sync(&mesh, &mut site);
+        let name = site.areas.keys().next().unwrap().clone();
+        let moved = Area { doors: Vec::new(), ..mesh.areas[&name].clone() };
+        let command = spalla_engine::declare::validation::deploy(&mesh, vec![Resource::Area(moved)], Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert_eq!(site.areas[&name].doors, []);
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    #[test]
+    fn a_site_knows_the_time_zones_of_all_sites() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        let sites = resource::read("kind: site\nname: hq\ntime_zone: Europe/Berlin\n---\nkind: site\nname: plant\ntime_zone: Asia/Tokyo\n")
+            .unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, sites, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert!(site.sites == mesh.sites && site.sites.len() == 2);
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    #[test]
+    fn a_site_has_the_policies_of_the_mesh() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        // Policies are newer than the baseline.
+        (mesh.semantics, site.semantics) = (spalla_shared::semantics::VERSION, spalla_shared::semantics::VERSION);
+        let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/policies.yaml");
+        let policies = resource::read(&std::fs::read_to_string(file).unwrap()).unwrap();
+        let command = spalla_engine::declare::validation::deploy(&mesh, policies, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        sync(&mesh, &mut site);
+        assert!(site.policies == mesh.policies && !site.policies.is_empty());
+        assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    }
+
+    #[test]
+    fn many_resources_are_split_into_several_commands() {
+        let (mut mesh, mut site) = (campus(), empty_site());
+        let profile = mesh.devices.values().next().unwrap().device.profile.clone();
+        let many: Vec<Resource> = (0..900)
+            .map(|number| Resource::Device(Device { profile: profile.clone(), ..Device::new(DeviceId::new(format!("hq/more-{number}"))) }))
+            .collect();
+        let command = spalla_engine::declare::validation::deploy(&mesh, many, Actor::system()).unwrap();
+        apply_command(&mut mesh, command);
+        assert!(sync(&mesh, &mut site) > 4);
+        assert!(site.devices.contains_key(&DeviceId::new("hq/more-899")));
+    }
+}

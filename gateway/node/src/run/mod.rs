@@ -1,0 +1,380 @@
+//! Runs a gateway. Starts consensus first, then the broker, the tasks of each group, the uplinks and the API. Stops the listeners first,
+//! consensus last.
+
+mod default_flows;
+mod gauges;
+mod groups;
+mod summaries;
+mod time_zones;
+
+use crate::api;
+use crate::auth::{Authenticator, GatewayKey, Passkeys, checkpoint_signer, register_signing_key, signed_claims};
+use crate::config::Config;
+use crate::declare::person_erasure::Eraser;
+use crate::devices::acks::AckRouter;
+use crate::devices::ingress::{EVENTS_PER_DAY_DEFAULT, Ingress, IngressOptions, Webhooks};
+use crate::devices::mqtt::tls_reload::TlsReloader;
+use crate::devices::telemetry::Telemetry;
+use crate::effects::feeds::read_feeds;
+use crate::effects::mail_server::MailSettings;
+use crate::effects::{CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, MeshGateways};
+use crate::mesh::disk_alarm::watch_disk;
+use crate::mesh::members::{self, CertificateService, Members};
+use crate::mesh::secrets;
+use crate::mesh::secrets::MeshSecrets;
+use crate::trace_export::{Collector, export_request_spans};
+use crate::uplink::{self, RunningUplink};
+use anyhow::{Context, Result, bail};
+use spalla_broker::rpc::Tls;
+use spalla_broker::server::{Addresses, Broker};
+use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink, span};
+use spalla_history::{BACKFILL_PREFIX, BackfillService, History};
+use spalla_service::process::{prepare_process, stop_signal};
+use spalla_service::single_sign_on::SingleSignOn;
+use spalla_service::{open_file_limit, private_files, systemd};
+use spalla_shared::id::GroupId;
+use spalla_shared::time::Timestamp;
+use spalla_systems::http::{HttpClient, LocalCalls};
+use spalla_systems::notification_webhook::Webhook;
+use spalla_systems::secrets::SecretFolder;
+use spalla_systems::workbook::Workbooks;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::task::{JoinHandle, JoinSet};
+
+/// Ingress evaluates the event filters of flows on these threads, and a malicious expression may recurse to the depth limit.
+const STACK_SIZE: usize = 16 * 1024 * 1024;
+
+/// Time to record at shutdown that the devices are disconnected from this gateway.
+const DISCONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Requests of the control plane that wait for an answer.
+const CLOUD_REQUESTS_MAX: usize = 16;
+
+/// What only an operator can know.
+#[derive(Clone, Copy, clap::Args)]
+pub struct Confirmations {
+    /// Start a new mesh although some of its gateways do not respond yet. Only for a mesh that has never run: if gateways have lost their
+    /// disks, the unreachable ones may have the only copy of the data.
+    #[arg(long)]
+    new_mesh: bool,
+    /// Use the clock of this machine although it is far ahead of the mesh, for example after a year of storage. Check it first: the time of
+    /// a mesh never goes back.
+    #[arg(long)]
+    trust_clock: bool,
+}
+
+/// The web interface is a crate of its own, which knows only the API.
+#[derive(Clone, Copy)]
+pub struct WebInterface {
+    pub pages: api::Pages,
+    pub letters: spalla_api::letters::Letters,
+}
+
+/// Runs until SIGTERM, Ctrl-C, or a fatal error.
+pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
+    prepare_process()?;
+    let config = Config::load(path)?;
+    let open_files = open_file_limit::raise_limit();
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_stack_size(STACK_SIZE).enable_all().build()?;
+    let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface));
+    runtime.shutdown_timeout(Duration::from_secs(2));
+    outcome
+}
+
+async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
+    std::fs::create_dir_all(&config.data).with_context(|| format!("cannot create the data folder {}", config.data.display()))?;
+    if let Some(secrets) = &config.secrets.folder {
+        std::fs::create_dir_all(secrets).with_context(|| format!("cannot create secrets.folder {}", secrets.display()))?;
+    }
+    crate::backup::remove_leftovers(&config.data);
+    private_files::warn_if_accessible([Some(&*config.data), config.secrets.folder.as_deref()].into_iter().flatten());
+    members::finish_interrupted_changes(&config).map_err(anyhow::Error::msg)?;
+    let token = std::fs::read_to_string(&config.api.token_file).context("api.token_file")?;
+    let seed = std::fs::read_to_string(&config.credentials.key_file).context("credentials.key_file")?;
+    let signing_key: GatewayKey = signed_claims::signing_key(seed.trim()).context("credentials.key_file: not 64 hex digits")?.into();
+    let collector =
+        config.traces.as_ref().map(|traces| Collector::new(&config, traces)).transpose().context("traces: cannot set up TLS")?;
+
+    // Storage and consensus.
+    let (history_failure_tx, mut history_failure) = watch::channel(None);
+    let on_failure = Box::new(move |reason| drop(history_failure_tx.send(Some(reason))));
+    let history = History::open_with_retention(&config.data, config.history.clone(), checkpoint_signer(signing_key.clone()), on_failure)?;
+    let gateways: Vec<Gateway> = config.peers.gateways.iter().map(Gateway::from).collect();
+    let tls = Tls { ca: read(&config.peers.ca)?, certificate: read(&config.peers.certificate)?, key: read(&config.peers.key)? };
+    // A gateway that joined later starts with the mesh group and its site group; other leaders ask it to host more.
+    let own_groups = [GroupId::mesh(), GroupId::of_site(&config.site)];
+    let mut placements = GroupPlacement::all(&gateways);
+    placements.retain(|placement| !config.peers.joined || own_groups.contains(&placement.id));
+    let tuning = config.peers.tuning();
+    let isolation_timeout = tuning.isolation_timeout();
+    let mesh_config = MeshConfig {
+        node: config.node,
+        data: config.data.clone(),
+        groups: placements,
+        gateways,
+        is_founding_member: !config.peers.joined,
+        is_confirmed_new: confirmed.new_mesh,
+        is_clock_confirmed: confirmed.trust_clock,
+        listen: config.peers.listen,
+        tls,
+        tuning,
+        engine: Engine::new(crate::declare::supported_semantics::supported()),
+    };
+    let sink: Arc<dyn RecordSink> = Arc::new(history.clone());
+    let mesh = Arc::new(Mesh::start(mesh_config, sink).await?);
+    let group = mesh.group(&GroupId::mesh()).context("this gateway is missing from `peers.gateways` of the configuration file")?;
+    let site_group =
+        mesh.group(&GroupId::of_site(&config.site)).context("`site` does not match the entry of this gateway in `peers.gateways`")?;
+    let mut mesh_failure = mesh.failure();
+    let mesh_secrets = MeshSecrets::start(&config).with_context(|| {
+        let path = config.data.join(secrets::KEY_FILE);
+        format!("cannot use {}; if it is damaged, remove it: the other gateways encrypt the secrets for a new one", path.display())
+    })?;
+    let mail = MailSettings { file: config.notify.mail.clone(), mesh: group.clone(), secrets: mesh_secrets.clone() };
+
+    // Device connections.
+    let telemetry = Arc::new(Telemetry::default());
+    let acks = Arc::new(AckRouter::default());
+    let events_per_day = config.devices.events_per_day.unwrap_or(EVENTS_PER_DAY_DEFAULT);
+    let ingress_options = IngressOptions {
+        node: config.node,
+        boot: mesh.boot(),
+        joined: config.peers.joined,
+        allow_anonymous: config.devices.allow_anonymous,
+        events_per_day,
+        isolation_timeout,
+    };
+    let ingress = Ingress::new(ingress_options, group.clone(), Some(site_group.clone()), telemetry.clone(), acks.clone());
+    // Sessions with their queued messages and retained messages survive a restart; device commands never do.
+    let store = config.data.join("broker.db");
+    let mut broker_config = config.devices.broker_config(store).map_err(|what| anyhow::anyhow!("devices.tls: {what}"))?;
+    open_file_limit::fit_connections(&mut broker_config.limits, open_files);
+    let broker = Arc::new(
+        Broker::start(broker_config, ingress.clone())
+            .await
+            .context("cannot start the MQTT broker (section [devices] of the configuration file)")?,
+    );
+    let tls_reloader = Arc::new(TlsReloader::new(config.devices.tls.clone(), broker.clone()));
+    let single_sign_on = config.single_sign_on.clone().map(|provider| SingleSignOn::new(provider, &config.public_url()));
+    let single_sign_on = single_sign_on.transpose().map_err(|what| anyhow::anyhow!("single_sign_on: {what}"))?;
+    let authenticator = Authenticator::new(config.node, group.clone(), token.trim(), config.api.setup_code.clone(), signing_key.clone());
+    let authenticator = Arc::new(authenticator.with_single_sign_on(single_sign_on).with_passkeys(Passkeys::new(&config.passkey_domain())));
+    let executor_options = ExecutorOptions {
+        node: config.node,
+        boot: mesh.boot(),
+        signing_key: signing_key.clone(),
+        issuer: config.mesh.clone(),
+        organisation: config.organisation.clone(),
+        public_url: config.public_url(),
+        webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
+        mail: Some(mail.clone()),
+        write_visit_mail: interface.letters.visit,
+        takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
+    };
+    let mut tasks = JoinSet::new();
+    let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);
+    members.start(&mesh, isolation_timeout, &mut tasks);
+    let (certificate_expiry, certificate_expires_at) = watch::channel(None);
+    tasks.spawn(members::watch_expiry(config.clone(), certificate_expiry));
+    tasks.spawn(watch_disk(group.clone(), config.node, config.site.clone(), config.data.clone()));
+    CertificateService::new(config.clone(), &mesh, tls_reloader.clone(), mesh_secrets.clone()).register(&mesh);
+    tasks.spawn(mesh_secrets.share(group.clone()));
+    tasks.spawn(register_signing_key(group.clone(), config.node, signing_key.public()));
+    tasks.spawn(time_zones::declare_own_site(group.clone(), config.site.clone()));
+    tasks.spawn(default_flows::deploy_default_flows(group.clone()));
+    tasks.spawn(time_zones::renew_time_zones(group.clone()));
+    tasks.spawn(ingress.clone().report_connections());
+    tasks.spawn(ingress.clone().end_outdated_sessions(broker.clone()));
+    tasks.spawn(ingress.clone().commit_client_audit());
+    tasks.spawn(tls_reloader.clone().reload_on_sighup());
+    tasks.spawn(ingress.clone().publish_birth_messages(broker.clone()));
+    tasks.spawn(ingress.clone().admit_by_policy());
+    mesh.register(BACKFILL_PREFIX, Arc::new(BackfillService(history.reader())));
+    let http = HttpClient::new(local_calls(&config));
+    if let Some(collector) = &collector
+        && let Some(ended) = span::start_recording(collector.sample_percent)
+    {
+        tasks.spawn(export_request_spans(ended, collector.clone()));
+    }
+    let secrets = SecretFolder::new(config.secrets.folder.clone());
+    let other_gateways = Arc::new(MeshGateways(Arc::downgrade(&mesh)));
+    let connections = Connections::new(http.clone(), secrets.clone(), config.site.clone(), other_gateways);
+    mesh.register(CONNECTIONS_PREFIX, Arc::new(ConnectionService { connections: connections.clone(), group: group.clone() }));
+    tasks.spawn(read_feeds(group.clone(), connections.clone()));
+    let workbooks = config.workbooks.clone().map(Workbooks::new);
+    tasks.spawn(Eraser { group: group.clone(), history: history.clone(), workbooks: workbooks.clone() }.run());
+    let executor_deps = ExecutorDeps {
+        link: broker.clone(),
+        telemetry: telemetry.clone(),
+        acks,
+        http: http.clone(),
+        connections: connections.clone(),
+        secrets,
+        workbooks,
+    };
+    let group_tasks = groups::GroupTasks {
+        config: config.clone(),
+        executor_deps,
+        options: executor_options,
+        collector,
+        history: history.clone(),
+        members: members.clone(),
+        site_group: site_group.clone(),
+        mesh: Arc::downgrade(&mesh),
+    };
+    let (group_shutdown_tx, group_shutdown_rx) = oneshot::channel();
+    let group_tasks = tokio::spawn(group_tasks.run(mesh.groups_started(), group_shutdown_rx));
+
+    let (cloud_requests_tx, cloud_requests) = mpsc::channel(CLOUD_REQUESTS_MAX);
+    let uplinks = start_uplinks(&config, &mesh, [&group, &site_group], &telemetry, &cloud_requests_tx, &certificate_expires_at)?;
+
+    // HTTP API.
+    let cameras = api::Cameras::new(http, SecretFolder::new(config.secrets.folder.clone()));
+    let devices = api::LocalDevices { telemetry: telemetry.clone(), watch: ingress.watch(), proposals: ingress.proposals(), cameras };
+    mesh.register(
+        crate::api::devices::remote::PREFIX,
+        Arc::new(crate::api::devices::remote::RemoteDevicesService { devices: devices.clone(), group: group.clone() }),
+    );
+    let app = api::App {
+        config: config.clone(),
+        group: group.clone(),
+        history: history.reader(),
+        history_file: history.clone(),
+        backups: Arc::new(tokio::sync::Semaphore::new(1)),
+        devices,
+        webhooks: Arc::new(Webhooks::new(ingress.clone(), SecretFolder::new(config.secrets.folder.clone()), events_per_day)),
+        connections,
+        remote_devices: Arc::new(crate::api::devices::remote::RemoteDevices::new(Arc::downgrade(&mesh))),
+        live_feed: Arc::default(),
+        gauges: Arc::new(gauges::GatewayGauges {
+            broker: broker.clone(),
+            ingress: ingress.clone(),
+            data: config.data.clone(),
+            uplink: uplinks.first().map(|uplink| uplink.status.clone()),
+        }),
+        tls_reloader,
+        members: members.clone(),
+        authenticator,
+        denials: ingress.client_audit(),
+        write_login_mail: interface.letters.login,
+        started: Instant::now(),
+    };
+    let routes = api::router(app.clone(), interface.pages);
+    tasks.spawn(api::answer_cloud(app, routes.clone(), cloud_requests));
+    let server = spalla_service::server::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
+    tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");
+    let watched = group.clone();
+    tasks.spawn(systemd::report(move || drop(watched.state().read())));
+
+    let reason = tokio::select! {
+        reason = stop_signal() => { reason?; None }
+        reason = wait_for_failure(&mut mesh_failure) => Some(reason),
+        reason = wait_for_failure(&mut history_failure) => Some(reason),
+    };
+    if let Some(reason) = &reason {
+        tracing::error!(%reason, "this gateway stops because of a fatal error; the other gateways continue");
+    }
+    drop((group, site_group));
+    Running { members, server, uplinks, broker, ingress, group_shutdown_tx, tasks, group_tasks, mesh }.stop().await;
+    drop(history);
+    match reason {
+        Some(reason) => bail!("stopped: {reason}"),
+        None => Ok(ExitCode::SUCCESS),
+    }
+}
+
+/// The running parts of this gateway, in the order in which they stop.
+struct Running {
+    members: Members,
+    server: spalla_service::server::Server,
+    uplinks: Vec<RunningUplink>,
+    broker: Arc<Broker>,
+    ingress: Arc<Ingress>,
+    group_shutdown_tx: oneshot::Sender<()>,
+    tasks: JoinSet<()>,
+    group_tasks: JoinHandle<()>,
+    mesh: Arc<Mesh>,
+}
+
+impl Running {
+    async fn stop(mut self) {
+        // Spares the other gateways the wait for an election timeout.
+        self.members.yield_leadership().await;
+        // All listeners at once, so that a slow client of one does not delay the others.
+        let uplinks = self.uplinks.into_iter().map(|uplink| tokio::time::timeout(Duration::from_secs(1), uplink.stop()));
+        tokio::join!(self.server.stop(), futures::future::join_all(uplinks), self.broker.shutdown());
+        // Records that the devices are disconnected; if that fails now, the next start does it.
+        let _ = tokio::time::timeout(DISCONNECT_TIMEOUT, self.ingress.connections_synced()).await;
+        drop(self.group_shutdown_tx);
+        self.tasks.shutdown().await;
+        let _ = self.group_tasks.await;
+        if let Some(mesh) = Arc::into_inner(self.mesh) {
+            mesh.stop().await;
+        }
+    }
+}
+
+/// Starts the uplinks of the mesh group and of the site group, in this order; none without a cloud. `groups`: these two groups.
+fn start_uplinks(
+    config: &Arc<Config>,
+    mesh: &Arc<Mesh>,
+    groups: [&GroupRef; 2],
+    telemetry: &Arc<Telemetry>,
+    requests: &mpsc::Sender<uplink::IncomingRequest>,
+    certificate_expires_at: &watch::Receiver<Option<Timestamp>>,
+) -> Result<Vec<RunningUplink>> {
+    let [group, site_group] = groups;
+    let maker = summaries::summary_maker(config, group, groups, telemetry);
+    mesh.register(summaries::PREFIX, Arc::new(summaries::SummaryService(maker.clone())));
+    let Some(cloud) = &config.cloud else { return Ok(Vec::new()) };
+    let options = |mesh: String| uplink::UplinkOptions {
+        namespace: spalla_service::uplink::wire::TopicNamespace { organisation: config.organisation.clone(), mesh },
+        encoding: cloud.encoding,
+        timings: uplink::Timings::default(),
+        now: Arc::new(spalla_broker::clock::wall_now),
+        certificate_expires_at: certificate_expires_at.clone(),
+        requests: cloud.requests.then(|| requests.clone()),
+    };
+    let peers = Arc::new(summaries::PeerSummaryCollector { mesh: Arc::downgrade(mesh), config: config.clone() });
+    let site_maker = summaries::summary_maker(config, site_group, groups, telemetry);
+    // The cloud treats the site group as a separate mesh.
+    let site_mesh = format!("{}~{}", config.mesh, config.site);
+    Ok(vec![
+        uplink::start(cloud, group.clone(), maker, peers, options(config.mesh.clone()))?,
+        uplink::start(cloud, site_group.clone(), site_maker, Arc::new(summaries::NoPeerSummaries), options(site_mesh))?,
+    ])
+}
+
+/// All addresses that devices can connect to.
+fn format_addresses(addresses: Addresses) -> String {
+    let Addresses { tcp, tls, ws, wss } = addresses;
+    let all = [("tcp", tcp), ("tls", tls), ("ws", ws), ("wss", wss)];
+    let parts = all.into_iter().filter_map(|(kind, address)| Some(format!("{kind} {}", address?)));
+    parts.collect::<Vec<_>>().join(", ")
+}
+
+/// Flows must never reach the gateway's own listeners: the API is protected from other machines, not from this one.
+fn local_calls(config: &Config) -> LocalCalls {
+    if !config.http_calls.allow_local {
+        return LocalCalls::Refused;
+    }
+    let devices = config.devices.addresses().into_iter().map(|(_, address)| address);
+    LocalCalls::ExceptPorts(devices.chain([config.api.listen, config.peers.listen]).map(|address| address.port()).collect())
+}
+
+/// Waits for the reason why this gateway must stop.
+async fn wait_for_failure(failure: &mut watch::Receiver<Option<String>>) -> String {
+    match failure.wait_for(Option::is_some).await {
+        Ok(reason) => reason.clone().unwrap_or_default(),
+        // The sender was dropped without a reason: that is a regular shutdown in `serve`, not a failure.
+        Err(_) => std::future::pending().await,
+    }
+}
+
+fn read(path: &Path) -> Result<Vec<u8>> {
+    std::fs::read(path).with_context(|| path.display().to_string())
+}

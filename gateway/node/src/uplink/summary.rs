@@ -1,0 +1,207 @@
+//! Builds the summary of this gateway's site from the applied state and telemetry. A summary gets a new number only when its
+//! content has changed.
+
+use super::{Now, Timings};
+use crate::devices::telemetry::{Quality, Telemetry};
+use crate::visits::people_inside::Known;
+use async_trait::async_trait;
+use parking_lot::Mutex;
+use spalla_consensus::GroupRef;
+use spalla_engine::State;
+use spalla_engine::record::InstanceStatus;
+use spalla_shared::cloud_messages::{Aggregate, Doors, SiteSummary};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Length of the aggregation windows of sensors. Windows are aligned to it, so that they change once per window and not with every reading.
+const WINDOW_MS: i64 = 60_000;
+/// Most sensors per site, whose message then stays below 128 KiB at about 120 bytes each. Further ones, in order of their names, are
+/// omitted.
+const SENSORS_MAX: usize = 1000;
+
+/// The local data of a site that is not part of the replicated state.
+pub trait SummarySource: Send + Sync + 'static {
+    /// Aggregates by `device/property` of the readings in `from..to`.
+    fn sensors(&self, from: Timestamp, to: Timestamp) -> BTreeMap<String, Aggregate>;
+    fn counts(&self, now: Timestamp) -> LocalCounts;
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LocalCounts {
+    /// People inside: as many as the site's counters report, or as many as doors and reception know, if these are more.
+    pub occupancy: i64,
+    /// Start of the lockdown, if there is one.
+    pub locked_since: Option<Timestamp>,
+    pub doors: Doors,
+    pub devices_live: u32,
+    pub devices_stale: u32,
+}
+
+/// Fetches the summaries of the other sites from their gateways. Sites that do not answer are omitted.
+#[async_trait]
+pub trait PeerSummaries: Send + Sync + 'static {
+    async fn collect(&self) -> Vec<SiteSummary>;
+}
+
+/// The summaries of all sites. If two gateways of a site send one, that of the lower node id counts.
+pub async fn collect_summaries(own: Arc<SummaryBuilder>, peers: Arc<dyn PeerSummaries>, timeout: Duration) -> Vec<SiteSummary> {
+    let mut summaries = tokio::time::timeout(timeout, peers.collect()).await.unwrap_or_default();
+    summaries.push(own.current());
+    summaries.sort_by(|one, other| (&one.site, one.node).cmp(&(&other.site, other.node)));
+    summaries.dedup_by(|next, first| next.site == first.site);
+    summaries
+}
+
+/// Builds the summary of this gateway's site. Also answers the requests of other gateways.
+pub struct SummaryBuilder {
+    group: GroupRef,
+    site: SiteId,
+    source: Arc<dyn SummarySource>,
+    now: Now,
+    timings: Timings,
+    last_summary: Mutex<LastSummary>,
+}
+
+#[derive(Default)]
+struct LastSummary {
+    summary: Option<SiteSummary>,
+    built_at: Option<Instant>,
+    /// Our clock minus the timestamp of the newest entry, measured when the entry was applied.
+    skew_ms: i64,
+}
+
+impl SummaryBuilder {
+    pub fn new(group: GroupRef, site: SiteId, source: Arc<dyn SummarySource>, now: Now, timings: Timings) -> Self {
+        Self { group, site, source, now, timings, last_summary: Mutex::new(LastSummary::default()) }
+    }
+
+    /// The current summary. Returns the previous one, with current sensors, unless its other content has changed and it is old enough, or it
+    /// is too old.
+    pub fn current(&self) -> SiteSummary {
+        let node = self.group.node();
+        let now = (self.now)();
+        let to = now.millis().div_euclid(WINDOW_MS).saturating_mul(WINDOW_MS);
+        let sensors = self.source.sensors(Timestamp(to.saturating_sub(WINDOW_MS)), Timestamp(to));
+        let counts = self.source.counts(now);
+
+        let mut last_summary = self.last_summary.lock();
+        let skew_ms = last_summary.skew_ms;
+        let mut summary = {
+            let state = self.group.state().read();
+            summary_from_state(&state, node, &self.site, counts)
+        };
+        let sensors = sensors.into_iter().take(SENSORS_MAX).collect();
+        summary.at = now;
+        summary.clock_skew_ms = skew_ms;
+
+        let age = last_summary.built_at.map(|built_at| built_at.elapsed());
+        if let (Some(last), Some(age)) = (&last_summary.summary, age)
+            && last.boot == summary.boot
+            && (age < self.timings.summary_interval_min || (is_unchanged(last, &summary) && age < self.timings.summary_interval_max))
+        {
+            return SiteSummary { sensors, ..last.clone() };
+        }
+        summary.seq = last_summary.summary.as_ref().filter(|last| last.boot == summary.boot).map_or(1, |last| last.seq + 1);
+        last_summary.summary = Some(summary.clone());
+        last_summary.built_at = Some(Instant::now());
+        SiteSummary { sensors, ..summary }
+    }
+
+    /// Measures the clock skew. Call it immediately after an entry was applied, because only then the entry's timestamp is current.
+    pub fn measure_skew(&self) {
+        let clock = self.group.state().read().clock;
+        self.last_summary.lock().skew_ms = (self.now)().millis().saturating_sub(clock.millis());
+    }
+}
+
+/// The part of the summary that comes from the state. Flows and work items belong to the group and are the same in the summary of
+/// every site.
+fn summary_from_state(state: &State, node: NodeId, site: &SiteId, counts: LocalCounts) -> SiteSummary {
+    let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+    let with_incident = to_u32(state.instances.values().filter(|instance| instance.incident.is_some()).count());
+    let is_open = |status: InstanceStatus| matches!(status, InstanceStatus::Running | InstanceStatus::Suspended);
+    SiteSummary {
+        site: site.as_str().into(),
+        node,
+        boot: state.nodes.get(&node).map_or(0, |node| node.boot),
+        occupancy: counts.occupancy,
+        locked_since: counts.locked_since,
+        devices_live: counts.devices_live,
+        devices_stale: counts.devices_stale,
+        instances_running: to_u32(state.instances.values().filter(|instance| is_open(instance.status)).count()),
+        instances_with_incident: with_incident,
+        work_items_open: to_u32(state.work_items.len()),
+        oldest_work_item_at: state.work_items.values().map(|item| item.created_at).min(),
+        // Everything that needs attention: instances with an incident, and doors that are forced or held open.
+        alarms_open: with_incident.saturating_add(counts.doors.forced).saturating_add(counts.doors.held),
+        doors: counts.doors,
+        outbox_depth: state.outbox.items.len() as u64,
+        ..SiteSummary::default()
+    }
+}
+
+/// Compares two summaries without the values that change by themselves. The outbox depth is compared in thousands, because it
+/// changes with every batch.
+fn is_unchanged(one: &SiteSummary, other: &SiteSummary) -> bool {
+    let stable_part = |summary: &SiteSummary| SiteSummary {
+        at: Timestamp::default(),
+        seq: 0,
+        clock_skew_ms: summary.clock_skew_ms / 1000,
+        outbox_depth: summary.outbox_depth / 1000,
+        ..summary.clone()
+    };
+    stable_part(one) == stable_part(other)
+}
+
+/// The device counts of a site from its current readings.
+///
+/// The following properties are counted for every profile: `open` (true) or `contact` (`"open"`), `forced` and `held` (true) of
+/// doors, and `occupancy` (people) of counters. Only live readings count: a contact that stopped reporting is not an open door.
+pub struct TelemetrySource {
+    /// The mesh group and the group of the site.
+    pub groups: [GroupRef; 2],
+    pub site: SiteId,
+    pub telemetry: Arc<Telemetry>,
+}
+
+impl SummarySource for TelemetrySource {
+    fn sensors(&self, from: Timestamp, to: Timestamp) -> BTreeMap<String, Aggregate> {
+        self.telemetry.summary_window(from, to)
+    }
+
+    fn counts(&self, now: Timestamp) -> LocalCounts {
+        let mut counts = LocalCounts::default();
+        let lockdowns: Vec<FlowKey>;
+        {
+            let state = self.groups[0].state().read();
+            lockdowns = state.flows.iter().filter(|(_, flow)| flow.form() == Some("lockdown")).map(|(key, _)| key.clone()).collect();
+            for (_, device) in state.devices.iter().filter(|(id, _)| id.site() == self.site) {
+                let counter = if device.attached.is_some() { &mut counts.devices_live } else { &mut counts.devices_stale };
+                *counter = counter.saturating_add(1);
+            }
+        }
+        if !lockdowns.is_empty() {
+            let state = self.groups[1].state().read();
+            let running = state.instances.values().filter(|instance| lockdowns.contains(&instance.flow));
+            counts.locked_since = running.map(|instance| instance.started_at).min();
+        }
+        for view in self.telemetry.snapshot(now).into_values() {
+            let live =
+                |name: &str| view.properties.get(name).filter(|reading| reading.quality == Quality::Live).map(|reading| &reading.value);
+            let is_set = |name: &str| live(name).is_some_and(|value| value.as_bool() == Some(true) || value.as_str() == Some("open"));
+            counts.doors.open += u32::from(is_set("open") || is_set("contact"));
+            counts.doors.forced += u32::from(is_set("forced"));
+            counts.doors.held += u32::from(is_set("held"));
+            counts.occupancy = counts.occupancy.saturating_add(live("occupancy").and_then(Value::as_i64).unwrap_or(0));
+        }
+        let [mesh, local] = self.groups.each_ref().map(|group| Known::of(&group.state().read(), &self.site));
+        let known = i64::try_from(mesh.merge(local).people_at(&self.site).count()).unwrap_or(i64::MAX);
+        counts.occupancy = counts.occupancy.max(known);
+        counts
+    }
+}

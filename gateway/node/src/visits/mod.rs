@@ -1,0 +1,14 @@
+//! Visits as a gateway reads them, for the API and for messages. The register itself is in `spalla_engine::access::visit`.
+
+mod calendar;
+mod guest_view;
+pub mod people_inside;
+mod reception;
+mod register;
+mod watch_list;
+
+pub use calendar::{Method, calendar_file};
+pub use guest_view::{BuildingView, GuestView, PassView, format_code, parse_code, person_name};
+pub use reception::{Reception, Room, place_title};
+pub use register::Register;
+pub use watch_list::matching_entries;
