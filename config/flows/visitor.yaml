@@ -134,6 +134,7 @@ use:
   functions:
     checkWatchList:
       do:
+        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision }' } }
         - compare:
             try:
               - screen: { call: visit.screen }
@@ -264,7 +265,7 @@ do:
                     export: { as: '$context + { sent: [ .space ] }' }
                 - awaitArrival:
                     call: visit.wait
-                    with: { for: [ arrival, change ], revision: '${ .revision }' }
+                    with: { for: [ arrival, change ], revision: '${ $context.compared }' }
                     then: watchList
 
                 - announceArrival:
@@ -316,7 +317,7 @@ do:
                     call: visit.record
                     with: { step: admitted }
                     export: { as: '$context + { unasked: true }' }
-                    then: pass
+                    then: changedMeanwhile
                 - approval:
                     call: askHost
                     with: { question: '${ "Admit " + $context.name + "?" }', choices: [ approve, reject ] }
@@ -326,8 +327,9 @@ do:
                 - isAdmitted:
                     switch:
                       - over: { when: .ended, then: exit }
-                      - admitted: { then: pass }
+                      - admitted: { then: changedMeanwhile }
 
+                - changedMeanwhile: { if: .revision != $context.compared, call: checkWatchList }
                 - pass: { call: givePass }
                 - stay:
                     fork:
@@ -348,11 +350,12 @@ do:
                             catch: { do: [ notSent: { set: { delivered: false } } ] }
                         - followChanges:
                             do:
-                              - awaitChange: { call: visit.wait, with: { for: [ change ], revision: '${ .revision }' } }
+                              - awaitChange: { call: visit.wait, with: { for: [ change ], revision: '${ $context.compared }' } }
                               - isOver:
                                   switch:
                                     - over: { when: .ended, then: exit }
-                                    - changed: { then: changePass }
+                                    - changed: { then: compareAgain }
+                              - compareAgain: { call: checkWatchList }
                               - changePass: { call: givePass, then: awaitChange }
 
   - close: { call: visit.wait, with: { for: [ end ] }, export: { as: '$context + { outcome: .state }' } }

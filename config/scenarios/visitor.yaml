@@ -434,3 +434,50 @@ when:
   - person: { who: gus@example.com, choose: approve }
 expect:
   visit: { opens: [ hq/parking-barrier ] }
+---
+scenario: A visitor who is inside gets onto the watch list, and the pass waits for security
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: never } }
+  responses: [ { function: visit.screen, response: { entries: [] }, times: 1 }, { function: visit.screen, response: { entries: [ entry-1 ] } } ]
+when:
+  - visit: { action: walk-in, name: Vera, host: anna@example.com }
+  - visit: { action: change, car: plain }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [] }
+  - person: { who: gus@example.com, choose: approve }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: [ hq/turnstile-1 open ]
+---
+scenario: A visitor who came a day early checks out, keeps the booking, and loses the added time
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: never } }
+when:
+  - visit: { action: invite, name: Vera, host: anna@example.com, from: '2026-11-24T09:00:00Z', until: '2026-11-24T11:00:00Z' }
+  - visit: { action: check-in, who: rita@example.com }
+  - visit: { action: open-early }
+  - visit: { action: check-out }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [], visit: { state: away } }
+  - wait: PT24H30M
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: [ hq/turnstile-1 open ]
+---
+scenario: The time that reception has added ends when the visit is moved
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: never } }
+when:
+  - visit: { action: invite, name: Vera, host: anna@example.com, from: '2026-11-23T13:00:00Z', until: '2026-11-23T14:00:00Z' }
+  - visit: { action: check-in, who: rita@example.com }
+  - visit: { action: open-early }
+  - visit: { action: change, from: '2026-11-24T13:00:00Z', until: '2026-11-24T14:00:00Z' }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: []

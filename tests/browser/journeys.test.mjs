@@ -77,7 +77,8 @@ test("a receptionist registers a visit, also while the leader is killed", async 
 test("reception imports visits, and corrects only the refused rows", async () => {
   const page = await as("rita");
   await page.open("/visits/import");
-  const row = (name, host) => `${name}\t+49 170 1234567\t${host}\torion\t2099-12-24 09:00\t11:00`;
+  const day = `${new Date().getFullYear() + 1}-06-15`;
+  const row = (name, host) => `${name}\t+49 170 1234567\t${host}\torion\t${day} 09:00\t11:00`;
   const header = "Name\tPhone\tHost\tRoom\tFrom\tUntil";
   await page.fill("#cells", [header, row("Paula Berg", "anna@example.com"), row("Ben Adler", "Somebody")].join("\n"));
   await page.click("form.card button.primary");
@@ -416,8 +417,8 @@ test("nothing moves under a finger", async () => {
   const page = await as("rita");
   await page.open("/visits");
   await page.locator("html:not(.is-stale)").waitFor();
-  await page.mouse.move(700, 200);
-  const moving = setInterval(() => page.mouse.move(700, 200 + Math.random() * 20).catch(() => {}), 500);
+  const list = await page.locator("#visits").boundingBox();
+  const moving = setInterval(() => page.mouse.move(700, list.y + 5 + Math.random() * 20).catch(() => {}), 500);
   try {
     await demo.addVisitor();
     await page.locator(".waiting-changes").waitFor({ timeout: 60_000 });

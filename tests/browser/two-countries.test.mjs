@@ -172,6 +172,24 @@ test("a guest on the watch list gets no pass before security has decided, and th
   assert.deepEqual(company.mailbox.all(addressOf("Victor"), /pass/), []);
 });
 
+test("a new entry of the watch list suspends the pass of a guest who is inside, until security has decided", async () => {
+  await invite("Lena Roth", { by_car: true, plate: "MH12 AB 1" });
+  await openVisit(priya, "Lena Roth");
+  await priya.press("check in");
+  await approve(HELEN, "Lena Roth");
+  const pass = (await company.mailbox.read(addressOf("Lena"), /^Your pass/)).qrCode;
+  await company.opens("pune/lobby", pass);
+  await sana.open("/watch-list");
+  await fill(sana, { names: "Lena Roth", reason: "Reported today" });
+  await sana.press("Add to the list");
+  const question = await company.mailbox.read(SANA, /Lena Roth/);
+  await company.staysClosed("pune/lobby", pass, priya);
+  await sana.goto(question.link);
+  await sana.press("Approve");
+  await priya.reload();
+  await priya.press("Check out");
+});
+
 test("Pune receives visitors while its link is down, and afterwards both buildings show the same visits and one trail", async () => {
   await invite("Ian Cole", { room: "pune/banyan" });
   await openVisit(priya, "Ian Cole");
@@ -211,5 +229,5 @@ test("Pune receives visitors while its link is down, and afterwards both buildin
   await records.shows(/checked in/i);
   await records.save("records");
   await records.getByText("Verify", { exact: true }).click();
-  await records.getByText("complete and unchanged").waitFor();
+  await records.getByText(/^Pune: All \d+ records are complete and unchanged/).waitFor();
 });

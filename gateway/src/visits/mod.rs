@@ -10,4 +10,4 @@ pub use calendar::{Method, calendar_file};
 pub use guest_view::{BuildingView, GuestView, PassView, format_code, parse_code, person_name};
 pub use reception::{Reception, Room, place_title};
 pub use register::Register;
-pub use watch_list::matching_entries;
+pub use watch_list::{is_match, matching_entries};

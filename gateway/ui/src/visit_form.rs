@@ -39,6 +39,8 @@ pub(super) struct VisitForm {
     /// The end of a long visit, after the question whether it is right.
     pub confirmed_until: String,
     pub by_car: String,
+    /// Set if the form was shown with a car.
+    pub had_car: String,
     pub plate: String,
     pub ev: String,
     pub note: String,
@@ -103,7 +105,8 @@ impl VisitForm {
 
     fn car(&self) -> Option<Value> {
         let comes_by_car = [&self.by_car, &self.plate, &self.ev].iter().any(|text| !text.trim().is_empty());
-        comes_by_car.then(|| json!({ "plate": self.plate, "charging": !self.ev.is_empty() }))
+        let is_unticked = !self.had_car.is_empty() && self.by_car.is_empty();
+        (comes_by_car && !is_unticked).then(|| json!({ "plate": self.plate, "charging": !self.ev.is_empty() }))
     }
 
     fn unconfirmed_length(&self) -> Option<VisitRefusal> {
@@ -201,6 +204,7 @@ async fn change_page(client: &Client, id: &str, form: Option<VisitForm>, refused
             around_the_clock: checked(journey["around_the_clock"] == true),
             room: text(&visit["room"]),
             by_car: checked(journey["by_car"] == true),
+            had_car: checked(journey["by_car"] == true),
             plate: text(&visit["visitor"]["plate"]),
             ev: checked(journey["charging"] == true),
             ..VisitForm::default()

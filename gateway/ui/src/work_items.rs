@@ -60,12 +60,17 @@ async fn item_page(client: &Client, id: &str, typed: &Typed, problem: Option<Val
 }
 
 async fn complete(client: Client, Path(id): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
-    let item = client.get(&format!("/work-items/{}", segment(&id))).await?["data"].take();
+    let too_late = || Ok(Redirect::to("/my-work?done=work-too-late").into_response());
+    let item = match client.get(&format!("/work-items/{}", segment(&id))).await {
+        Err(refusal) if refusal.status == 404 => return too_late(),
+        found => found?["data"].take(),
+    };
     let body = completion(&item, &typed);
     match client.post(&format!("/work-items/{}/complete", segment(&id)), &body).await {
         Ok(_) => Ok(Redirect::to("/my-work?done=work-completed").into_response()),
+        Err(refusal) if refusal.status == 404 => too_late(),
         // Also while a leader is elected: nothing that was typed is lost.
-        Err(refusal) if !matches!(refusal.status, 401 | 404) => item_page(&client, &id, &typed, Some(refusal.problem())).await,
+        Err(refusal) if refusal.status != 401 => item_page(&client, &id, &typed, Some(refusal.problem())).await,
         Err(refusal) => Err(refusal.into()),
     }
 }

@@ -110,6 +110,7 @@ impl Texts for VisitCommand {
                 VisitAction::Cancel { reason } => reason.edit_texts(edit),
                 // No text, or none that reaches a flow.
                 VisitAction::Remind
+                | VisitAction::ScreenAgain
                 | VisitAction::CheckIn { .. }
                 | VisitAction::CheckId { .. }
                 | VisitAction::OpenEarly

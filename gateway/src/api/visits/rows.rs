@@ -191,7 +191,7 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         daily: journey.is_daily,
         around_the_clock: !journey.is_daily && visit.from.zip(visit.until).is_some_and(|(from, until)| until.since(from) >= DAY_MS),
         is_today: hours.is_on_day_of(now),
-        has_later_day: hours.has_later_day(now),
+        has_later_day: hours.has_later_day(now) || hours.is_ahead(now),
         by_car: journey.car.is_some(),
         charging: journey.car.is_some_and(|car| car.needs_charging),
         space: text(&journey.space),
@@ -231,7 +231,7 @@ pub(super) fn steps(mesh: &State, rights: &Rights, visit: &Visit) -> Vec<StepRow
         };
         let at = step.at.to_rfc3339();
         match step.kind {
-            StepKind::Cleared if !rights.sees_screening(visit) => None,
+            StepKind::Listed | StepKind::Cleared if !rights.sees_screening(visit) => None,
             StepKind::Stopped if !rights.sees_screening(visit) => {
                 Some(StepRow { kind: StepKind::Refused.as_str(), at, by: None, about: None, to: None, text: None })
             }
