@@ -8,11 +8,11 @@ use crate::rollout;
 use crate::store::{Store, StoreError};
 use spalla_broker::clock::wall_now;
 use spalla_broker::server::{Broker, BrokerConfig, Limits, StartError};
+use spalla_service::tasks::Tasks;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 /// Gateways return within this time after a restart of the control plane: they try every five minutes at the latest.
 const RETURN_TIME_MAX_MS: i64 = 6 * 60_000;
@@ -33,7 +33,7 @@ pub struct ControlPlane {
     /// Changes whenever something was stored.
     pub stored: watch::Receiver<u64>,
     /// They end when this is dropped.
-    _tasks: JoinSet<()>,
+    pub tasks: Tasks,
 }
 
 impl ControlPlane {
@@ -45,17 +45,17 @@ impl ControlPlane {
         let broker = Broker::start(broker, Arc::new(gatekeeper)).await?;
         let requests = Requests { broker: broker.clone(), store: store.clone(), waiting };
         let (stored_tx, stored) = watch::channel(0);
-        let mut tasks = JoinSet::new();
+        let mut tasks = Tasks::default();
         if store.is_shared() {
-            tasks.spawn(follow_others(store.clone(), broker.clone(), stored_tx.clone()));
-            tasks.spawn(exchange_requests(requests.clone()));
+            tasks.spawn("other control planes", follow_others(store.clone(), broker.clone(), stored_tx.clone()));
+            tasks.spawn("requests between control planes", exchange_requests(requests.clone()));
         }
-        tasks.spawn(rollout::driver::run(requests.clone()));
-        tasks.spawn(rollout::driver::compare(requests.clone()));
-        tasks.spawn(lockdown::driver::run(requests.clone()));
-        tasks.spawn(ingest::run(queued, store.clone(), broker.clone(), stored_tx));
-        tasks.spawn(expire(store.clone(), events_kept));
-        Ok(Self { broker, store, requests, stored, _tasks: tasks })
+        tasks.spawn("rollouts", rollout::driver::run(requests.clone()));
+        tasks.spawn("drift", rollout::driver::compare(requests.clone()));
+        tasks.spawn("lockdowns", lockdown::driver::run(requests.clone()));
+        tasks.spawn("ingest", ingest::run(queued, store.clone(), broker.clone(), stored_tx));
+        tasks.spawn("retention", expire(store.clone(), events_kept));
+        Ok(Self { broker, store, requests, stored, tasks })
     }
 
     /// Ends the login of a mesh and disconnects its gateways. False if it has no login.

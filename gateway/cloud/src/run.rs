@@ -101,7 +101,8 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     let control_plane = ControlPlane::start(broker, Access::Members, store, events_kept).await;
     let control_plane = Arc::new(control_plane.context("cannot start the MQTT broker (--mqtt)")?);
     let local_calls = if args.allow_local_alarms { LocalCalls::Allowed } else { LocalCalls::Refused };
-    let alarms = tokio::spawn(alarm_routes::send(control_plane.store.clone(), HttpClient::new(local_calls)));
+    let mut tasks = control_plane.tasks.child();
+    tasks.spawn("alarms", alarm_routes::send(control_plane.store.clone(), HttpClient::new(local_calls)));
     let public_url = args.public_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned();
     let single_sign_on = args.single_sign_on.as_deref().map(|file| read_single_sign_on(file, &public_url)).transpose()?;
     let addresses = control_plane.broker.addresses();
@@ -118,7 +119,7 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     let mesh_pages = meshes::MeshPages::new(app.clone());
     let api = router(app);
     let routes = limit_bodies(mesh_pages.add_to(api.clone().merge(crate::pages::router(api, tls.is_some()))));
-    let server = serve_routes(args.listen, tls.as_ref(), routes).await?;
+    let server = serve_routes(args.listen, tls.as_ref(), routes, &tasks).await?;
     let scheme = if tls.is_some() { "https" } else { "http" };
     if tls.is_none() && !(args.listen.ip().is_loopback() && args.mqtt.ip().is_loopback()) {
         tracing::warn!("passwords and events travel without encryption; use --certificate and --key, or a reverse proxy with TLS");
@@ -127,13 +128,15 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     if let Some(password) = first_password {
         println!("Log in as `{FIRST_OPERATOR}` with this password, which is shown only once: {password}");
     }
-    let watchdog = tokio::spawn(spalla_service::systemd::report(|| ()));
-    process::stop_signal().await?;
-    watchdog.abort();
-    alarms.abort();
+    tasks.spawn_finite("watchdog", spalla_service::systemd::report(|| ()));
+    let failure = tokio::select! {
+        signal = process::stop_signal() => signal.map(|()| None)?,
+        reason = tasks.failure() => Some(reason),
+    };
+    tasks.shutdown().await;
     server.stop().await;
     control_plane.stop().await;
-    Ok(ExitCode::SUCCESS)
+    failure.map_or(Ok(ExitCode::SUCCESS), |reason| bail!("stopped: {reason}"))
 }
 
 /// Adds an operator for all organisations or resets the password, also while the control plane runs. Returns the new password.

@@ -15,4 +15,5 @@ pub mod random_secret;
 pub mod server;
 pub mod single_sign_on;
 pub mod systemd;
+pub mod tasks;
 pub mod uplink;

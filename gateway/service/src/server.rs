@@ -1,6 +1,7 @@
 //! The HTTP server of the API, with or without TLS. Slow TLS handshakes do not delay other connections. With TLS it also speaks HTTP/2, because
 //! browsers open only six connections with HTTP/1.1, and each page keeps a stream open.
 
+use crate::tasks::Tasks;
 use axum::Router;
 use axum::serve::Listener;
 use futures::FutureExt;
@@ -78,7 +79,7 @@ impl Server {
     }
 }
 
-pub async fn serve_routes(address: SocketAddr, tls: Option<&Tls>, routes: Router) -> Result<Server, StartError> {
+pub async fn serve_routes(address: SocketAddr, tls: Option<&Tls>, routes: Router, owner: &Tasks) -> Result<Server, StartError> {
     let tcp = TcpListener::bind(address).await.map_err(|error| StartError::Bind { address, error })?;
     let address = tcp.local_addr().unwrap_or(address);
     let acceptor = tls.map(tls_acceptor).transpose()?;
@@ -86,12 +87,12 @@ pub async fn serve_routes(address: SocketAddr, tls: Option<&Tls>, routes: Router
     let shutdown = async move {
         let _ = stop_rx.wait_for(|stop| *stop).await;
     };
-    let task = tokio::spawn(async move {
+    let task = tokio::spawn(owner.supervise("HTTP server", async move {
         match acceptor {
             None => serve_connections(tcp, routes, shutdown).await,
             Some(acceptor) => serve_connections(TlsListener::start(tcp, acceptor, address), routes, shutdown).await,
         }
-    });
+    }));
     Ok(Server { address, stop, task })
 }
 

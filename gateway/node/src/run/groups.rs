@@ -9,12 +9,12 @@ use crate::mesh::site_sync::SiteSync;
 use crate::trace_export::{Collector, FlowTraceExport};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_history::{Backfill, History};
+use spalla_service::tasks::Tasks;
 use spalla_shared::id::GroupId;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
-use tokio::task::JoinSet;
 
 pub struct GroupTasks {
     pub config: Arc<Config>,
@@ -31,8 +31,7 @@ pub struct GroupTasks {
 
 impl GroupTasks {
     /// Starts the tasks of each group once. Stops them all when `shutdown` is signalled or dropped.
-    pub async fn run(self, mut groups_started: watch::Receiver<u64>, mut shutdown: oneshot::Receiver<()>) {
-        let mut tasks = JoinSet::new();
+    pub async fn run(self, mut tasks: Tasks, mut groups_started: watch::Receiver<u64>, mut shutdown: oneshot::Receiver<()>) {
         let mut started: BTreeSet<GroupId> = BTreeSet::new();
         loop {
             groups_started.borrow_and_update();
@@ -50,33 +49,32 @@ impl GroupTasks {
         tasks.shutdown().await;
     }
 
-    fn start(&self, group: GroupRef, tasks: &mut JoinSet<()>) {
+    fn start(&self, group: GroupRef, tasks: &mut Tasks) {
+        let id = group.id().clone();
+        let name = |task: &str| format!("{task} of {id}");
         let (mesh_group, boot) = (&self.members.group, self.options.boot);
         let other_group = if group.id() == mesh_group.id() { self.site_group.clone() } else { mesh_group.clone() };
         let context = ExecutorContext::new(self.options.clone(), self.executor_deps.clone(), group.clone(), Some(other_group));
-        tasks.spawn(Dispatcher::new(context, ConcurrencyLimits::default()).run());
-        tasks.spawn(drive_timers(group.clone()));
+        tasks.spawn(name("dispatcher"), Dispatcher::new(context, ConcurrencyLimits::default()).run());
+        tasks.spawn(name("timers"), drive_timers(group.clone()));
         let api = (!self.config.api.listen.ip().is_loopback()).then(|| self.config.public_url().into());
-        tasks.spawn(register_node(
-            group.clone(),
-            mesh_group.clone(),
-            self.config.site.clone(),
-            boot,
-            env!("CARGO_PKG_VERSION").into(),
-            api,
-        ));
+        tasks.spawn_finite(
+            name("registration"),
+            register_node(group.clone(), mesh_group.clone(), self.config.site.clone(), boot, env!("CARGO_PKG_VERSION").into(), api),
+        );
         // Fetches missing history from other gateways.
         let retention = self.config.history.clone();
-        tasks.spawn(Backfill::new(group.id().clone(), self.history.clone(), self.mesh.clone(), retention).run());
+        tasks.spawn(name("backfill"), Backfill::new(group.id().clone(), self.history.clone(), self.mesh.clone(), retention).run());
         if let Some(collector) = self.collector.clone() {
-            tasks.spawn(FlowTraceExport { group: group.clone(), history: self.history.reader(), collector }.run());
+            tasks
+                .spawn(name("export of traces"), FlowTraceExport { group: group.clone(), history: self.history.reader(), collector }.run());
         }
         if let Some(site) = group.id().site() {
             let contact_age_max = self.config.peers.tuning().election_max;
-            tasks.spawn(report_outages(group.clone(), site.clone(), contact_age_max));
+            tasks.spawn(name("outages of devices"), report_outages(group.clone(), site.clone(), contact_age_max));
             let lease = Duration::from_secs(u64::from(self.config.doors.offline_lease_h) * 60 * 60);
-            tasks.spawn(SiteGroupReconciler { members: self.members.clone(), site, group: group.clone() }.run());
-            tasks.spawn(SiteSync { mesh: mesh_group.clone(), site: group, lease }.run());
+            tasks.spawn(name("members"), SiteGroupReconciler { members: self.members.clone(), site, group: group.clone() }.run());
+            tasks.spawn(name("site sync"), SiteSync { mesh: mesh_group.clone(), site: group, lease }.run());
         }
     }
 }

@@ -31,6 +31,7 @@ use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConf
 use spalla_history::{BACKFILL_PREFIX, BackfillService, History};
 use spalla_service::process::{prepare_process, stop_signal};
 use spalla_service::single_sign_on::SingleSignOn;
+use spalla_service::tasks::Tasks;
 use spalla_service::{open_file_limit, private_files, systemd};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -43,7 +44,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinHandle;
 
 /// Ingress evaluates the event filters of flows on these threads, and a malicious expression may recurse to the depth limit.
 const STACK_SIZE: usize = 16 * 1024 * 1024;
@@ -175,38 +176,38 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         write_visit_mail: interface.letters.visit,
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
-    let mut tasks = JoinSet::new();
+    let mut tasks = Tasks::default();
     let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);
     members.start(&mesh, isolation_timeout, &mut tasks);
     let (certificate_expiry, certificate_expires_at) = watch::channel(None);
-    tasks.spawn(members::watch_expiry(config.clone(), certificate_expiry));
-    tasks.spawn(watch_disk(group.clone(), config.node, config.site.clone(), config.data.clone()));
+    tasks.spawn("expiry of certificates", members::watch_expiry(config.clone(), certificate_expiry));
+    tasks.spawn("disk alarm", watch_disk(group.clone(), config.node, config.site.clone(), config.data.clone()));
     CertificateService::new(config.clone(), &mesh, tls_reloader.clone(), mesh_secrets.clone()).register(&mesh);
-    tasks.spawn(mesh_secrets.share(group.clone()));
-    tasks.spawn(register_signing_key(group.clone(), config.node, signing_key.public()));
-    tasks.spawn(time_zones::declare_own_site(group.clone(), config.site.clone()));
-    tasks.spawn(default_flows::deploy_default_flows(group.clone()));
-    tasks.spawn(time_zones::renew_time_zones(group.clone()));
-    tasks.spawn(ingress.clone().report_connections());
-    tasks.spawn(ingress.clone().end_outdated_sessions(broker.clone()));
-    tasks.spawn(ingress.clone().commit_client_audit());
-    tasks.spawn(tls_reloader.clone().reload_on_sighup());
-    tasks.spawn(ingress.clone().publish_birth_messages(broker.clone()));
-    tasks.spawn(ingress.clone().admit_by_policy());
+    tasks.spawn_finite("secrets of the mesh", mesh_secrets.share(group.clone()));
+    tasks.spawn_finite("signing key", register_signing_key(group.clone(), config.node, signing_key.public()));
+    tasks.spawn_finite("own site", time_zones::declare_own_site(group.clone(), config.site.clone()));
+    tasks.spawn_finite("default flows", default_flows::deploy_default_flows(group.clone()));
+    tasks.spawn("time zones", time_zones::renew_time_zones(group.clone()));
+    tasks.spawn("connections of devices", ingress.clone().report_connections());
+    tasks.spawn("outdated sessions", ingress.clone().end_outdated_sessions(broker.clone()));
+    tasks.spawn("audit of clients", ingress.clone().commit_client_audit());
+    tasks.spawn_finite("reload of TLS files", tls_reloader.clone().reload_on_sighup());
+    tasks.spawn("birth messages", ingress.clone().publish_birth_messages(broker.clone()));
+    tasks.spawn("admission of devices", ingress.clone().admit_by_policy());
     mesh.register(BACKFILL_PREFIX, Arc::new(BackfillService(history.reader())));
     let http = HttpClient::new(local_calls(&config));
     if let Some(collector) = &collector
         && let Some(ended) = span::start_recording(collector.sample_percent)
     {
-        tasks.spawn(export_request_spans(ended, collector.clone()));
+        tasks.spawn("export of request spans", export_request_spans(ended, collector.clone()));
     }
     let secrets = SecretFolder::new(config.secrets.folder.clone());
     let other_gateways = Arc::new(MeshGateways(Arc::downgrade(&mesh)));
     let connections = Connections::new(http.clone(), secrets.clone(), config.site.clone(), other_gateways);
     mesh.register(CONNECTIONS_PREFIX, Arc::new(ConnectionService { connections: connections.clone(), group: group.clone() }));
-    tasks.spawn(read_feeds(group.clone(), connections.clone()));
+    tasks.spawn("feeds", read_feeds(group.clone(), connections.clone()));
     let workbooks = config.workbooks.clone().map(Workbooks::new);
-    tasks.spawn(Eraser { group: group.clone(), history: history.clone(), workbooks: workbooks.clone() }.run());
+    tasks.spawn("erasure", Eraser { group: group.clone(), history: history.clone(), workbooks: workbooks.clone() }.run());
     let executor_deps = ExecutorDeps {
         link: broker.clone(),
         telemetry: telemetry.clone(),
@@ -227,10 +228,11 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         mesh: Arc::downgrade(&mesh),
     };
     let (group_shutdown_tx, group_shutdown_rx) = oneshot::channel();
-    let group_tasks = tokio::spawn(group_tasks.run(mesh.groups_started(), group_shutdown_rx));
+    let group_tasks =
+        tokio::spawn(tasks.supervise("start of groups", group_tasks.run(tasks.child(), mesh.groups_started(), group_shutdown_rx)));
 
     let (cloud_requests_tx, cloud_requests) = mpsc::channel(CLOUD_REQUESTS_MAX);
-    let uplinks = start_uplinks(&config, &mesh, [&group, &site_group], &telemetry, &cloud_requests_tx, &certificate_expires_at)?;
+    let uplinks = start_uplinks(&config, &mesh, [&group, &site_group], &telemetry, &cloud_requests_tx, &certificate_expires_at, &tasks)?;
 
     // HTTP API.
     let cameras = api::Cameras::new(http, SecretFolder::new(config.secrets.folder.clone()));
@@ -264,16 +266,19 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         started: Instant::now(),
     };
     let routes = api::router(app.clone(), interface.pages);
-    tasks.spawn(api::answer_cloud(app, routes.clone(), cloud_requests));
-    let server = spalla_service::server::serve_routes(config.api.listen, config.api.tls.as_ref(), routes).await?;
+    tasks.spawn("requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
+    let server = spalla_service::server::serve_routes(config.api.listen, config.api.tls.as_ref(), routes, &tasks).await?;
     tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");
     let watched = group.clone();
-    tasks.spawn(systemd::report(move || drop(watched.state().read())));
+    tasks.spawn_finite("watchdog", systemd::report(move || drop(watched.state().read())));
 
     let reason = tokio::select! {
+        // Tasks also end because of the other failures, which say more.
+        biased;
         reason = stop_signal() => { reason?; None }
         reason = wait_for_failure(&mut mesh_failure) => Some(reason),
         reason = wait_for_failure(&mut history_failure) => Some(reason),
+        reason = tasks.failure() => Some(reason),
     };
     if let Some(reason) = &reason {
         tracing::error!(%reason, "this gateway stops because of a fatal error; the other gateways continue");
@@ -295,7 +300,7 @@ struct Running {
     broker: Arc<Broker>,
     ingress: Arc<Ingress>,
     group_shutdown_tx: oneshot::Sender<()>,
-    tasks: JoinSet<()>,
+    tasks: Tasks,
     group_tasks: JoinHandle<()>,
     mesh: Arc<Mesh>,
 }
@@ -326,6 +331,7 @@ fn start_uplinks(
     telemetry: &Arc<Telemetry>,
     requests: &mpsc::Sender<uplink::IncomingRequest>,
     certificate_expires_at: &watch::Receiver<Option<Timestamp>>,
+    owner: &Tasks,
 ) -> Result<Vec<RunningUplink>> {
     let [group, site_group] = groups;
     let maker = summaries::summary_maker(config, group, groups, telemetry);
@@ -344,8 +350,8 @@ fn start_uplinks(
     // The cloud treats the site group as a separate mesh.
     let site_mesh = format!("{}~{}", config.mesh, config.site);
     Ok(vec![
-        uplink::start(cloud, group.clone(), maker, peers, options(config.mesh.clone()))?,
-        uplink::start(cloud, site_group.clone(), site_maker, Arc::new(summaries::NoPeerSummaries), options(site_mesh))?,
+        uplink::start(cloud, group.clone(), maker, peers, options(config.mesh.clone()), owner)?,
+        uplink::start(cloud, site_group.clone(), site_maker, Arc::new(summaries::NoPeerSummaries), options(site_mesh), owner)?,
     ])
 }
 

@@ -26,6 +26,7 @@ use crate::config::Cloud;
 use serde::{Deserialize, Serialize};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
+use spalla_service::tasks::Tasks;
 use spalla_service::uplink::wire::{Encoding, TopicNamespace};
 use spalla_shared::cloud_messages::{CloudRequest, CloudResponse};
 use spalla_shared::time::Timestamp;
@@ -126,16 +127,17 @@ pub fn start(
     summary_builder: Arc<SummaryBuilder>,
     peers: Arc<dyn PeerSummaries>,
     options: UplinkOptions,
+    owner: &Tasks,
 ) -> Result<RunningUplink, ConnectError> {
     let namespace = &options.namespace;
-    let node = group.node();
+    let (node, name) = (group.node(), format!("uplink of {}", group.id()));
     let client_id = format!("spalla-{}-{}-{node}", namespace.organisation, namespace.mesh);
     let will = Uplink::will(namespace, node, options.encoding, (options.now)());
     let (link, events) = connect(cloud, &client_id, Uplink::subscriptions(&options), will)?;
     let uplink = Uplink::new(group, link, summary_builder, peers, options);
     let status = uplink.status();
     let stop = watch::Sender::new(false);
-    let task = tokio::spawn(uplink.run(events, stop.subscribe()));
+    let task = tokio::spawn(owner.supervise(name, uplink.run(events, stop.subscribe())));
     Ok(RunningUplink { status, stop, task })
 }
 

@@ -43,12 +43,12 @@ use spalla_api::ErrorCode;
 use spalla_consensus::{GroupError, GroupRef, Leadership, Member, Mesh, ProposeError};
 use spalla_engine::Rejection;
 use spalla_history::Reader;
+use spalla_service::tasks::Tasks;
 use spalla_shared::error_code::Coded;
 use spalla_shared::id::NodeId;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 /// A gateway that the leader had contact with in this time is reachable.
 const CONTACT_AGE_MAX_MS: u64 = 5_000;
@@ -158,11 +158,11 @@ impl Members {
 
     /// Serves the requests of other gateways, and starts the tasks that follow the roster. The caller starts a [`SiteGroupReconciler`] for
     /// each site group. A site without contact for longer than `isolation_timeout` is reported as unreachable.
-    pub fn start(&self, mesh: &Mesh, isolation_timeout: Duration, tasks: &mut JoinSet<()>) {
+    pub fn start(&self, mesh: &Mesh, isolation_timeout: Duration, tasks: &mut Tasks) {
         mesh.register(requests::PREFIX, Arc::new(requests::MembershipService(self.clone())));
-        tasks.spawn(self.clone().stop_when_evicted());
-        tasks.spawn(reconcile::MeshGroupReconciler { members: self.clone(), isolation_timeout }.run());
-        tasks.spawn(incarnation::IncarnationReconciler { members: self.clone() }.run());
+        tasks.spawn("eviction", self.clone().stop_when_evicted());
+        tasks.spawn("members of mesh", reconcile::MeshGroupReconciler { members: self.clone(), isolation_timeout }.run());
+        tasks.spawn("incarnations", incarnation::IncarnationReconciler { members: self.clone() }.run());
     }
 
     fn node(&self) -> NodeId {
