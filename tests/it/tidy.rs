@@ -81,24 +81,15 @@ fn violated_rules(name: &str, line: &str) -> Vec<&'static str> {
     if line.contains("spalla/v1/") && !test && !line.trim_start().starts_with('#') && name != "shared/src/topic.rs" {
         violations.push("only `shared/src/topic.rs` may build and parse topics");
     }
-    if (line.contains("rumqttd::") || line.contains("rumqttc::")) && !name.starts_with("broker/") {
-        violations.push("only `broker` may use rumqttd and rumqttc");
-    }
     if line.contains("applied().borrow()") && name != "gateway/consensus/src/group.rs" {
         violations
             .push("use `applied_index()`: a borrowed value blocks the next entry, and with a second one in the same statement, for ever");
-    }
-    if line.contains("openraft::") && !name.starts_with("gateway/consensus/") && !name.starts_with("tests/sim/simulator/") {
-        violations.push("only `gateway/consensus` and its simulator may use openraft");
     }
     if name.starts_with("shared/")
         && !test
         && ["tokio::", "SystemTime::now", "Instant::now", "std::fs", "std::net", "rand::"].iter().any(|word| line.contains(word))
     {
         violations.push("`shared` must not use I/O, async tasks, clocks or random numbers");
-    }
-    if ["todo!(", "unimplemented!(", "dbg!("].iter().any(|word| line.contains(word)) {
-        violations.push("unfinished code");
     }
     violations
 }

@@ -2,10 +2,8 @@
 
 use super::document::repository;
 use crate::tidy::collect;
+use spalla_api::ErrorCode;
 use std::collections::BTreeSet;
-
-/// Codes of the SCIM standard, which only SCIM clients receive.
-const SCIM_CODES: [&str; 2] = ["mutability", "uniqueness"];
 
 /// The first text among the arguments after each `call`, if it looks like a code.
 fn codes_after(source: &str, call: &str) -> Vec<String> {
@@ -26,14 +24,16 @@ fn every_error_code_has_a_cause_and_a_remedy() {
     ["shared", "gateway"].iter().for_each(|folder| collect(&repository().join(folder), &["rs"], &mut files));
     files.retain(|file| !file.strip_prefix(repository()).expect("inside").to_string_lossy().contains("tests"));
     let sources: Vec<String> = files.iter().map(|file| std::fs::read_to_string(file).expect("UTF-8")).collect();
-    for (table, calls) in
-        [(of_requests, &["StatusCode::", "Rejection::new(", "CliError::new("][..]), (of_flows, &["Problem::spalla(", "Problem::standard("])]
-    {
+    let in_source = |calls: &[&str]| -> BTreeSet<String> {
         let sources = sources.iter().filter_map(|source| source.split("\nmod tests {").next());
-        let codes: BTreeSet<String> = sources.flat_map(|source| calls.iter().flat_map(|call| codes_after(source, call))).collect();
+        sources.flat_map(|source| calls.iter().flat_map(|call| codes_after(source, call))).collect()
+    };
+    // The engine keeps its codes as texts, because they are part of the replicated state.
+    let (known, of_engine) = (ErrorCode::ALL.iter().map(ToString::to_string).collect::<BTreeSet<_>>(), in_source(&["Rejection::new("]));
+    assert!(of_engine.len() > 5 && of_engine.is_subset(&known), "ErrorCode lacks one of {of_engine:?}");
+    for (table, codes) in [(of_requests, known), (of_flows, in_source(&["Problem::spalla(", "Problem::standard("]))] {
         assert!(codes.len() > 15, "found only {codes:?}");
-        let missing: Vec<&String> =
-            codes.iter().filter(|code| !table.contains(&format!("\n| `{code}` |")) && !SCIM_CODES.contains(&code.as_str())).collect();
+        let missing: Vec<&String> = codes.iter().filter(|code| !table.contains(&format!("\n| `{code}` |"))).collect();
         assert!(missing.is_empty(), "errors.md does not explain {missing:?}");
     }
 }
