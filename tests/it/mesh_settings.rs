@@ -116,7 +116,8 @@ async fn settings_and_password_survive_a_rotation_and_a_restore() {
 #[tokio::test]
 async fn a_server_in_the_configuration_file_takes_precedence_and_is_reported() {
     let (mut mesh, own, shared) = (Mesh::init(PROGRAM, &["hq", "plant"]), SmtpServer::start(None).await, SmtpServer::start(None).await);
-    let file = spalla_node::config::Mail { server: format!("smtp://127.0.0.1:{}", own.port), from: "a@example.com".into(), login: None };
+    let file =
+        spalla_systems::mail::ServerInFile { server: format!("smtp://127.0.0.1:{}", own.port), from: "a@example.com".into(), login: None };
     mesh.configure(0, |config| config.notify.mail = Some(file));
     mesh.start_all();
     mesh.wait_ready().await;

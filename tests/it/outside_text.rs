@@ -64,7 +64,11 @@ async fn outside_text_is_sent_as_it_is_next_to_the_placeholders_of_the_flow() {
         Some(json!({ "note": *note.lock().expect("not poisoned") }))
     });
     let (system, server, mut mesh) = (system.await, SmtpServer::start(None).await, Mesh::init(PROGRAM, &["hq"]));
-    let file = spalla_node::config::Mail { server: format!("smtp://127.0.0.1:{}", server.port), from: "a@example.com".into(), login: None };
+    let file = spalla_systems::mail::ServerInFile {
+        server: format!("smtp://127.0.0.1:{}", server.port),
+        from: "a@example.com".into(),
+        login: None,
+    };
     mesh.configure(0, |config| (config.notify.mail, config.http_calls.allow_local) = (Some(file), true));
     let secrets = mesh.nodes[0].config.with_file_name("secrets");
     std::fs::create_dir_all(&secrets).and_then(|()| std::fs::write(secrets.join("notes"), "t0ken")).expect("a secret");

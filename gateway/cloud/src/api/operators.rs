@@ -108,7 +108,7 @@ fn require_other(session: &Session, name: &str, organisation: &str) -> Result<()
 
 /// Where the browser logs in, as at a gateway.
 async fn start_sign_on(State(app): State<App>) -> Answer {
-    let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured)?;
+    let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured).map_err(refusal)?;
     let StartedSignOn { url, state, secret } = provider.start().await.map_err(refusal)?;
     data(json!({ "url": url, "state": state, "secret": secret, "returns_to": app.public_url }))
 }
@@ -121,7 +121,7 @@ struct SignOnAnswer {
 
 /// Gives the person the roles of their groups, instead of all previous ones: `viewer`, or `acme:viewer` for one organisation.
 async fn finish_sign_on(State(app): State<App>, Json(answer): Json<SignOnAnswer>) -> Answer {
-    let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured)?;
+    let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured).map_err(refusal)?;
     let identity = provider.finish(&answer.code, &answer.secret).await.map_err(refusal)?;
     let role = |text: &Arc<str>| {
         let (organisation, role) = text.split_once(':').unwrap_or(("", text));

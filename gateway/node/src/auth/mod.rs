@@ -273,7 +273,7 @@ mod tests {
     use super::*;
     use crate::effects::test_support::LocalGroup;
     use spalla_engine::state::identity::{Account, ApiToken, SigningKey};
-    use spalla_service::random_secret::new_secret;
+    use spalla_service::random_secret::{hash_secret, new_secret};
     use spalla_shared::time::Timestamp;
 
     #[tokio::test]

@@ -388,7 +388,8 @@ async fn over_real_mqtt(mqtt: MqttVersion, encoding: Encoding) {
         certificate_expires_at: watch::channel(None).1,
         requests: None,
     };
-    let running = start(&cloud, group, summary_builder, Arc::new(NoPeers), options).expect("starts");
+    let owner = spalla_service::tasks::Tasks::default();
+    let running = start(&cloud, group, summary_builder, Arc::new(NoPeers), options, &owner).expect("starts");
 
     // Before the first lease, the outbox keeps fewer events.
     until_applied(&log, "a lease holder", || log.state.read().outbox.lease_holder.is_some()).await;
