@@ -63,6 +63,7 @@ export class Company {
     this.operator = await this.#logIn(setupLink, "olive@operator.example", sites[0]);
     await this.operator.exposeFunction("count", (kind) => this.effort[kind]++);
     await this.operator.addInitScript(() => {
+      /* global count */
       addEventListener("click", () => count("clicks"), true);
       const counted = new WeakSet();
       addEventListener("input", ({ target }) => !target.matches("[type=checkbox], [type=radio]") && !counted.has(target) && (counted.add(target), count("fields")), true);

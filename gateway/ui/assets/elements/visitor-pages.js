@@ -1,5 +1,7 @@
 // Pages for visitors and their forms.
 
+/** @typedef {HTMLInputElement & { form: HTMLFormElement }} Field */
+
 const REFRESH_INTERVAL = 2000;
 
 // A part of a page without a login that follows the visit. It pauses while it has a form, and ends when nothing more will change.
@@ -34,14 +36,14 @@ class KioskReset extends HTMLElement {
     this.listening = new AbortController();
     const restart = () => {
       clearTimeout(this.timer);
-      this.timer = setTimeout(() => location.replace("/kiosk"), this.dataset.seconds * 1000);
+      this.timer = setTimeout(() => location.replace("/kiosk"), Number(this.dataset.seconds) * 1000);
     };
     for (const kind of ["pointerdown", "keydown", "scroll"]) document.addEventListener(kind, restart, { capture: true, signal: this.listening.signal });
     restart();
   }
 
   disconnectedCallback() {
-    this.listening.abort();
+    this.listening?.abort();
     clearTimeout(this.timer);
   }
 }
@@ -49,14 +51,21 @@ class KioskReset extends HTMLElement {
 customElements.define("visit-status", VisitStatus);
 customElements.define("kiosk-reset", KioskReset);
 
-document.addEventListener("change", ({ target }) => {
+document.addEventListener("change", (event) => {
+  const target = /** @type {Field} */ (event.target);
   // Another building has other rooms and another time zone.
   if (target.matches("[data-refreshes]")) target.form.requestSubmit(target.form.querySelector('[name="refresh"]'));
   // Whoever moves the start means to move the visit.
   if (target.name === "from" && target.form?.until) keepLength(target, target.form.until);
 });
 
+/**
+ * @param {HTMLInputElement} from
+ * @param {HTMLInputElement} until
+ * @returns {void}
+ */
 function keepLength(from, until) {
+  /** @type {(text: string) => number} */
   const time = (text) => Date.parse(`${text}Z`);
   const before = from.dataset.before ?? from.defaultValue;
   const moved = time(until.value) + time(from.value) - time(before);
@@ -65,7 +74,8 @@ function keepLength(from, until) {
   if (!("edited" in until.dataset)) until.value = new Date(moved).toISOString().slice(0, 16);
 }
 
-document.addEventListener("input", ({ target }) => {
+document.addEventListener("input", (event) => {
+  const target = /** @type {Field} */ (event.target);
   if (target.name === "until") target.dataset.edited = "";
 });
 
