@@ -12,6 +12,7 @@ pub mod pem;
 pub mod private_files;
 pub mod process;
 pub mod random_secret;
+pub mod routes;
 pub mod server;
 pub mod single_sign_on;
 pub mod systemd;

@@ -1,0 +1,115 @@
+//! The client of the API: over HTTP, or inside the process of the server.
+
+use crate::content::{Raw, Reply};
+use crate::{ApiError, Endpoint, ErrorCode, Outgoing, Page};
+use axum::Router;
+use axum::body::Body;
+use axum::http::{HeaderValue, Request, header};
+use axum::response::Response;
+use futures::TryStreamExt;
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::time::Duration;
+use tower::ServiceExt;
+
+#[derive(Clone)]
+pub struct Client {
+    transport: Transport,
+    token: Option<String>,
+}
+
+#[derive(Clone)]
+enum Transport {
+    Http { http: reqwest::Client, base: String, timeout: Option<Duration> },
+    Local { router: Router, host: Option<HeaderValue>, from: Option<SocketAddr> },
+}
+
+impl Client {
+    /// `base`: scheme, host and port, without `/api/v1`.
+    pub fn http(http: reqwest::Client, base: &str) -> Self {
+        Self { transport: Transport::Http { http, base: base.trim_end_matches('/').into(), timeout: None }, token: None }
+    }
+
+    /// Calls `router` on behalf of a browser, whose `Host` header and address these are.
+    pub fn local(router: Router, host: Option<HeaderValue>, from: Option<SocketAddr>) -> Self {
+        Self { transport: Transport::Local { router, host, from }, token: None }
+    }
+
+    pub fn with_token(self, token: Option<String>) -> Self {
+        Self { token: token.filter(|token| !token.is_empty()), ..self }
+    }
+
+    /// Replaces the time limit of the HTTP client, for streams and downloads.
+    pub fn with_timeout(mut self, limit: Duration) -> Self {
+        if let Transport::Http { timeout, .. } = &mut self.transport {
+            *timeout = Some(limit);
+        }
+        self
+    }
+
+    pub async fn call<E: Endpoint>(&self, request: E) -> Result<E::Response, ApiError> {
+        E::Response::read(self.send(request.into_outgoing()).await?).await
+    }
+
+    /// All pages of a list, as one. `page` makes the request from its `after`.
+    pub async fn all<T, E: Endpoint<Response = Page<T>>>(&self, page: impl Fn(Option<String>) -> E) -> Result<Page<T>, ApiError> {
+        let mut all = self.call(page(None)).await?;
+        while let Some(after) = all.next.take() {
+            let more = self.call(page(Some(after))).await?;
+            all.data.extend(more.data);
+            all.next = more.next;
+        }
+        Ok(all)
+    }
+
+    async fn send(&self, Outgoing { method, target, body }: Outgoing) -> Result<Response, ApiError> {
+        let mut request = Request::builder().method(method);
+        if let Some(token) = &self.token {
+            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+        }
+        if let Some((media_type, _)) = body {
+            request = request.header(header::CONTENT_TYPE, media_type);
+        }
+        let body = body.map(|(_, bytes)| bytes).unwrap_or_default();
+        let invalid = |error| ApiError::invalid(format!("cannot make the request: {error}"));
+        let response = match &self.transport {
+            Transport::Http { http, base, timeout } => {
+                let request = request.uri(format!("{base}{target}")).body(body).map_err(invalid)?;
+                let mut request = reqwest::Request::try_from(request).map_err(|error| no_response(base, &error))?;
+                *request.timeout_mut() = *timeout;
+                let response = http.execute(request).await.map_err(|error| no_response(base, &error))?;
+                let (status, headers, base) = (response.status(), response.headers().clone(), base.clone());
+                let mut response =
+                    Response::new(Body::from_stream(response.bytes_stream().map_err(move |error| no_response(&base, &error))));
+                (*response.status_mut(), *response.headers_mut()) = (status, headers);
+                response
+            }
+            Transport::Local { router, host, from } => {
+                let mut request = request.uri(target).body(Body::from(body)).map_err(invalid)?;
+                request.headers_mut().extend(host.clone().map(|host| (header::HOST, host)));
+                if let Some(from) = from {
+                    request.extensions_mut().insert(*from);
+                }
+                router.clone().oneshot(request).await.unwrap_or_else(|never: Infallible| match never {})
+            }
+        };
+        match response.status() {
+            status if status.is_success() => Ok(response),
+            status => Err(ApiError::read(status, &Raw(response).bytes().await?)),
+        }
+    }
+}
+
+/// Why there is no response, and what to check.
+fn no_response(base: &str, error: &reqwest::Error) -> ApiError {
+    let causes = std::iter::successors(std::error::Error::source(error), |cause| cause.source());
+    let reason = match () {
+        () if error.is_timeout() => "the request timed out; check the load and the network connection of the gateway",
+        () if error.is_connect() => "cannot connect; check that the gateway is running",
+        () if causes.filter_map(|cause| cause.downcast_ref::<hyper::Error>()).any(hyper::Error::is_parse) => {
+            "the server does not speak HTTP; use the address of `api.listen`"
+        }
+        () => "the connection closed before the response was complete; a change may have been applied: check before you retry",
+    };
+    ApiError::new(ErrorCode::NoGateway, format!("{base}: {reason}"))
+}
