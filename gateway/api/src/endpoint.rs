@@ -1,7 +1,7 @@
 //! An endpoint is declared once, with [`endpoints!`](crate::endpoints). The declaration gives the server its route, permission and
 //! extractor, the client its request and response, and the OpenAPI document its operation.
 
-use crate::access::{Access, FromCloud};
+use crate::permission::{Access, FromCloud};
 use crate::content::Reply;
 use crate::openapi::Operation;
 use axum::body::Bytes;

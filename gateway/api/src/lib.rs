@@ -1,6 +1,6 @@
 //! The contract of the HTTP API: each endpoint with its types and its permission, and the client. Knows neither server nor state.
 
-pub mod access;
+mod permission;
 mod client;
 pub mod content;
 mod endpoint;
@@ -10,7 +10,16 @@ pub mod letters;
 pub mod openapi;
 mod time;
 
-pub use access::{Access, FromCloud, Scope};
+pub mod access;
+pub mod devices;
+pub mod flows;
+pub mod mesh;
+pub mod people;
+pub mod records;
+pub mod resources;
+pub mod systems;
+
+pub use permission::{Access, FromCloud, Scope};
 pub use client::Client;
 pub use endpoint::{Declaration, Endpoint, Outgoing, segment};
 pub use envelope::{Data, PAGE_LEN_MAX, Page, PageQuery, Read};
@@ -23,3 +32,15 @@ pub const TERMS_MAX: usize = 8;
 pub const TEXTS_MAX: usize = 50;
 /// Largest request body, bytes: enough for an `apply` request with a few hundred resources.
 pub const BODY_SIZE_MAX: usize = 4 * 1024 * 1024;
+
+/// All endpoints of a gateway. SCIM is a standard of its own, and not among them.
+pub fn gateway_endpoints() -> impl Iterator<Item = &'static Declaration> + Clone {
+    let subjects = [access::ENDPOINTS, devices::ENDPOINTS, flows::ENDPOINTS, mesh::ENDPOINTS, people::ENDPOINTS, records::ENDPOINTS, resources::ENDPOINTS, systems::ENDPOINTS];
+    subjects.into_iter().flatten().copied().flatten().copied()
+}
+
+/// What a request to a gateway needs if it arrives through a control plane. `target`: path and query below `/api/v1`.
+pub fn from_cloud(method: &axum::http::Method, target: &str) -> FromCloud {
+    let path = format!("/api/v1{}", target.split('?').next().unwrap_or_default());
+    Declaration::find(gateway_endpoints(), method, &path).map_or(FromCloud::Signed, |endpoint| endpoint.from_cloud)
+}

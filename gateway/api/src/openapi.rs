@@ -1,6 +1,6 @@
 //! Makes an OpenAPI 3.1 document from the declarations of endpoints.
 
-use crate::access::{Access, Scope};
+use crate::permission::{Access, Scope};
 use crate::content::JSON;
 use crate::{Declaration, ErrorBody};
 use serde_json::{Map, Value, json};

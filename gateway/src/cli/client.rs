@@ -123,7 +123,7 @@ impl Client {
     /// All pages of a list, as one.
     pub async fn get_all(&self, path: &str) -> Result<Value> {
         let separator = if path.contains('?') { '&' } else { '?' };
-        let path = format!("{path}{separator}limit={}", spalla_node::api::PAGE_LEN_MAX);
+        let path = format!("{path}{separator}limit={}", spalla_api::PAGE_LEN_MAX);
         let mut all = self.get(&path).await?;
         while let Some(next) = all["next"].as_str().map(encoded) {
             let mut page = self.get(&format!("{path}&after={next}")).await?;

@@ -5,6 +5,7 @@
 //! browser -> /doors -> pages of the gateways, over this API --------------+-> forward -> uplink -> API of the mesh
 //! ```
 
+use spalla_api::FromCloud;
 use super::{App, Session, log_in};
 use crate::store::Role;
 use crate::{GroupName, RequestError};
@@ -71,7 +72,7 @@ impl Call {
         // Not decoded, as the gateway expects it.
         let path = uri.path().split_once("/api/v1").map_or("", |(_, path)| path);
         // Guards at a control centre start flows, for example to open a door, and answer tasks.
-        let is_operation = method.is_safe() || ["/instances", "/work-items"].iter().any(|allowed| path.starts_with(allowed));
+        let is_operation = method.is_safe() || spalla_api::from_cloud(&method, path) == FromCloud::Operation;
         session.require(if is_operation { Role::Responder } else { Role::Administrator }, &mesh.organisation)?;
         let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
         let body =

@@ -1,7 +1,9 @@
-//! Authenticates each request, and checks that its sender may do what the route does ([`super::routes`]).
+//! Authenticates each request, and checks that its sender may do what the declaration of its endpoint asks for.
 
+use axum::http::Method;
+use spalla_api::{Access, Scope};
+use spalla_shared::id::SiteId;
 use super::App;
-use super::routes::{self, Access};
 use crate::auth::Principal;
 use axum::extract::{FromRequestParts, MatchedPath, Request, State};
 use axum::http::request::Parts;
@@ -16,6 +18,11 @@ use std::sync::Arc;
 
 /// Adds the [`Principal`] to the request, or rejects it with 401 or 403.
 pub async fn authorize(State(app): State<App>, mut request: Request, next: Next) -> Result<Response, ApiError> {
+    let path = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned()).unwrap_or_default();
+    let access = access(request.method(), &path);
+    if access == Access::Public {
+        return Ok(next.run(request).await);
+    }
     // Set by `cloud_requests`, never by a request from the network.
     let principal = match request.extensions_mut().remove() {
         Some(principal) => principal,
@@ -24,10 +31,8 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
             app.authenticator.authenticate(&token).await.map_err(|reason| unauthorized(&reason))?
         }
     };
-    let path = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned()).unwrap_or_default();
-    let address = request.uri().path().to_owned();
-    let place = |scope: routes::Scope| scope.place(&path, &address);
-    match routes::access(request.method(), &path) {
+    let place = |scope| place(scope, &path, request.uri().path());
+    match access {
         Access::Needs(verb, scope) => principal.require(&app, verb, &place(scope))?,
         Access::NeedsEither(verb, other, scope) => {
             let has_other = principal.decide(&app.group.state().read(), other, &place(scope)).is_ok();
@@ -35,10 +40,34 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
                 principal.require(&app, verb, &place(scope))?;
             }
         }
-        Access::LoggedIn | Access::Handler => {}
+        Access::LoggedIn | Access::Handler | Access::Public => {}
     }
     request.extensions_mut().insert(principal);
     Ok(next.run(request).await)
+}
+
+/// `route`: the matched path with its parameters. What no endpoint declares is for operators only.
+fn access(method: &Method, route: &str) -> Access {
+    if route.starts_with("/scim/v2/") {
+        return Access::Needs(Verb::People, Scope::Mesh);
+    }
+    let method = if method == Method::HEAD { &Method::GET } else { method };
+    let mut of_route = spalla_api::gateway_endpoints().filter(|endpoint| endpoint.path == route).peekable();
+    // The router then answers that the method is not allowed.
+    let is_public = of_route.peek().is_some() && of_route.clone().all(|endpoint| endpoint.access == Access::Public);
+    let undeclared = if is_public { Access::Public } else { Access::Needs(Verb::Mesh, Scope::Mesh) };
+    of_route.find(|endpoint| endpoint.method == method).map_or(undeclared, |endpoint| endpoint.access)
+}
+
+fn place(scope: Scope, route: &str, path: &str) -> Place {
+    match scope {
+        Scope::Any => Place::Anywhere,
+        Scope::Mesh => Place::Everywhere,
+        Scope::Site => {
+            let site = route.split('/').zip(path.split('/')).find(|(parameter, _)| *parameter == "{site}");
+            site.map_or(Place::Everywhere, |(_, site)| Place::Site(SiteId::new(site)))
+        }
+    }
 }
 
 /// The secret with which the sender logs in.
@@ -90,4 +119,22 @@ pub fn bearer_token(headers: &HeaderMap) -> Option<&str> {
 
 pub fn unauthorized(message: &str) -> ApiError {
     ApiError::new(ErrorCode::Unauthorized, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_site_in_the_path_is_the_place_of_the_request() {
+        let place = place(Scope::Site, "/api/v1/devices/{site}/{name}/{action}", "/api/v1/devices/hq/door-1/rotate");
+        assert_eq!(place, Place::Site(SiteId::new("hq")));
+    }
+
+    #[test]
+    fn what_is_not_declared_is_for_operators() {
+        for (method, route) in [(Method::GET, "/api/v1/new"), (Method::PUT, "/api/v1/areas"), (Method::POST, "/api/v1/organisation/logo")] {
+            assert_eq!(access(&method, route), Access::Needs(Verb::Mesh, Scope::Mesh), "{method} {route}");
+        }
+    }
 }

@@ -9,6 +9,7 @@
 //! cmd {POST /…, nonce}    -> the response of the API
 //! ```
 
+use spalla_api::FromCloud;
 use super::App;
 use crate::uplink::{IncomingRequest, rollout_signature};
 use axum::Router;
@@ -85,9 +86,9 @@ fn prepare(app: &App, nonces: &Nonces, request: CloudRequest) -> Result<Prepared
             return Err(ApiError::new(ErrorCode::Conflict, message));
         }
         let keys = app.config.cloud.as_ref().map_or(&[][..], |cloud| &cloud.publisher_keys);
-        // Operators start flows and answer tasks; everything else is configuration. A comparison changes nothing, and its signature may have expired.
+        // A comparison changes nothing, and its signature may have expired.
         let is_comparison = request.path == "/apply?dry_run=true";
-        let is_operation = is_comparison || ["/instances", "/work-items"].iter().any(|allowed| request.path.starts_with(allowed));
+        let is_operation = is_comparison || spalla_api::from_cloud(&method, &request.path) == FromCloud::Operation;
         if !keys.is_empty() && !is_operation {
             let signature = request.signature.as_deref().filter(|_| request.path.starts_with("/apply?"));
             let verified = rollout_signature::verify(keys, signature, &app.config.organisation, &request.body, wall_now());

@@ -1,34 +1,13 @@
 //! Pages of lists: `{data, total, next, freshness}`. To read the next page, a client passes `next` as `after`.
 
-use super::{App, PAGE_LEN_MAX};
-use serde::Serialize;
-use spalla_api::ApiError;
-use spalla_shared::freshness::Freshness;
+use super::App;
+use spalla_api::{ApiError, PAGE_LEN_MAX, Page};
 use spalla_shared::time::Timestamp;
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
 const PAGE_LEN_DEFAULT: usize = 100;
-
-#[derive(Debug, Serialize, utoipa::ToSchema)]
-pub struct Page<T> {
-    pub data: Vec<T>,
-    /// Number of items on all pages together.
-    pub total: usize,
-    /// Number of items by state, whatever states the request selects. Only in lists whose items have states.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub totals: Option<BTreeMap<&'static str, usize>>,
-    /// Gateways that did not answer. Only in lists that ask other gateways.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub unreachable: Option<Vec<u64>>,
-    /// The value of `after` for the next page; null on the last page.
-    pub next: Option<String>,
-    /// How current the data is: `applied` (index of the newest log entry), `leader`, `stale`, `leader_seen_ms`.
-    #[schema(value_type = Object)]
-    pub freshness: Freshness,
-}
 
 /// The size of a page that a request asks for.
 pub fn limit(requested: Option<usize>) -> usize {
@@ -63,10 +42,16 @@ pub fn cut<K: Ord + fmt::Display + FromStr, T>(
     Ok((items.into_iter().map(|(_, item)| item).collect(), next))
 }
 
-impl<T> Page<T> {
-    pub fn new(app: &App, data: Vec<T>, total: usize, next: Option<String>) -> Self {
-        Self { data, total, totals: None, unreachable: None, next, freshness: app.group.freshness() }
-    }
+/// `data` is from the mesh group.
+pub fn page<T>(app: &App, data: Vec<T>, total: usize, next: Option<String>) -> Page<T> {
+    Page { data, total, totals: None, unreachable: None, next, freshness: app.group.freshness() }
+}
+
+/// For lists that are usually short: without a `limit`, the page has all items, in the order of their keys.
+pub fn whole_by_default<T>(app: &App, items: Vec<(String, T)>, requested: Option<usize>, after: Option<&str>) -> Result<Page<T>, ApiError> {
+    let total = items.len();
+    let (data, next) = cut(items, after, requested.map_or(total, |_| limit(requested)))?;
+    Ok(page(app, data, total, next))
 }
 
 /// The position of an item in a list that is ordered by time.

@@ -6,3 +6,9 @@ pub mod muster;
 pub mod search;
 pub mod visits;
 pub mod watch_list;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    areas::routes()
+}

@@ -1,14 +1,13 @@
 //! The list of devices, with their connections and, on request, their states at all gateways.
 
 use super::states::{States, states_of};
-use crate::api::App;
+use crate::api::{App, pagination};
 use crate::api::group_selection::GroupQuery;
-use crate::api::pagination::{self, Page};
+use spalla_api::{Page, ApiError};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
 use spalla_engine::access::control::opening_command;
 use spalla_engine::state::DeviceState;

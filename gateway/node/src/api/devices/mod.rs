@@ -10,3 +10,9 @@ pub mod remote;
 pub mod sites;
 pub mod states;
 pub mod watch;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

@@ -4,14 +4,14 @@
 use super::instance_start::require_start;
 use super::instance_trace::entry_json;
 use crate::api::group_selection::GroupQuery;
-use crate::api::pagination::{Page, first_sorted};
-use crate::api::{App, PAGE_LEN_MAX, propose_to, with_freshness_of};
+use spalla_api::{Page, PAGE_LEN_MAX, ApiError};
+use crate::api::pagination::first_sorted;
+use crate::api::{App, propose_to, with_freshness_of};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spalla_api::ApiError;
 use spalla_engine::Command;
 use spalla_engine::command::{FlowSelector, OperatorAction};
 use spalla_engine::people::permission::Place;

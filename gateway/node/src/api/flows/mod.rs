@@ -9,3 +9,9 @@ pub mod settings;
 pub mod versions;
 pub mod work_item_links;
 pub mod work_items;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

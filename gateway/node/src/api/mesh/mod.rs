@@ -6,3 +6,9 @@ pub mod change_stream;
 pub mod live_feed;
 pub mod members;
 pub mod status;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

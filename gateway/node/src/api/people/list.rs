@@ -1,12 +1,11 @@
 //! The declared people.
 
-use crate::api::App;
-use crate::api::pagination::{self, Page};
+use crate::api::{App, pagination};
+use spalla_api::{Page, ApiError};
 use crate::auth::Principal;
 use axum::Json;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
 use spalla_engine::people::permission::Place;
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;

@@ -10,3 +10,9 @@ pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
 pub mod tokens;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

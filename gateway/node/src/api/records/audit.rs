@@ -2,7 +2,7 @@
 
 use super::audit_file;
 use crate::api::group_selection::GroupQuery;
-use crate::api::pagination::Page;
+use spalla_api::{Page, ApiError, TERMS_MAX, TEXTS_MAX};
 use crate::api::{App, propose, with_freshness_of};
 use crate::auth::{Principal, is_checkpoint_signed};
 use axum::Json;
@@ -12,7 +12,6 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_api::{ApiError, TERMS_MAX, TEXTS_MAX};
 use spalla_engine::people::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_history::{AuditFilter, AuditRow, HistoryError, Verification, is_archived};

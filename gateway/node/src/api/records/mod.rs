@@ -3,3 +3,9 @@
 pub mod audit;
 pub mod audit_file;
 pub mod history;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

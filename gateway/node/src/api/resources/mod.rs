@@ -9,3 +9,9 @@ pub mod pending_changes;
 pub mod permissions;
 pub mod pictures;
 pub mod policies;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

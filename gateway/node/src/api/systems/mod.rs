@@ -4,3 +4,9 @@ pub mod connections;
 pub mod mail;
 pub mod service_clients;
 pub mod webhooks;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Routes::default()
+}

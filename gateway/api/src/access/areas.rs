@@ -1,0 +1,85 @@
+//! Areas: their doors and, with anti-passback, the people inside.
+
+use crate::Access::Needs;
+use crate::{Data, Page, PageQuery, Read, Scope, Time, endpoints};
+use serde::{Deserialize, Serialize};
+use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::resource::AntiPassback;
+use spalla_shared::verb::Verb;
+use utoipa::ToSchema;
+
+endpoints! {
+    /// All areas. With anti-passback: the number of people inside and the sites that the mesh cannot reach.
+    ListAreas {
+        route: GET "/api/v1/areas",
+        query: PageQuery,
+        response: Page<AreaRow>,
+        access: Needs(Verb::View, Scope::Any),
+    }
+
+    /// One area, with up to 1,000 of the people that anti-passback records as inside.
+    ShowArea {
+        route: GET "/api/v1/areas/{name}",
+        path: { name: String },
+        response: Read<AreaDetails>,
+        errors: { 404: "No such area" },
+        access: Needs(Verb::View, Scope::Any),
+    }
+
+    /// Forgets whether a person, or everyone, is inside the area, so that their next passage is allowed. Recorded in the audit trail.
+    ForgiveInArea {
+        route: POST "/api/v1/areas/{name}/forgive",
+        path: { name: String },
+        body: ForgiveRequest,
+        response: Data<Forgiven>,
+        access: Needs(Verb::Open, Scope::Any),
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AreaRow {
+    pub name: String,
+    pub doors: Vec<DeviceId>,
+    /// As in the resource: `rule` and `when_unreachable`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub anti_passback: Option<AntiPassback>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub interlock: bool,
+    /// Number of people inside. Only with anti-passback.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inside: Option<usize>,
+    /// Passages at these sites are not known. Only with anti-passback.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unreachable_sites: Option<Vec<SiteId>>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AreaDetails {
+    #[serde(flatten)]
+    pub area: AreaRow,
+    pub people: Vec<PersonInArea>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PersonInArea {
+    pub person: String,
+    pub since: Time,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ForgiveRequest {
+    /// The holder of the credential.
+    pub person: Option<String>,
+    /// Everyone in the area, instead of `person`.
+    #[serde(default)]
+    pub all: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Forgiven {
+    /// Number of people.
+    pub forgiven: u64,
+    pub index: u64,
+}

@@ -1,0 +1,3 @@
+//! Devices and their buildings.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];

@@ -1,0 +1,3 @@
+//! Flows, their instances and work items.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];

@@ -1,0 +1,3 @@
+//! This gateway and its mesh.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];

@@ -1,0 +1,3 @@
+//! People, their logins, tokens and permissions.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];

@@ -1,0 +1,3 @@
+//! The audit trail and the history.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];

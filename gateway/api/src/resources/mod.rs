@@ -1,0 +1,3 @@
+//! Declared resources, the library, and the policies and approvals that govern them.
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];
