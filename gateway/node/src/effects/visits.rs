@@ -5,9 +5,10 @@ use super::context::ExecutorContext;
 use crate::auth::credential_token::{self, Content};
 use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::WorkItemLink;
-use crate::visits::{GuestView, Method, Reception, calendar_file, matching_entries};
+use crate::visits::{Method, Reception, calendar_file, guest_view, matching_entries};
 use lettre::Address;
 use serde_json::json;
+use spalla_api::access::visits::guests::GuestView;
 use spalla_api::letters::{Draft, Mail, PICTURE};
 use spalla_consensus::GroupRef;
 use spalla_engine::state::journey::StepKind;
@@ -107,7 +108,7 @@ impl<'a> Message<'a> {
             id,
             visit,
             about,
-            view: GuestView::new(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token),
+            view: guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token),
             language: Reception::of_visit(&mesh, visit).map_or_else(|| "en".into(), |reception| reception.language().into()),
             base_url: of_building.map_or_else(|| options.public_url.clone(), ToString::to_string),
             series,

@@ -1,7 +1,7 @@
 //! The calendar entry of an invitation (RFC 5545 and 5546). Calendars are shared, so it has neither the code nor a link to the pass.
 
-use super::guest_view::BuildingView;
 use icalendar::{Calendar, Component, Event, EventLike, Property};
+use spalla_api::access::visits::guests::BuildingView;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;

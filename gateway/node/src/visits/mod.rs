@@ -8,7 +8,7 @@ mod register;
 mod watch_list;
 
 pub use calendar::{Method, calendar_file};
-pub use guest_view::{BuildingView, GuestView, PassView, format_code, parse_code, person_name};
-pub use reception::{Reception, Room, place_title};
+pub use guest_view::{building_view, format_code, guest_view, parse_code, pass_view, person_name};
+pub use reception::{Reception, place_title};
 pub use register::Register;
 pub use watch_list::{is_match, matching_entries};

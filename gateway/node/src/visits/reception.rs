@@ -1,6 +1,7 @@
 //! How a building receives visitors: its flows with the tag `form: visit`, and those of their settings that pages and messages depend on.
 
-use serde::Serialize;
+use spalla_api::access::visits::buildings::VisitRoom;
+use spalla_api::access::visits::guests::AgreementText;
 use spalla_engine::State;
 use spalla_engine::access::visit::register::agreement_hash;
 use spalla_engine::state::journey::{Journey, VisitKind};
@@ -17,22 +18,6 @@ pub struct Reception {
     pub plan: Arc<Plan>,
     site: SiteId,
     settings: Value,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, utoipa::ToSchema)]
-pub struct Room {
-    /// The value of `room` in a visit.
-    pub name: String,
-    pub title: String,
-}
-
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-pub struct AgreementText {
-    pub title: String,
-    pub version: String,
-    pub text: String,
-    /// SHA-256 of the text.
-    pub hash: String,
 }
 
 impl Reception {
@@ -103,7 +88,7 @@ impl Reception {
     }
 
     /// The rooms that hosts can choose.
-    pub fn rooms(&self, mesh: &State) -> Vec<Room> {
+    pub fn rooms(&self, mesh: &State) -> Vec<VisitRoom> {
         let chosen = self.settings.get("rooms").and_then(Value::as_array).unwrap_or_default();
         let is_here = |doors: &[DeviceId]| doors.iter().any(|door| door.site() == self.site);
         let names: Vec<&str> = if chosen.is_empty() {
@@ -115,7 +100,7 @@ impl Reception {
             };
             chosen.iter().filter_map(Value::as_str).filter(is_place_here).collect()
         };
-        names.into_iter().map(|name| Room { name: name.into(), title: place_title(mesh, name) }).collect()
+        names.into_iter().map(|name| VisitRoom { name: name.into(), title: place_title(mesh, name) }).collect()
     }
 }
 

@@ -1,13 +1,10 @@
 //! The tokens of credentials: to show them, and to check one that somebody presents. The log contains none of them: they are signed on request.
 
-use crate::api::{App, propose_to};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::auth::credential_token::Verified;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::access::credentials::{CheckCredential, CheckedCredential, CredentialToken, PassValidity, ReadCredentialToken, ShowPass};
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::people::permission::Place;
 use spalla_engine::state::credential::Credential;
@@ -17,25 +14,12 @@ use spalla_shared::id::{CredentialId, InstanceId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct TokenResponse {
-    data: CredentialToken,
+pub fn routes() -> Routes {
+    Routes::default().serve(token).serve(check).serve(pass)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct CredentialToken {
-    pub token: String,
-    holder: String,
-    valid_from: String,
-    valid_until: String,
-}
-
-/// The text of the QR code of a credential, for example to print it again. Recorded in the audit trail.
-#[utoipa::path(post, path = "/api/v1/credentials/{id}/token", params(("id" = String, Path)),
-    responses((status = 200, description = "The token", body = TokenResponse),
-        (status = 404, description = "No such credential"), (status = 409, description = "The credential was revoked")))]
-pub async fn token(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<TokenResponse>, ApiError> {
-    Ok(Json(TokenResponse { data: read(&app, &principal, &CredentialId::new(id)).await? }))
+async fn token(app: App, principal: Principal, ReadCredentialToken { id }: ReadCredentialToken) -> Result<Data<CredentialToken>, ApiError> {
+    Ok(Data { data: read(&app, &principal, &CredentialId::new(id)).await? })
 }
 
 /// Whoever has the token can open the doors of the credential. Reception shows visitors their passes; for all others, one needs to be allowed to
@@ -64,7 +48,7 @@ pub(crate) async fn read(app: &App, principal: &Principal, id: &CredentialId) ->
     };
     let key = format!("{:032x}", rand::random::<u128>()).into();
     propose_to(&app.reachable_group(), Command::AuditClients { node: app.config.node, entries: vec![entry], key }).await?;
-    let (valid_from, valid_until) = (credential.valid_from.to_rfc3339(), credential.valid_until.to_rfc3339());
+    let (valid_from, valid_until) = (credential.valid_from.into(), credential.valid_until.into());
     Ok(CredentialToken { token, holder: credential.holder.to_string(), valid_from, valid_until })
 }
 
@@ -79,35 +63,17 @@ fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
     app.visits().find_by(|state| state.visit_of_pass(id).or_else(|| without_journey(state, id)).map(|(id, _)| id))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PresentedToken {
-    /// The text of a QR code.
-    token: String,
+async fn check(app: App, CheckCredential { body: presented }: CheckCredential) -> Result<Data<CheckedCredential>, ApiError> {
+    let Checked { verified, state, visit } = read_token(&app, presented.token.trim())?;
+    let Verified { credential, holder, kind, valid_from, valid_until } = verified;
+    let (valid_from, valid_until) = (valid_from.into(), valid_until.into());
+    Ok(Data { data: CheckedCredential { credential, holder, kind, valid_from, valid_until, state: state.into(), visit } })
 }
 
-/// Checks the QR code of a pass, as a receptionist or guard does who scans it. Opens nothing. `state`: valid, not-yet, expired or revoked.
-/// `visit`: the visit to which the pass belongs.
-#[utoipa::path(post, path = "/api/v1/credentials/check", request_body = PresentedToken,
-    responses((status = 200, description = "{credential, holder, kind, valid_from, valid_until, state, visit}", body = serde_json::Value),
-        (status = 400, description = "The text is not a pass of this organisation")))]
-pub async fn check(State(app): State<App>, Json(presented): Json<PresentedToken>) -> Result<Json<Value>, ApiError> {
-    let checked = read_token(&app, presented.token.trim())?;
-    let verified = checked.verified;
-    Ok(Json(json!({ "data": {
-        "credential": verified.credential, "holder": verified.holder, "kind": verified.kind, "valid_from": verified.valid_from.to_rfc3339(),
-        "valid_until": verified.valid_until.to_rfc3339(), "state": checked.state, "visit": checked.visit,
-    }})))
-}
-
-/// Whether a pass is valid, for the page that a visitor opens on a phone. Public, because whoever has the token has the pass.
-#[utoipa::path(get, path = "/api/v1/passes/{token}", params(("token" = String, Path)),
-    responses((status = 200, description = "{state, valid_from, valid_until}", body = serde_json::Value),
-        (status = 400, description = "The text is not a pass of this organisation")))]
-pub async fn pass(State(app): State<App>, Path(token): Path<String>) -> Result<Json<Value>, ApiError> {
+async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidity>, ApiError> {
     let Checked { verified, state, .. } = read_token(&app, &token)?;
-    let (from, until) = (verified.valid_from.to_rfc3339(), verified.valid_until.to_rfc3339());
-    Ok(Json(json!({ "data": { "state": state, "valid_from": from, "valid_until": until } })))
+    let (valid_from, valid_until) = (verified.valid_from.into(), verified.valid_until.into());
+    Ok(Data { data: PassValidity { state: state.into(), valid_from, valid_until } })
 }
 
 struct Checked {

@@ -10,5 +10,5 @@ pub mod watch_list;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    areas::routes()
+    areas::routes().merge(credentials::routes()).merge(muster::routes()).merge(search::routes()).merge(visits::routes()).merge(watch_list::routes())
 }

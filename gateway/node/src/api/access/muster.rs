@@ -5,15 +5,12 @@
 //! site group: marks, and the same while the mesh is unreachable --+--> one row for each person
 //! ```
 
-use crate::api::{App, propose_to};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::access::muster::{FinishRollCall, MarkInRollCall, MarkRequest, MusterDoor, MusterList, MusterMark, MusterPerson, MusterTotals, RollCallChanged, ShowRollCall};
+use spalla_api::{ApiError, Data, Read, Time};
 use spalla_consensus::GroupRef;
 use spalla_engine::access::muster;
 use spalla_engine::command::{MusterCommand, NewMark};
@@ -22,7 +19,6 @@ use spalla_engine::state::muster::{Mark, MarkState, RollCall};
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::{Accepted, Command};
-use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -37,74 +33,11 @@ const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
 /// The `state` that undoes a mark.
 const UNDONE: &str = "none";
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct MusterList {
-    site: String,
-    /// Time of the first mark; null if no roll call is in progress.
-    started_at: Option<String>,
-    /// Whether the caller may mark people.
-    may_mark: bool,
-    /// This gateway has no contact to the mesh: people whom other sites or flows of the mesh know may be missing.
-    isolated: bool,
-    /// By name, at most 5,000.
-    people: Vec<MusterPerson>,
-    totals: MusterTotals,
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(mark).serve(finish)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct MusterPerson {
-    id: String,
-    pub(crate) name: String,
-    /// employee, visitor, or other: somebody whom only a device or a warden knows
-    kind: &'static str,
-    pub(crate) company: Option<String>,
-    /// Name of the host of a visitor.
-    pub(crate) host: Option<String>,
-    /// Where the person was seen last; null for visitors who have not passed a door, and people whom a warden added.
-    door: Option<MusterDoor>,
-    since: Option<String>,
-    mark: Option<MusterMark>,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct MusterDoor {
-    id: String,
-    title: String,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct MusterMark {
-    /// safe, needs-help or missing
-    state: &'static str,
-    by: String,
-    /// Name of the person or device.
-    by_name: String,
-    at: String,
-}
-
-#[derive(Default, Serialize, utoipa::ToSchema)]
-pub struct MusterTotals {
-    people: usize,
-    /// Without a mark.
-    open: usize,
-    safe: usize,
-    needs_help: usize,
-    missing: usize,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct MusterResponse {
-    data: MusterList,
-    /// Of the site group.
-    #[schema(value_type = Object)]
-    freshness: Freshness,
-}
-
-/// Everybody who may be at the site: people whose last passage was inwards, visitors who have arrived, and everybody with a mark in the current
-/// roll call.
-#[utoipa::path(get, path = "/api/v1/muster/{site}", params(("site" = String, Path)),
-    responses((status = 200, description = "The roll call", body = MusterResponse), (status = 404, description = "This gateway has no replica of the site")))]
-pub async fn show(State(app): State<App>, principal: Principal, Path(site): Path<String>) -> Result<Json<MusterResponse>, ApiError> {
+async fn show(app: App, principal: Principal, ShowRollCall { site }: ShowRollCall) -> Result<Read<MusterList>, ApiError> {
     let site = SiteId::new(site);
     let group = app.local_group(&GroupId::of_site(&site))?;
     let isolated = app.group.freshness().stale;
@@ -117,9 +50,9 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(site): Path
     let (people, totals) = list(&mesh, &site, &roll_call, Known::of(&mesh, &site).merge(local));
     let may_mark = principal.decide(&mesh, Verb::Approve, &Place::Site(site.clone())).is_ok();
     drop(mesh);
-    let started_at = roll_call.started_at.map(Timestamp::to_rfc3339);
+    let started_at = roll_call.started_at.map(Time);
     let data = MusterList { site: site.to_string(), started_at, may_mark, isolated, people, totals };
-    Ok(Json(MusterResponse { data, freshness: group.freshness() }))
+    Ok(Read { data, freshness: group.freshness() })
 }
 
 /// Everybody who may be at the site, by name.
@@ -176,14 +109,14 @@ fn row(
     MusterPerson {
         id: person.to_string(),
         name: names.into_iter().flatten().find(|name| !name.is_empty()).map(ToString::to_string).unwrap_or_default(),
-        kind,
+        kind: kind.into(),
         company: visit.and_then(|visit| visit.visitor.company.as_ref()).map(ToString::to_string),
         host: visit.and_then(|visit| visit.host.as_ref()).map(|host| person_name(mesh, host)),
         door: seen.map(|seen| door(mesh, &seen.device)),
-        since: seen.map(|seen| seen.at).or(visit.and_then(|visit| visit.arrived_at)).map(Timestamp::to_rfc3339),
+        since: seen.map(|seen| seen.at).or(visit.and_then(|visit| visit.arrived_at)).map(Time),
         mark: mark.and_then(|mark| {
             let by_name = mark_author(mesh, &mark.by);
-            Some(MusterMark { state: mark.state?.as_str(), by: mark.by.to_string(), by_name, at: mark.at.to_rfc3339() })
+            Some(MusterMark { state: mark.state?.as_str().into(), by: mark.by.to_string(), by_name, at: mark.at.into() })
         }),
     }
 }
@@ -203,39 +136,9 @@ fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
     MusterDoor { id: opens.to_string(), title: title.unwrap_or(opens.as_str()).to_owned() }
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MarksRequest {
-    /// At most 1,000.
-    marks: Vec<MarkRequest>,
-}
-
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MarkRequest {
-    /// A random text. A mark that is sent again with the same id has no effect.
-    id: Option<String>,
-    /// `id` of a person in the list. Without it, somebody called `name` is added to the list.
-    person: Option<String>,
-    name: Option<String>,
-    /// safe, needs-help, missing, or none to undo the mark of the person.
-    state: String,
-    /// When the mark was made, RFC 3339; default: now. Of several marks of a person, the newest one counts.
-    at: Option<String>,
-}
-
-/// Marks people. The first mark starts the roll call. Each mark is recorded in the audit trail of the site. `duplicate`: all of them were
-/// committed before.
-#[utoipa::path(post, path = "/api/v1/muster/{site}/marks", params(("site" = String, Path)), request_body = MarksRequest,
-    responses((status = 200, description = "The marks are committed", body = serde_json::Value)))]
-pub async fn mark(
-    State(app): State<App>,
-    principal: Principal,
-    Path(site): Path<String>,
-    Json(request): Json<MarksRequest>,
-) -> Result<Json<Value>, ApiError> {
+async fn mark(app: App, principal: Principal, MarkInRollCall { site, body }: MarkInRollCall) -> Result<Data<RollCallChanged>, ApiError> {
     let now = app.group.now();
-    let marks = request.marks.into_iter().map(|mark| new_mark(mark, now)).collect::<Result<_, _>>()?;
+    let marks = body.marks.into_iter().map(|mark| new_mark(mark, now)).collect::<Result<_, _>>()?;
     commit(&app, &site, MusterCommand::Mark { marks, by: principal.actor }).await
 }
 
@@ -264,39 +167,26 @@ fn new_mark(request: MarkRequest, now: Timestamp) -> Result<NewMark, ApiError> {
     Ok(NewMark { id: id.into(), person: person.into(), name: name.map(Into::into), state, at })
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct FinishRequest {
-    /// `started_at` of the roll call to finish.
-    started_at: String,
-}
-
-/// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals.
-#[utoipa::path(post, path = "/api/v1/muster/{site}/finish", params(("site" = String, Path)), request_body = FinishRequest,
-    responses((status = 200, description = "The roll call is over", body = serde_json::Value), (status = 409, description = "Another one has started since")))]
-pub async fn finish(
-    State(app): State<App>,
-    principal: Principal,
-    Path(site): Path<String>,
-    Json(FinishRequest { started_at }): Json<FinishRequest>,
-) -> Result<Json<Value>, ApiError> {
+async fn finish(app: App, principal: Principal, FinishRollCall { site, body }: FinishRollCall) -> Result<Data<RollCallChanged>, ApiError> {
+    let started_at = body.started_at;
     let message = || format!("invalid `started_at` `{started_at}`; use the value of GET /api/v1/muster/{site}");
     let started_at = Timestamp::parse_rfc3339(&started_at).ok_or_else(|| ApiError::invalid(message()))?;
     commit(&app, &site, MusterCommand::Finish { started_at, by: principal.actor }).await
 }
 
-async fn commit(app: &App, site: &str, command: MusterCommand) -> Result<Json<Value>, ApiError> {
+async fn commit(app: &App, site: &str, command: MusterCommand) -> Result<Data<RollCallChanged>, ApiError> {
     let group: GroupRef = app.local_group(&GroupId::of_site(&SiteId::new(site)))?;
     muster::check_supported(&group.state().read())?;
     let (receipt, accepted) = propose_to(&group, Command::Muster(command)).await?;
     let mut applied = group.applied();
     let _ = tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await;
-    Ok(Json(json!({ "data": { "index": receipt.index, "group": group.id(), "duplicate": accepted == Accepted::Duplicate } })))
+    Ok(Data { data: RollCallChanged { index: receipt.index, group: group.id().clone(), duplicate: accepted == Accepted::Duplicate } })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
     use std::collections::BTreeMap;
 
     const SITE: &str = "hq";
@@ -313,7 +203,7 @@ mod tests {
         let mesh = spalla_engine::State::new(GroupId::mesh());
         let (people, totals) = list(&mesh, &SITE.into(), roll_call, known);
         assert_eq!(totals.people, totals.open + totals.safe + totals.needs_help + totals.missing);
-        people.iter().map(|person| format!("{} {}", person.name, person.mark.as_ref().map_or("open", |mark| mark.state))).collect()
+        people.iter().map(|person| format!("{} {}", person.name, person.mark.as_ref().map_or("open", |mark| &mark.state))).collect()
     }
 
     fn known(seen: &[(&str, LastSeen)]) -> Known {

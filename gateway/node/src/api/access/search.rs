@@ -1,13 +1,11 @@
 //! Finds devices and people in all buildings of the mesh, for operators who do not know the building.
 
-use super::muster::{MusterPerson, people_at};
-use crate::api::{App, with_freshness};
+use super::muster::people_at;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Query, State};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::access::muster::MusterPerson;
+use spalla_api::access::search::{FoundDevice, FoundPerson, SearchBuildings, SearchResults};
+use spalla_api::{ApiError, Read};
 use spalla_engine::state::DeviceState;
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
@@ -18,34 +16,11 @@ const TEXT_LEN_MIN: usize = 2;
 const LIMIT_DEFAULT: usize = 20;
 const LIMIT_MAX: usize = 100;
 
-#[derive(Deserialize, utoipa::IntoParams)]
-pub struct SearchQuery {
-    /// Part of a name or id, at least 2 characters, upper and lower case alike.
-    text: String,
-    /// Results of each kind. Default 20, at most 100.
-    limit: Option<usize>,
+pub fn routes() -> Routes {
+    Routes::default().serve(find)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-struct FoundDevice {
-    /// `site/name`
-    id: String,
-    site: String,
-    title: String,
-    online: bool,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-struct FoundPerson {
-    site: String,
-    #[serde(flatten)]
-    person: MusterPerson,
-}
-
-/// Devices by id, title or profile, and people who are inside by their name, company or host.
-#[utoipa::path(get, path = "/api/v1/search", params(SearchQuery),
-    responses((status = 200, description = "{devices: [{id, site, title, online}], people: [{site, id, name, kind, company, host, door, since}]}", body = serde_json::Value)))]
-pub async fn find(State(app): State<App>, principal: Principal, Query(query): Query<SearchQuery>) -> Result<Json<Value>, ApiError> {
+async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchBuildings) -> Result<Read<SearchResults>, ApiError> {
     let text = query.text.trim().to_lowercase();
     if text.chars().count() < TEXT_LEN_MIN {
         return Err(ApiError::invalid(format!("`text` needs at least {TEXT_LEN_MIN} characters")));
@@ -81,5 +56,5 @@ pub async fn find(State(app): State<App>, principal: Principal, Query(query): Qu
         let found = inside.into_iter().filter(is_found).take(limit - people.len());
         people.extend(found.map(|person| FoundPerson { site: site.to_string(), person }));
     }
-    Ok(with_freshness(&app, json!({ "devices": devices, "people": people })))
+    Ok(app.read(SearchResults { devices, people }))
 }

@@ -1,18 +1,17 @@
 //! New visits, and changes of their time, room and car.
 
 use super::buildings::with_gateway;
-use super::input::{self, NewVisitor, Repeat, refusal};
-use super::proposals::{self, ChangeResponse, Changed};
+use super::input::{self, refusal};
+use super::proposals;
 use super::rights::{self, Rights};
-use crate::api::{App, propose_to};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::visits::Reception;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
 use serde_json::json;
 use sha2::{Digest, Sha256};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::access::visits::booking::{ChangeVisit, CreateVisit, NewCar};
+use spalla_api::access::visits::rows::VisitChanged;
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::access::visit::{entry, hours, recognition};
 use spalla_engine::command::{FlowSelector, VisitCommand};
 use spalla_engine::people::permission::Place;
@@ -27,52 +26,11 @@ use spalla_shared::verb::Verb;
 /// How long a visit lasts whose end nobody has entered.
 pub(super) const STAY_DEFAULT_MS: u64 = 4 * 60 * 60 * 1000;
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewVisit {
-    /// Default: the building of this gateway.
-    site: Option<String>,
-    /// `namespace/name`, if the building has several flows for visits.
-    flow: Option<String>,
-    visitor: NewVisitor,
-    /// Id, address or name of a person. Default: the caller. Another one needs the permission `start`.
-    host: Option<String>,
-    /// `2026-12-24T09:00` in the time of the building, or RFC 3339. Default: now.
-    from: Option<String>,
-    /// Default: four hours later.
-    until: Option<String>,
-    /// For several days: the pass also works between the time of `until` and the time of `from` on the next day.
-    #[serde(default)]
-    around_the_clock: bool,
-    room: Option<String>,
-    car: Option<NewCar>,
-    /// For the visitor, in the invitation.
-    note: Option<String>,
-    repeat: Option<Repeat>,
-    /// The visitor is here, and is checked in at once. One who is expected today gets no second visit.
-    #[serde(default)]
-    check_in: bool,
-    /// With `check_in`: the caller has seen a valid document.
-    #[serde(default)]
-    id_checked: bool,
-    /// Idempotency key: the same request with the same key enters one visit.
-    key: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(create).serve(change)
 }
 
-#[derive(Clone, Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewCar {
-    plate: Option<String>,
-    /// It needs a charging point.
-    #[serde(default)]
-    charging: bool,
-}
-
-/// Invites a visitor, or registers one who is here.
-#[utoipa::path(post, path = "/api/v1/visits", request_body = NewVisit,
-    responses((status = 200, description = "The visit is entered", body = ChangeResponse),
-        (status = 400, description = "`details` has the `field` and the `reason`"), (status = 409, description = "The visitor is already invited for this time")))]
-pub async fn create(State(app): State<App>, principal: Principal, Json(new): Json<NewVisit>) -> Result<Json<ChangeResponse>, ApiError> {
+async fn create(app: App, principal: Principal, CreateVisit { body: new }: CreateVisit) -> Result<Data<VisitChanged>, ApiError> {
     let site = new.site.as_ref().map_or_else(|| app.config.site.clone(), SiteId::new);
     let now = app.group.now();
     let (reception, booking, repeats) = {
@@ -120,7 +78,7 @@ pub async fn create(State(app): State<App>, principal: Principal, Json(new): Jso
             _ => error,
         })?
     };
-    Ok(Json(response))
+    Ok(response)
 }
 
 /// The flow for a new visit.
@@ -180,7 +138,7 @@ pub(super) async fn walk_in(
     booking: Booking,
     (proof, is_id_checked): (Proof, bool),
     by: Actor,
-) -> Result<ChangeResponse, ApiError> {
+) -> Result<Data<VisitChanged>, ApiError> {
     let site = booking.site.clone();
     let group = proposals::building(app, site.as_ref())?;
     let now = app.group.now();
@@ -201,7 +159,7 @@ pub(super) async fn start_flow(
     id: &InstanceId,
     booking: &Booking,
     by: Actor,
-) -> Result<ChangeResponse, ApiError> {
+) -> Result<Data<VisitChanged>, ApiError> {
     let Booking { visitor, terms, .. } = booking;
     let mut person = json!({ "id": format!("visitor-{id}"), "name": visitor.name });
     for (name, text) in [("company", &visitor.company), ("email", &visitor.email), ("phone", &visitor.phone)] {
@@ -225,36 +183,10 @@ pub(super) async fn start_flow(
     let (receipt, Accepted::Started { instance }) = propose_to(&group, command).await? else {
         return Err(ApiError::internal("the flow did not start"));
     };
-    Ok(ChangeResponse { data: Changed { id: instance.to_string(), index: receipt.index, duplicate: false, confirmed: true } })
+    Ok(Data { data: VisitChanged { id: instance.to_string(), index: receipt.index, duplicate: false, confirmed: true } })
 }
 
-/// What is absent stays as it is.
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct VisitChange {
-    /// `journey.revision` of the visit that the caller has seen. The change is refused if somebody has changed the visit since.
-    revision: Option<u32>,
-    /// As for a new visit, or `now`.
-    from: Option<String>,
-    until: Option<String>,
-    around_the_clock: Option<bool>,
-    /// Empty: none.
-    room: Option<String>,
-    /// False: the visitor no longer comes by car.
-    by_car: Option<bool>,
-    car: Option<NewCar>,
-}
-
-/// Moves or extends a visit, or changes its room or car. The visitor gets a message, and a pass goes on working with the new times.
-#[utoipa::path(post, path = "/api/v1/visits/{id}/change", params(("id" = String, Path)), request_body = VisitChange,
-    responses((status = 200, description = "The visit is changed", body = ChangeResponse), (status = 404, description = "No such visit"),
-        (status = 409, description = "The visit is over")))]
-pub async fn change(
-    State(app): State<App>,
-    principal: Principal,
-    Path(id): Path<String>,
-    Json(change): Json<VisitChange>,
-) -> Result<Json<ChangeResponse>, ApiError> {
+async fn change(app: App, principal: Principal, ChangeVisit { id, body: change }: ChangeVisit) -> Result<Data<VisitChanged>, ApiError> {
     let id = InstanceId::new(id);
     let visit = rights::permitted(&app, &principal, &id, Rights::changes)?;
     if change.revision.zip(visit.journey.as_ref()).is_some_and(|(seen, journey)| seen != journey.revision) {
@@ -288,5 +220,5 @@ pub async fn change(
             (_, None) => terms,
         }
     };
-    Ok(Json(proposals::act(&app, &[(id, visit)], VisitAction::Change(terms), principal.actor).await?))
+    proposals::act(&app, &[(id, visit)], VisitAction::Change(terms), principal.actor).await
 }

@@ -1,14 +1,14 @@
 //! Visits as a file.
 
-use super::list::{self, VisitQuery};
+use super::list;
 use super::rights::Rights;
-use super::rows::VisitRow;
-use crate::api::{App, propose_to};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
-use axum::extract::{Query, State};
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
-use spalla_api::ApiError;
+use spalla_api::access::visits::export::ExportVisits;
+use spalla_api::access::visits::rows::VisitRow;
+use spalla_api::content::Raw;
+use spalla_api::{ApiError, Time};
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_systems::table_export::{Format, push_csv, workbook};
 
@@ -22,14 +22,14 @@ const COLUMNS: [Column; 20] = [
     ("Phone", |visit| visit.visitor.phone.clone()),
     ("Host", |visit| visit.host.as_ref().map(|host| host.name.clone().unwrap_or_else(|| host.id.clone()))),
     ("Room", |visit| visit.room_title.clone()),
-    ("From", |visit| local(visit, &visit.from)),
-    ("Until", |visit| local(visit, &visit.until)),
-    ("Arrived", |visit| local(visit, &visit.arrived_at)),
-    ("Left", |visit| local(visit, &visit.left_at)),
+    ("From", |visit| local(visit, visit.from)),
+    ("Until", |visit| local(visit, visit.until)),
+    ("Arrived", |visit| local(visit, visit.arrived_at)),
+    ("Left", |visit| local(visit, visit.left_at)),
     ("Time zone", |visit| Some(visit.time_zone.clone())),
-    ("State", |visit| Some(visit.state.into())),
+    ("State", |visit| Some(visit.state.clone())),
     ("Reason", |visit| visit.reason.clone()),
-    ("Kind", |visit| Some(visit.journey.as_ref()?.kind.into())),
+    ("Kind", |visit| Some(visit.journey.as_ref()?.kind.clone())),
     ("Plate", |visit| visit.visitor.plate.clone()),
     ("Parking space", |visit| visit.journey.as_ref()?.space.clone()),
     ("ID checked by", |visit| Some(visit.journey.as_ref()?.id_check.as_ref().filter(|check| check.valid)?.by_name.clone())),
@@ -37,10 +37,11 @@ const COLUMNS: [Column; 20] = [
     ("Id", |visit| Some(visit.id.clone())),
 ];
 
-/// The visits that the list would show, all of them, with times as at their buildings. Recorded in the audit trail.
-#[utoipa::path(get, path = "/api/v1/visits/export", params(VisitQuery),
-    responses((status = 200, description = "A CSV, JSON or XLSX file", content_type = "application/octet-stream", body = Vec<u8>)))]
-pub async fn export(State(app): State<App>, principal: Principal, Query(query): Query<VisitQuery>) -> Result<Response, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(export)
+}
+
+async fn export(app: App, principal: Principal, ExportVisits { query }: ExportVisits) -> Result<Raw, ApiError> {
     let format = query.format.as_deref().unwrap_or("csv");
     let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
     let rights = Rights::of(&app, &principal);
@@ -59,7 +60,7 @@ pub async fn export(State(app): State<App>, principal: Principal, Query(query): 
     let file = tokio::task::spawn_blocking(move || write(format, &list::rows_of(&app, &rights, &ids))).await;
     let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
     let name = format!("attachment; filename=\"visits.{}\"", format.extension());
-    Ok(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file).into_response())
+    Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file)))
 }
 
 fn write(format: Format, visits: &[VisitRow]) -> Result<Vec<u8>, String> {
@@ -79,7 +80,7 @@ fn write(format: Format, visits: &[VisitRow]) -> Result<Vec<u8>, String> {
     }
 }
 
-fn local(visit: &VisitRow, at: &Option<String>) -> Option<String> {
-    let at: jiff::Timestamp = at.as_ref()?.parse().ok()?;
+fn local(visit: &VisitRow, at: Option<Time>) -> Option<String> {
+    let at = jiff::Timestamp::from_millisecond(at?.0.millis()).ok()?;
     Some(at.in_tz(&visit.time_zone).ok()?.strftime("%Y-%m-%d %H:%M").to_string())
 }

@@ -1,38 +1,22 @@
 //! The visitor's own page. No login: the token in the path authenticates the request.
 
 use super::input::{self, refusal};
-use super::proposals::{self, ChangeResponse};
-use crate::api::App;
+use super::proposals;
+use crate::api::{App, Routes};
 use crate::auth::visit_link::VisitLink;
-use crate::visits::{GuestView, Reception};
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
+use crate::visits::{Reception, guest_view};
+use spalla_api::access::visits::guests::{GuestResponse, GuestView, NewVisitorSignature, ShowGuestVisit, SignAsGuest};
+use spalla_api::access::visits::rows::VisitChanged;
+use spalla_api::{ApiError, Data};
 use spalla_engine::state::journey::{Signature, VisitAction};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::Actor;
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct GuestResponse {
-    pub data: GuestView,
-    /// At the tablet: the address of the same page for the visitor's phone.
-    pub link: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(sign)
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewSignature {
-    /// As the visitor writes it.
-    name: String,
-    /// Of the text that the visitor has read. Default: the current text.
-    hash: Option<String>,
-}
-
-/// The visit of a link, with its pass as soon as there is one. Changes nothing, because mail scanners open every link.
-#[utoipa::path(get, path = "/api/v1/guests/{token}", params(("token" = String, Path)),
-    responses((status = 200, description = "The visit", body = GuestResponse), (status = 404, description = "The link is not valid, or the visit is no longer kept")))]
-pub async fn show(State(app): State<App>, Path(token): Path<String>) -> Result<Json<GuestResponse>, ApiError> {
+async fn show(app: App, ShowGuestVisit { token }: ShowGuestVisit) -> Result<GuestResponse, ApiError> {
     let (link, visit) = visit_of(&app, &token)?;
     let pass = visit.pass_credential().filter(|_| link.shows_pass);
     let mut data = view(&app, &visit).with_token(pass.and_then(|pass| app.authenticator.credential_token(&pass, &app.config.mesh).ok()));
@@ -40,29 +24,22 @@ pub async fn show(State(app): State<App>, Path(token): Path<String>) -> Result<J
         (data.code, data.note) = (None, None);
     }
     let lasting = app.authenticator.visit_token(&VisitLink::lasting(&link.visit)).filter(|_| link.shows_pass && link.until.is_some());
-    Ok(Json(GuestResponse { data, link: lasting.map(|token| format!("{}/guest/{token}", app.config.public_url())) }))
+    Ok(GuestResponse { data, link: lasting.map(|token| format!("{}/guest/{token}", app.config.public_url())) })
 }
 
-/// Signs the agreement of the building.
-#[utoipa::path(post, path = "/api/v1/guests/{token}/signature", params(("token" = String, Path)), request_body = NewSignature,
-    responses((status = 200, description = "The signature is recorded", body = ChangeResponse), (status = 400, description = "The text has changed meanwhile")))]
-pub async fn sign(
-    State(app): State<App>,
-    Path(token): Path<String>,
-    Json(request): Json<NewSignature>,
-) -> Result<Json<ChangeResponse>, ApiError> {
+async fn sign(app: App, SignAsGuest { token, body }: SignAsGuest) -> Result<Data<VisitChanged>, ApiError> {
     let (link, visit) = visit_of(&app, &token)?;
-    let action = signature(&app, &visit, &request)?;
+    let action = signature(&app, &visit, &body)?;
     let by = Actor::new(if link.until.is_some() { "visitor:tablet" } else { "visitor:link" });
-    Ok(Json(proposals::act(&app, &[(link.visit, visit)], action, by).await?))
+    proposals::act(&app, &[(link.visit, visit)], action, by).await
 }
 
 pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
     let now = app.group.now();
-    GuestView::new(&app.group.state().read(), visit, &app.config.organisation, now)
+    guest_view(&app.group.state().read(), visit, &app.config.organisation, now)
 }
 
-pub(super) fn signature(app: &App, visit: &Visit, request: &NewSignature) -> Result<VisitAction, ApiError> {
+pub(super) fn signature(app: &App, visit: &Visit, request: &NewVisitorSignature) -> Result<VisitAction, ApiError> {
     let name = input::name("name", &request.name)?;
     let agreement = Reception::of_visit(&app.group.state().read(), visit).and_then(|reception| reception.agreement());
     let read = agreement.filter(|agreement| request.hash.as_ref().is_none_or(|hash| *hash == agreement.hash));

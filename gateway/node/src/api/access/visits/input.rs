@@ -1,9 +1,9 @@
 //! Checks what people enter about a visit. An error names the field and a stable reason in its `details`, so that a page can show it there.
 
-use crate::visits::Room;
-use serde::Deserialize;
 use serde_json::json;
 use spalla_api::ApiError;
+use spalla_api::access::visits::booking::{NewVisitor, VisitInterval, VisitRepeat};
+use spalla_api::access::visits::buildings::VisitRoom;
 use spalla_engine::State;
 use spalla_engine::access::visit::entry::SERIES_LEN_MAX;
 use spalla_engine::access::visit::hours::DAYS_MAX;
@@ -25,34 +25,6 @@ const NIGHT_MAX_MS: i64 = 16 * 60 * 60 * 1000;
 /// A later start is a mistake in the year.
 const AHEAD_MAX_MS: u64 = 2 * DAYS_MAX * DAY_MS.unsigned_abs();
 pub const TODAY: &str = "today";
-
-#[derive(Clone, Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewVisitor {
-    pub name: String,
-    pub company: Option<String>,
-    /// Gets the invitation and the pass.
-    pub email: Option<String>,
-    pub phone: Option<String>,
-}
-
-#[derive(Clone, Copy, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Every {
-    Day,
-    /// Monday to Friday.
-    WorkingDay,
-    Week,
-    TwoWeeks,
-}
-
-#[derive(Clone, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Repeat {
-    pub every: Every,
-    /// `2027-03-31`.
-    pub last_day: String,
-}
 
 pub fn refusal(field: &str, reason: &str, message: impl AsRef<str>) -> ApiError {
     ApiError::invalid(format!("`{field}`: {}", message.as_ref())).with_details(json!({ "field": field, "reason": reason }))
@@ -125,7 +97,7 @@ pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Resu
 }
 
 /// The room with this name or title.
-pub fn room(rooms: &[Room], text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
+pub fn room(rooms: &[VisitRoom], text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
     let Some(wanted) = line("room", text)?.map(|text| text.to_lowercase()) else { return Ok(None) };
     let found = rooms
         .iter()
@@ -185,19 +157,19 @@ pub fn check_period(
 }
 
 /// Start and end of the visits after the first one, at the same local times.
-pub fn repeats(from: Timestamp, until: Timestamp, repeat: &Repeat, rules: &TimeZoneRules) -> Result<Vec<(Timestamp, Timestamp)>, ApiError> {
+pub fn repeats(from: Timestamp, until: Timestamp, repeat: &VisitRepeat, rules: &TimeZoneRules) -> Result<Vec<(Timestamp, Timestamp)>, ApiError> {
     let (_, end) = day("last_day", &repeat.last_day, rules, from)?;
     let step = DAY_MS
         * match repeat.every {
-            Every::Day | Every::WorkingDay => 1,
-            Every::Week => 7,
-            Every::TwoWeeks => 14,
+            VisitInterval::Day | VisitInterval::WorkingDay => 1,
+            VisitInterval::Week => 7,
+            VisitInterval::TwoWeeks => 14,
         };
     let (first, last) = (rules.to_wall(from).0, rules.to_wall(until).0);
     if last - first > step {
         return Err(refusal("every", "repeat-overlaps", "one visit would last until after the start of the next"));
     }
-    let is_meant = |shift: &i64| !matches!(repeat.every, Every::WorkingDay) || WallTime(first + shift).weekday() <= 5;
+    let is_meant = |shift: &i64| !matches!(repeat.every, VisitInterval::WorkingDay) || WallTime(first + shift).weekday() <= 5;
     let period = |shift: i64| (rules.first_instant(WallTime(first + shift)), rules.first_instant(WallTime(last + shift)));
     let periods = (1..).map(|number| number * step).filter(is_meant).map(period).take_while(|(from, _)| *from < end);
     let periods: Vec<_> = periods.take(SERIES_LEN_MAX).collect();
@@ -224,15 +196,15 @@ mod tests {
     #[test]
     fn a_series_keeps_its_local_time_when_clocks_change() {
         let series = |every, last_day: &str| {
-            let repeat = Repeat { every, last_day: last_day.into() };
+            let repeat = VisitRepeat { every, last_day: last_day.into() };
             let periods = repeats(at("2027-03-26T10:00:00Z"), at("2027-03-26T11:00:00Z"), &repeat, &london());
             periods.map(|periods| periods.iter().map(|(from, _)| from.to_rfc3339()[5..16].to_owned()).collect::<Vec<_>>()).ok()
         };
-        assert_eq!(series(Every::Week, "2027-04-09").unwrap(), ["04-02T09:00", "04-09T09:00"]);
-        assert_eq!(series(Every::WorkingDay, "2027-03-30").unwrap(), ["03-29T09:00", "03-30T09:00"]);
-        assert_eq!(series(Every::Day, "2027-03-28").unwrap(), ["03-27T10:00", "03-28T09:00"]);
+        assert_eq!(series(VisitInterval::Week, "2027-04-09").unwrap(), ["04-02T09:00", "04-09T09:00"]);
+        assert_eq!(series(VisitInterval::WorkingDay, "2027-03-30").unwrap(), ["03-29T09:00", "03-30T09:00"]);
+        assert_eq!(series(VisitInterval::Day, "2027-03-28").unwrap(), ["03-27T10:00", "03-28T09:00"]);
         for wrong in ["2027-04-01", "2026-01-01", "2040-01-01", "soon"] {
-            assert_eq!(series(Every::Week, wrong), None, "{wrong}");
+            assert_eq!(series(VisitInterval::Week, wrong), None, "{wrong}");
         }
     }
 

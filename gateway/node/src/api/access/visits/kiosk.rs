@@ -1,16 +1,14 @@
 //! The tablet at an entrance. Its login lists no visits and no people: it learns only about the visitor who stands in front of it.
 
 use super::booking::{self, STAY_DEFAULT_MS};
-use super::input::{self, NewVisitor, refusal};
+use super::input::{self, refusal};
 use super::{guests, proposals};
-use crate::api::App;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::visit_link::VisitLink;
-use crate::visits::{BuildingView, parse_code};
-use axum::Json;
-use axum::extract::State;
-use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
+use crate::visits::{building_view, parse_code};
+use spalla_api::access::visits::kiosk::{CheckInAtKiosk, CheckOutAtKiosk, Kiosk, KioskArrival, KioskDeparted, RegisterAtKiosk, ShowKiosk};
+use spalla_api::{ApiError, Data};
 use spalla_engine::access::visit::recognition::{self, name_key};
 use spalla_engine::people::permission::{self, Place, Sites};
 use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
@@ -21,55 +19,20 @@ use spalla_shared::verb::Verb;
 /// How long the tablet can show a visit after the check-in.
 const LINK_TIME_MS: u64 = 30 * 60 * 1000;
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct KioskResponse {
-    data: Kiosk,
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(check_in).serve(register).serve(check_out)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct Kiosk {
-    building: BuildingView,
-    /// False: the flow of the building keeps its visits by itself, and the tablet can only register visitors.
-    has_journeys: bool,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct ArrivalResponse {
-    data: Arrival,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct Arrival {
-    /// For `/api/v1/guests/{token}`, for half an hour. Null for a flow without journeys.
-    token: Option<String>,
-}
-
-/// The building of the tablet: the only one of its role, else that of this gateway.
-#[utoipa::path(get, path = "/api/v1/kiosk", responses((status = 200, description = "The building", body = KioskResponse)))]
-pub async fn show(State(app): State<App>, principal: Principal) -> Result<Json<KioskResponse>, ApiError> {
+async fn show(app: App, principal: Principal, _: ShowKiosk) -> Result<Data<Kiosk>, ApiError> {
     let site = site(&app, &principal)?;
     let mesh = app.group.state().read();
     let has_journeys = booking::reception(&mesh, &site, None)?.has_journeys();
-    Ok(Json(KioskResponse { data: Kiosk { building: BuildingView::new(&mesh, &site, &app.config.organisation), has_journeys } }))
+    Ok(Data { data: Kiosk { building: building_view(&mesh, &site, &app.config.organisation), has_journeys } })
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CodeCheckIn {
-    /// The code of the invitation, or the text of the pass.
-    code: String,
-}
-
-/// Checks in an invited visitor.
-#[utoipa::path(post, path = "/api/v1/kiosk/check-in", request_body = CodeCheckIn,
-    responses((status = 200, description = "The visitor is checked in", body = ArrivalResponse), (status = 400, description = "`details.reason` says why the code is not for now and here")))]
-pub async fn check_in(
-    State(app): State<App>,
-    principal: Principal,
-    Json(request): Json<CodeCheckIn>,
-) -> Result<Json<ArrivalResponse>, ApiError> {
+async fn check_in(app: App, principal: Principal, CheckInAtKiosk { body }: CheckInAtKiosk) -> Result<Data<KioskArrival>, ApiError> {
     let site = site(&app, &principal)?;
-    let all = visits_of_code(&app, &request.code);
+    let all = visits_of_code(&app, &body.code);
     let open: Vec<_> = all.iter().filter(|(_, visit)| !visit.state.has_ended()).collect();
     let here = || open.iter().filter(|(_, visit)| visit.site.as_ref() == Some(&site)).map(|(id, visit)| (id, visit));
     let now = app.group.now();
@@ -85,45 +48,25 @@ pub async fn check_in(
     Ok(arrival(&app, id.clone(), true))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Registration {
-    visitor: NewVisitor,
-    /// The name of a person.
-    host: String,
-    /// A courier, who gets no pass.
-    #[serde(default)]
-    delivery: bool,
-    /// Idempotency key.
-    key: Option<String>,
-}
-
-/// Registers a visitor and checks them in. One who is expected today gets no second visit.
-#[utoipa::path(post, path = "/api/v1/kiosk/register", request_body = Registration,
-    responses((status = 200, description = "The visitor is checked in", body = ArrivalResponse), (status = 400, description = "`details` has the `field` and the `reason`")))]
-pub async fn register(
-    State(app): State<App>,
-    principal: Principal,
-    Json(request): Json<Registration>,
-) -> Result<Json<ArrivalResponse>, ApiError> {
+async fn register(app: App, principal: Principal, RegisterAtKiosk { body }: RegisterAtKiosk) -> Result<Data<KioskArrival>, ApiError> {
     let site = site(&app, &principal)?;
     let now = app.group.now();
     let (reception, booking) = {
         let mesh = app.group.state().read();
         let reception = booking::reception(&mesh, &site, None)?;
-        let visitor = input::visitor(&request.visitor)?;
+        let visitor = input::visitor(&body.visitor)?;
         // A tablet must not be asked to admit its own visitors.
         let is_tablet = |role: &std::sync::Arc<str>| matches!(permission::role(&mesh, role).allows[..], [Verb::Kiosk] | [Verb::Start]);
-        let host = input::host(&mesh, &request.host, |person| !person.roles.iter().any(is_tablet))?;
-        let kind = if request.delivery { VisitKind::Delivery } else { VisitKind::WalkIn };
+        let host = input::host(&mesh, &body.host, |person| !person.roles.iter().any(is_tablet))?;
+        let kind = if body.delivery { VisitKind::Delivery } else { VisitKind::WalkIn };
         let terms = Terms { from: now, until: now.plus(STAY_DEFAULT_MS), ..Terms::default() };
         let booking = booking::complete(&mesh, &reception, &site, Booking { kind, visitor, host: Some(host), terms, ..Booking::default() });
         (reception, booking)
     };
-    let id = booking::new_id(&app, &principal.actor, request.key.as_deref(), &booking);
+    let id = booking::new_id(&app, &principal.actor, body.key.as_deref(), &booking);
     if !reception.has_journeys() {
         booking::start_flow(&app, &reception, &id, &booking, principal.actor).await?;
-        return Ok(Json(ArrivalResponse { data: Arrival { token: None } }));
+        return Ok(Data { data: KioskArrival { token: None } });
     }
     let entered = InstanceId::new(booking::walk_in(&app, id.clone(), booking, (Proof::Name, false), principal.actor).await?.data.id);
     // A name proves nothing. The pass of a known visit is shown only if the host is still to be asked, and it cannot go by mail.
@@ -133,40 +76,12 @@ pub async fn register(
     Ok(arrival(&app, entered, shows_pass))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Departure {
-    /// The full name, the code of the invitation, or the text of the pass.
-    visitor: String,
-    /// The visitor comes back today.
-    #[serde(default)]
-    returns: bool,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct DepartureResponse {
-    data: Departed,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct Departed {
-    /// The visit goes on, and the pass works again in its hours.
-    can_return: bool,
-}
-
-/// Checks out a visitor.
-#[utoipa::path(post, path = "/api/v1/kiosk/check-out", request_body = Departure,
-    responses((status = 200, description = "The visitor is checked out", body = DepartureResponse), (status = 400, description = "No such visitor is in the building, or several")))]
-pub async fn check_out(
-    State(app): State<App>,
-    principal: Principal,
-    Json(request): Json<Departure>,
-) -> Result<Json<DepartureResponse>, ApiError> {
+async fn check_out(app: App, principal: Principal, CheckOutAtKiosk { body }: CheckOutAtKiosk) -> Result<Data<KioskDeparted>, ApiError> {
     let site = site(&app, &principal)?;
     let has_come = |visit: &Visit| visit.site.as_ref() == Some(&site) && (visit.state.is_present() || visit.state == VisitState::Away);
-    let mut visits = visits_of_code(&app, &request.visitor);
+    let mut visits = visits_of_code(&app, &body.visitor);
     if visits.is_empty() {
-        let key = name_key(&input::line("visitor", Some(&request.visitor))?.unwrap_or_default());
+        let key = name_key(&input::line("visitor", Some(&body.visitor))?.unwrap_or_default());
         visits = select(&app, |journey| *journey.name_key == *key);
     }
     visits.retain(|(_, visit)| has_come(visit));
@@ -180,9 +95,9 @@ pub async fn check_out(
     if visits.iter().any(|other| visitor_id(other) != visitor_id(first)) {
         return Err(refusal("visitor", "visitor-ambiguous", "several visitors have this name; use the code or the pass"));
     }
-    proposals::act(&app, &visits, VisitAction::CheckOut { returns: request.returns }, principal.actor).await?;
+    proposals::act(&app, &visits, VisitAction::CheckOut { returns: body.returns }, principal.actor).await?;
     let can_return = app.visits().find(&first.0).is_some_and(|visit| visit.state == VisitState::Away);
-    Ok(Json(DepartureResponse { data: Departed { can_return } }))
+    Ok(Data { data: KioskDeparted { can_return } })
 }
 
 fn site(app: &App, principal: &Principal) -> Result<SiteId, ApiError> {
@@ -214,7 +129,7 @@ fn select(app: &App, matches: impl Fn(&Journey) -> bool) -> Vec<(InstanceId, Vis
     app.visits().select(|id, visit| visit.journey.as_deref().is_some_and(&matches).then(|| (id.clone(), visit.clone())))
 }
 
-fn arrival(app: &App, visit: InstanceId, shows_pass: bool) -> Json<ArrivalResponse> {
+fn arrival(app: &App, visit: InstanceId, shows_pass: bool) -> Data<KioskArrival> {
     let link = VisitLink { visit, shows_pass, until: Some(app.group.now().plus(LINK_TIME_MS)) };
-    Json(ArrivalResponse { data: Arrival { token: app.authenticator.visit_token(&link) } })
+    Data { data: KioskArrival { token: app.authenticator.visit_token(&link) } }
 }

@@ -2,20 +2,18 @@
 
 use super::input;
 use super::rights::{self, Rights};
-use super::rows::{self, StepRow, VisitRow, recipient_name};
-use crate::api::App;
-use spalla_api::{Page, ApiError};
+use super::rows::{self, recipient_name};
 use crate::api::pagination::{self, TimeKey};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::visits::parse_code;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::{Deserialize, Serialize};
+use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery, VisitQuestion, VisitResponse};
+use spalla_api::access::visits::rows::VisitRow;
+use spalla_api::{ApiError, Page};
 use spalla_engine::flows::work_item;
 use spalla_engine::local_time;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,42 +21,17 @@ use std::sync::Arc;
 
 const OVERSTAYED: &str = "overstayed";
 
-/// Selects visits. All given conditions must hold.
-#[derive(Default, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct VisitQuery {
-    site: Option<String>,
-    /// States, separated by commas: expected, waiting, inside, away, gone, refused, cancelled, missed. `overstayed`: inside for longer than
-    /// booked.
-    state: Option<String>,
-    /// Part of the name, company or number plate of the visitor, of the host or of the room; or the code of an invitation.
-    search: Option<String>,
-    /// Visits on this day at their building: `2026-12-24`, or `today`, which includes everybody who is there.
-    day: Option<String>,
-    /// With `day`: the last day of a period.
-    last_day: Option<String>,
-    /// Only those of which the caller is the host.
-    #[serde(default)]
-    mine: bool,
-    /// `journey.visitor_id`: the visits of one visitor.
-    visitor: Option<String>,
-    /// Default 100, at most 1,000.
-    limit: Option<usize>,
-    /// `next` of the previous page.
-    after: Option<String>,
-    /// For an export: `csv` (default), `json` or `xlsx`.
-    pub(super) format: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show)
 }
 
-/// Visits in the order of their booked start. `totals`: the number of visits in each state, and `overstayed`. A host without the permission
-/// `view` gets their own visits. A visit is removed when the retention period of the organisation is over.
-#[utoipa::path(get, path = "/api/v1/visits", params(VisitQuery), responses((status = 200, description = "Visits", body = Page<VisitRow>)))]
-pub async fn list(State(app): State<App>, principal: Principal, Query(query): Query<VisitQuery>) -> Result<Json<Page<VisitRow>>, ApiError> {
+async fn list(app: App, principal: Principal, ListVisits { query }: ListVisits) -> Result<Page<VisitRow>, ApiError> {
     let rights = Rights::of(&app, &principal);
     let Selection { keys, totals } = select(&app, &rights, &query)?;
     let total = keys.len();
     let (ids, next) = pagination::cut(keys, query.after.as_deref(), pagination::limit(query.limit))?;
-    Ok(Json(Page { totals: Some(totals), ..Page::new(&app, rows_of(&app, &rights, &ids), total, next) }))
+    let totals = totals.into_iter().map(|(state, count)| (state.to_owned(), count)).collect();
+    Ok(Page { totals: Some(totals), ..pagination::page(&app, rows_of(&app, &rights, &ids), total, next) })
 }
 
 pub(super) struct Selection {
@@ -162,46 +135,7 @@ fn parse_states(text: &str) -> Result<BTreeSet<&str>, ApiError> {
     }
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct VisitResponse {
-    data: VisitRow,
-    /// Oldest first.
-    steps: Vec<StepRow>,
-    /// What its flow waits for. A host gets only their own.
-    questions: Vec<Question>,
-    /// Its flow has stopped with an error, and waits for an operator.
-    has_incident: bool,
-    /// Number of other visits of this visitor that the caller can see.
-    other_visits: usize,
-    /// This gateway has no contact with the building, so the visit may be outdated.
-    is_cut_off: bool,
-    /// The caller can change, cancel and check out; and check in.
-    may_change: bool,
-    may_receive: bool,
-    #[schema(value_type = Object)]
-    freshness: Freshness,
-}
-
-/// An open work item of a visit.
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct Question {
-    id: String,
-    title: String,
-    to_name: String,
-    /// Empty for a task.
-    choices: Vec<String>,
-    /// It has data that only its own page shows.
-    has_details: bool,
-    /// The caller can answer it.
-    is_mine: bool,
-    /// No active person can answer it.
-    is_unassigned: bool,
-}
-
-/// One visit.
-#[utoipa::path(get, path = "/api/v1/visits/{id}", params(("id" = String, Path)),
-    responses((status = 200, description = "The visit", body = VisitResponse), (status = 404, description = "No such visit")))]
-pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<VisitResponse>, ApiError> {
+async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Result<VisitResponse, ApiError> {
     let (id, rights, register) = (InstanceId::new(id), Rights::of(&app, &principal), app.visits());
     let visit = rights::visible(&app, &rights, &id)?;
     let instance = visit.journey.as_ref().map_or(Some(&id), |journey| journey.instance.as_ref());
@@ -219,7 +153,7 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
     let (now, is_cut_off, freshness) = (app.group.now(), register.is_cut_off(visit.site.as_ref()), app.group.freshness());
     let mesh = app.group.state().read();
     let questions = items.iter().map(|item| question(&mesh, &principal, item));
-    Ok(Json(VisitResponse {
+    Ok(VisitResponse {
         data: rows::row(&mesh, &rights, &id, &visit, now),
         steps: rows::steps(&mesh, &rights, &visit),
         questions: questions.filter(|question| question.is_mine || rights.is_staff(&visit)).collect(),
@@ -229,15 +163,15 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
         may_change: rights.changes(&visit),
         may_receive: rights.receives(&visit),
         freshness,
-    }))
+    })
 }
 
-fn question(mesh: &spalla_engine::State, principal: &Principal, item: &WorkItem) -> Question {
+fn question(mesh: &spalla_engine::State, principal: &Principal, item: &WorkItem) -> VisitQuestion {
     let (title, choices) = match &item.kind {
         WorkItemKind::Approval { question, choices, .. } => (question, choices.iter().map(ToString::to_string).collect()),
         WorkItemKind::Task { title, .. } => (title, Vec::new()),
     };
-    Question {
+    VisitQuestion {
         id: item.id.to_string(),
         title: title.to_string(),
         to_name: recipient_name(mesh, &item.to),

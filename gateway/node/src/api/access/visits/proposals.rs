@@ -1,8 +1,8 @@
 //! Chooses the group for a command about visits: the building if it can be reached, else the mesh group, which passes it on.
 
 use crate::api::{App, propose_to};
-use serde::Serialize;
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::access::visits::rows::VisitChanged;
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::VisitCommand;
 use spalla_engine::state::journey::VisitAction;
@@ -13,22 +13,6 @@ use std::time::Duration;
 
 /// How long a request waits for the building to confirm what the mesh group has committed. It then succeeds as unconfirmed.
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(2);
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct ChangeResponse {
-    pub data: Changed,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct Changed {
-    /// Of the visit; the first one of a series.
-    pub id: String,
-    pub index: u64,
-    /// It was like that before.
-    pub duplicate: bool,
-    /// False: the building cannot be reached. It gets the change when it can.
-    pub confirmed: bool,
-}
 
 impl App {
     /// The mesh group; that of this gateway's site while the mesh cannot be reached.
@@ -46,13 +30,13 @@ pub fn building(app: &App, site: Option<&SiteId>) -> Result<GroupRef, ApiError> 
     })
 }
 
-pub async fn invite(app: &App, site: &SiteId, command: VisitCommand) -> Result<ChangeResponse, ApiError> {
+pub async fn invite(app: &App, site: &SiteId, command: VisitCommand) -> Result<Data<VisitChanged>, ApiError> {
     let group = if *site == app.config.site { app.reachable_group() } else { app.group.clone() };
     propose(app, &group, Some(site), None, command).await
 }
 
 /// Applies the action to visits of one building.
-pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction, by: Actor) -> Result<ChangeResponse, ApiError> {
+pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction, by: Actor) -> Result<Data<VisitChanged>, ApiError> {
     let Some((id, visit)) = visits.first() else { return Err(ApiError::not_found("there is no such visit")) };
     if visit.journey.is_none() {
         let message = "the flow of this visit keeps it by itself, so this is not possible; `spalla library list` shows a newer flow";
@@ -85,7 +69,7 @@ pub async fn propose(
     site: Option<&SiteId>,
     id: Option<&InstanceId>,
     command: VisitCommand,
-) -> Result<ChangeResponse, ApiError> {
+) -> Result<Data<VisitChanged>, ApiError> {
     let (receipt, accepted) = propose_to(group, Command::Visit(Box::new(command))).await?;
     let id = match (&accepted, id) {
         (Accepted::Visit { id }, _) | (_, Some(id)) => id.clone(),
@@ -101,5 +85,5 @@ pub async fn propose(
     let waits = !app.visits().is_cut_off(site);
     drop(tokio::time::timeout(CONFIRMATION_WAIT, applied.wait_for(|_| is_applied() && (!waits || is_confirmed()))).await);
     let confirmed = is_applied() && is_confirmed();
-    Ok(ChangeResponse { data: Changed { id: id.to_string(), index: receipt.index, duplicate: accepted == Accepted::Duplicate, confirmed } })
+    Ok(Data { data: VisitChanged { id: id.to_string(), index: receipt.index, duplicate: accepted == Accepted::Duplicate, confirmed } })
 }

@@ -2,8 +2,9 @@
 
 use super::rights::Rights;
 use crate::api::App;
-use crate::visits::{PassView, Reception, format_code, person_name, place_title};
-use serde::Serialize;
+use crate::visits::{Reception, format_code, pass_view, person_name, place_title};
+use spalla_api::Time;
+use spalla_api::access::visits::rows::{HostRow, IdCheckRow, JourneyRow, SignatureRow, VisitRow, VisitStepRow, VisitorRow};
 use spalla_engine::State;
 use spalla_engine::access::visit::hours::{self, Hours};
 use spalla_engine::people::permission;
@@ -12,130 +13,6 @@ use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct VisitRow {
-    pub id: String,
-    /// The flow instance that handles the visit. Until there is one: the same as `id`.
-    pub instance: String,
-    pub site: Option<String>,
-    /// Of the building.
-    pub time_zone: String,
-    /// expected, waiting, inside, away, gone, refused, cancelled or missed
-    pub state: &'static str,
-    /// Inside for longer than booked.
-    pub overstayed: bool,
-    /// For example why the visitor was refused.
-    pub reason: Option<String>,
-    pub visitor: VisitorRow,
-    pub host: Option<HostRow>,
-    pub room: Option<String>,
-    pub room_title: Option<String>,
-    pub from: Option<String>,
-    pub until: Option<String>,
-    /// When the visitor was first there: waiting or inside.
-    pub arrived_at: Option<String>,
-    pub left_at: Option<String>,
-    /// Id of the credential that opens the doors.
-    pub credential: Option<String>,
-    pub changed_at: String,
-    /// Null for a visit that its flow keeps by itself, with `visit.update`.
-    pub journey: Option<JourneyRow>,
-}
-
-/// `email` and `phone` are null for callers who cannot change the visit.
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct VisitorRow {
-    pub name: String,
-    pub company: Option<String>,
-    pub email: Option<String>,
-    pub phone: Option<String>,
-    pub plate: Option<String>,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct HostRow {
-    pub id: String,
-    /// Null if no such person is declared.
-    pub name: Option<String>,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct JourneyRow {
-    /// `namespace/name` of the flow that receives the visitor.
-    pub flow: String,
-    /// invited, walk-in or delivery
-    pub kind: &'static str,
-    /// The same for all visits of one visitor.
-    pub visitor_id: String,
-    /// The same for all visits of an invitation that repeats.
-    pub series: Option<String>,
-    /// For the check-in. Null for callers who cannot change the visit.
-    pub code: Option<String>,
-    /// On each day from the time of `from` to the time of `until`.
-    pub daily: bool,
-    /// It lasts through a night.
-    pub around_the_clock: bool,
-    /// A part of it is on this day at the building.
-    pub is_today: bool,
-    /// It goes on after this day.
-    pub has_later_day: bool,
-    pub by_car: bool,
-    pub charging: bool,
-    pub space: Option<String>,
-    /// The visitor comes by car, and all spaces are taken.
-    pub no_space: bool,
-    /// Number of changes so far.
-    pub revision: u32,
-    pub note: Option<String>,
-    /// How the visitor was recognised at the check-in: code, name, staff or scanner.
-    pub proof: Option<&'static str>,
-    /// How the building checks documents: none, reception or scanner.
-    pub id_check_by: String,
-    pub id_check: Option<IdCheckRow>,
-    /// The title of the agreement, as long as the visitor has to sign it.
-    pub to_sign: Option<String>,
-    pub signature: Option<SignatureRow>,
-    pub admitted: bool,
-    pub pass: Option<PassView>,
-    /// The building has not confirmed the last change yet. Until it does, the visit is as before there.
-    pub unconfirmed: bool,
-    /// The last message to the visitor was not delivered.
-    pub message_failed: bool,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct IdCheckRow {
-    pub valid: bool,
-    pub by: String,
-    pub by_name: String,
-    pub at: String,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct SignatureRow {
-    pub title: String,
-    pub version: String,
-    /// SHA-256 of the text.
-    pub hash: String,
-    pub name: String,
-    pub at: String,
-}
-
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct StepRow {
-    /// For example `invited`, `arrived`, `admitted` or `door-denied`.
-    pub kind: &'static str,
-    pub at: String,
-    /// The name of the person or device. Null: the visitor, the flow or the clock.
-    pub by: Option<String>,
-    /// A door, a parking space, or what a message was about.
-    pub about: Option<String>,
-    /// The recipient of a message. Null: the visitor.
-    pub to: Option<String>,
-    /// A comment or a reason.
-    pub text: Option<String>,
-}
 
 /// The visit of `instance` for somebody who answers a question about it.
 pub(in crate::api) fn for_question(app: &App, instance: &InstanceId) -> Option<VisitRow> {
@@ -152,7 +29,7 @@ pub(super) fn row(mesh: &State, rights: &Rights, id: &InstanceId, visit: &Visit,
         instance: visit.journey.as_ref().and_then(|journey| journey.instance.as_ref()).unwrap_or(id).to_string(),
         site: visit.site.as_ref().map(ToString::to_string),
         time_zone: hours::time_zone(mesh, visit).name.to_string(),
-        state: visit.state.as_str(),
+        state: visit.state.as_str().into(),
         overstayed: visit.is_overstayed(now),
         reason: text(&visit.reason),
         visitor: VisitorRow {
@@ -168,12 +45,12 @@ pub(super) fn row(mesh: &State, rights: &Rights, id: &InstanceId, visit: &Visit,
         }),
         room: text(&visit.room),
         room_title: visit.room.as_ref().map(|room| place_title(mesh, room)),
-        from: visit.from.map(Timestamp::to_rfc3339),
-        until: visit.until.map(Timestamp::to_rfc3339),
-        arrived_at: visit.arrived_at.map(Timestamp::to_rfc3339),
-        left_at: visit.left_at.map(Timestamp::to_rfc3339),
+        from: visit.from.map(Time),
+        until: visit.until.map(Time),
+        arrived_at: visit.arrived_at.map(Time),
+        left_at: visit.left_at.map(Time),
         credential: text(&visit.credential),
-        changed_at: visit.changed_at.to_rfc3339(),
+        changed_at: visit.changed_at.into(),
         journey: visit.journey.as_deref().map(|journey| journey_row(mesh, rights, visit, journey, now)),
     }
 }
@@ -184,7 +61,7 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
     let to_visitor = journey.steps.iter().rfind(|step| message(step).is_some_and(|(_, to)| to == VISITOR));
     JourneyRow {
         flow: journey.flow.to_string(),
-        kind: journey.kind.as_str(),
+        kind: journey.kind.as_str().into(),
         visitor_id: journey.visitor_id.to_string(),
         series: journey.series.as_ref().map(ToString::to_string),
         code: journey.code.as_deref().filter(|_| rights.changes(visit)).map(format_code),
@@ -198,13 +75,13 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         no_space: journey.lacks_space(),
         revision: journey.revision,
         note: text(&journey.note),
-        proof: journey.proof.map(|proof| proof.as_str()),
+        proof: journey.proof.map(|proof| proof.as_str().into()),
         id_check_by: reception.as_ref().map_or("none", Reception::id_check).into(),
         id_check: journey.id_check.as_ref().map(|check| IdCheckRow {
             valid: check.is_valid,
             by: check.by.to_string(),
             by_name: actor_name(mesh, &check.by).unwrap_or_else(|| check.by.to_string()),
-            at: check.at.to_rfc3339(),
+            at: check.at.into(),
         }),
         to_sign: agreement.map(|agreement| agreement.title),
         signature: journey.signature.as_ref().map(|signature| SignatureRow {
@@ -212,33 +89,33 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
             version: signature.version.to_string(),
             hash: signature.hash.to_string(),
             name: signature.name.to_string(),
-            at: signature.at.to_rfc3339(),
+            at: signature.at.into(),
         }),
         admitted: journey.is_admitted,
-        pass: PassView::new(mesh, visit, now),
+        pass: pass_view(mesh, visit, now),
         unconfirmed: journey.is_unconfirmed(),
         message_failed: to_visitor.is_some_and(|step| step.kind == StepKind::MessageFailed),
     }
 }
 
 /// The steps, oldest first. What security has decided is for security; others see only a refusal.
-pub(super) fn steps(mesh: &State, rights: &Rights, visit: &Visit) -> Vec<StepRow> {
+pub(super) fn steps(mesh: &State, rights: &Rights, visit: &Visit) -> Vec<VisitStepRow> {
     let row = |step: &Step| {
         let (about, to) = match message(step) {
             Some((about, to)) => (Some(about.to_owned()), Some(to).filter(|to| *to != VISITOR)),
             None if matches!(step.kind, StepKind::DoorGranted | StepKind::DoorDenied) => (actor_name(mesh, &step.by), None),
             None => (text(&step.subject), None),
         };
-        let at = step.at.to_rfc3339();
+        let at = step.at.into();
         match step.kind {
             StepKind::Listed | StepKind::Cleared if !rights.sees_screening(visit) => None,
             StepKind::Stopped if !rights.sees_screening(visit) => {
-                Some(StepRow { kind: StepKind::Refused.as_str(), at, by: None, about: None, to: None, text: None })
+                Some(VisitStepRow { kind: StepKind::Refused.as_str().into(), at, by: None, about: None, to: None, text: None })
             }
             _ if to.is_some_and(|to| to.starts_with("role:")) && !rights.is_staff(visit) => None,
             kind => {
                 let (by, to) = (actor_name(mesh, &step.by), to.map(|to| recipient_name(mesh, to)));
-                Some(StepRow { kind: kind.as_str(), at, by, about, to, text: text(&step.text) })
+                Some(VisitStepRow { kind: kind.as_str().into(), at, by, about, to, text: text(&step.text) })
             }
         }
     };

@@ -1,0 +1,132 @@
+//! The roll call of a site after an evacuation.
+
+use crate::Access::Needs;
+use crate::{Data, Read, Scope, Time, endpoints};
+use serde::{Deserialize, Serialize};
+use spalla_shared::id::GroupId;
+use spalla_shared::verb::Verb;
+use utoipa::ToSchema;
+
+endpoints! {
+    /// Everybody who may be at the site: people whose last passage was inwards, visitors who have arrived, and everybody with a mark in the current
+    /// roll call. `freshness` is that of the site group.
+    ShowRollCall {
+        route: GET "/api/v1/muster/{site}",
+        path: { site: String },
+        response: Read<MusterList>,
+        errors: { 404: "This gateway has no replica of the site" },
+        access: Needs(Verb::View, Scope::Site),
+    }
+
+    /// Marks people. The first mark starts the roll call. Each mark is recorded in the audit trail of the site. `duplicate`: all of them were
+    /// committed before.
+    MarkInRollCall {
+        route: POST "/api/v1/muster/{site}/marks",
+        path: { site: String },
+        body: MarksRequest,
+        response: Data<RollCallChanged>,
+        access: Needs(Verb::Approve, Scope::Site),
+    }
+
+    /// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals.
+    FinishRollCall {
+        route: POST "/api/v1/muster/{site}/finish",
+        path: { site: String },
+        body: RollCallEnd,
+        response: Data<RollCallChanged>,
+        errors: { 409: "Another one has started since" },
+        access: Needs(Verb::Approve, Scope::Site),
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MusterList {
+    pub site: String,
+    /// Time of the first mark; null if no roll call is in progress.
+    pub started_at: Option<Time>,
+    /// Whether the caller may mark people.
+    pub may_mark: bool,
+    /// This gateway has no contact to the mesh: people whom other sites or flows of the mesh know may be missing.
+    pub isolated: bool,
+    /// By name, at most 5,000.
+    pub people: Vec<MusterPerson>,
+    pub totals: MusterTotals,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MusterPerson {
+    pub id: String,
+    pub name: String,
+    /// employee, visitor, or other: somebody whom only a device or a warden knows
+    pub kind: String,
+    pub company: Option<String>,
+    /// Name of the host of a visitor.
+    pub host: Option<String>,
+    /// Where the person was seen last; null for visitors who have not passed a door, and people whom a warden added.
+    pub door: Option<MusterDoor>,
+    pub since: Option<Time>,
+    pub mark: Option<MusterMark>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MusterDoor {
+    pub id: String,
+    pub title: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MusterMark {
+    /// safe, needs-help or missing
+    pub state: String,
+    pub by: String,
+    /// Name of the person or device.
+    pub by_name: String,
+    pub at: Time,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct MusterTotals {
+    pub people: usize,
+    /// Without a mark.
+    pub open: usize,
+    pub safe: usize,
+    pub needs_help: usize,
+    pub missing: usize,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MarksRequest {
+    /// At most 1,000.
+    pub marks: Vec<MarkRequest>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MarkRequest {
+    /// A random text. A mark that is sent again with the same id has no effect.
+    pub id: Option<String>,
+    /// `id` of a person in the list. Without it, somebody called `name` is added to the list.
+    pub person: Option<String>,
+    pub name: Option<String>,
+    /// safe, needs-help, missing, or none to undo the mark of the person.
+    pub state: String,
+    /// When the mark was made, RFC 3339; default: now. Of several marks of a person, the newest one counts.
+    pub at: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RollCallEnd {
+    /// `started_at` of the roll call to finish.
+    pub started_at: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RollCallChanged {
+    pub index: u64,
+    /// The group of the site.
+    pub group: GroupId,
+    /// It was committed before.
+    pub duplicate: bool,
+}

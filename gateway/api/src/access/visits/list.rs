@@ -1,0 +1,99 @@
+//! The list of visits, and one visit with its steps.
+
+use super::rows::{VisitRow, VisitStepRow};
+use crate::Access::NeedsEither;
+use crate::{Page, Scope, endpoints};
+use serde::{Deserialize, Serialize};
+use spalla_shared::freshness::Freshness;
+use spalla_shared::verb::Verb;
+use utoipa::{IntoParams, ToSchema};
+
+endpoints! {
+    /// Visits in the order of their booked start. `totals`: the number of visits in each state, and `overstayed`. A host without the permission
+    /// `view` gets their own visits. A visit is removed when the retention period of the organisation is over.
+    ListVisits {
+        route: GET "/api/v1/visits",
+        query: VisitQuery,
+        response: Page<VisitRow>,
+        // Hosts see and change their own visits. The handlers check the building of each visit.
+        access: NeedsEither(Verb::View, Verb::Invite, Scope::Any),
+    }
+
+    /// One visit.
+    ShowVisit {
+        route: GET "/api/v1/visits/{id}",
+        path: { id: String },
+        response: VisitResponse,
+        errors: { 404: "No such visit" },
+        access: NeedsEither(Verb::View, Verb::Invite, Scope::Any),
+    }
+}
+
+/// Selects visits. All given conditions must hold.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct VisitQuery {
+    pub site: Option<String>,
+    /// States, separated by commas: expected, waiting, inside, away, gone, refused, cancelled, missed. `overstayed`: inside for longer than
+    /// booked.
+    pub state: Option<String>,
+    /// Part of the name, company or number plate of the visitor, of the host or of the room; or the code of an invitation.
+    pub search: Option<String>,
+    /// Visits on this day at their building: `2026-12-24`, or `today`, which includes everybody who is there.
+    pub day: Option<String>,
+    /// With `day`: the last day of a period.
+    pub last_day: Option<String>,
+    /// Only those of which the caller is the host.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mine: bool,
+    /// `journey.visitor_id`: the visits of one visitor.
+    pub visitor: Option<String>,
+    /// Default 100, at most 1,000.
+    pub limit: Option<usize>,
+    /// `next` of the previous page.
+    pub after: Option<String>,
+    /// For an export: `csv` (default), `json` or `xlsx`.
+    pub format: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitResponse {
+    pub data: VisitRow,
+    /// Oldest first.
+    #[serde(default)]
+    pub steps: Vec<VisitStepRow>,
+    /// What its flow waits for. A host gets only their own.
+    #[serde(default)]
+    pub questions: Vec<VisitQuestion>,
+    /// Its flow has stopped with an error, and waits for an operator.
+    #[serde(default)]
+    pub has_incident: bool,
+    /// Number of other visits of this visitor that the caller can see.
+    #[serde(default)]
+    pub other_visits: usize,
+    /// This gateway has no contact with the building, so the visit may be outdated.
+    #[serde(default)]
+    pub is_cut_off: bool,
+    /// The caller can change, cancel and check out; and check in.
+    #[serde(default)]
+    pub may_change: bool,
+    #[serde(default)]
+    pub may_receive: bool,
+    pub freshness: Freshness,
+}
+
+/// An open work item of a visit.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitQuestion {
+    pub id: String,
+    pub title: String,
+    pub to_name: String,
+    /// Empty for a task.
+    pub choices: Vec<String>,
+    /// It has data that only its own page shows.
+    pub has_details: bool,
+    /// The caller can answer it.
+    pub is_mine: bool,
+    /// No active person can answer it.
+    pub is_unassigned: bool,
+}

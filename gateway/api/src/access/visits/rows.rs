@@ -1,0 +1,149 @@
+//! A visit, and the result of changing one.
+
+use super::guests::PassView;
+use crate::Time;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitRow {
+    pub id: String,
+    /// The flow instance that handles the visit. Until there is one: the same as `id`.
+    pub instance: String,
+    pub site: Option<String>,
+    /// Of the building.
+    #[serde(default)]
+    pub time_zone: String,
+    /// expected, waiting, inside, away, gone, refused, cancelled or missed
+    pub state: String,
+    /// Inside for longer than booked.
+    pub overstayed: bool,
+    /// For example why the visitor was refused.
+    pub reason: Option<String>,
+    pub visitor: VisitorRow,
+    pub host: Option<HostRow>,
+    pub room: Option<String>,
+    pub room_title: Option<String>,
+    pub from: Option<Time>,
+    pub until: Option<Time>,
+    /// When the visitor was first there: waiting or inside.
+    pub arrived_at: Option<Time>,
+    pub left_at: Option<Time>,
+    /// Id of the credential that opens the doors.
+    pub credential: Option<String>,
+    pub changed_at: Time,
+    /// Null for a visit that its flow keeps by itself, with `visit.update`.
+    pub journey: Option<JourneyRow>,
+}
+
+/// `email` and `phone` are null for callers who cannot change the visit.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitorRow {
+    pub name: String,
+    pub company: Option<String>,
+    pub email: Option<String>,
+    pub phone: Option<String>,
+    pub plate: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct HostRow {
+    pub id: String,
+    /// Null if no such person is declared.
+    pub name: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct JourneyRow {
+    /// `namespace/name` of the flow that receives the visitor.
+    pub flow: String,
+    /// invited, walk-in or delivery
+    pub kind: String,
+    /// The same for all visits of one visitor.
+    pub visitor_id: String,
+    /// The same for all visits of an invitation that repeats.
+    pub series: Option<String>,
+    /// For the check-in. Null for callers who cannot change the visit.
+    pub code: Option<String>,
+    /// On each day from the time of `from` to the time of `until`.
+    pub daily: bool,
+    /// It lasts through a night.
+    pub around_the_clock: bool,
+    /// A part of it is on this day at the building.
+    pub is_today: bool,
+    /// It goes on after this day.
+    pub has_later_day: bool,
+    pub by_car: bool,
+    pub charging: bool,
+    pub space: Option<String>,
+    /// The visitor comes by car, and all spaces are taken.
+    pub no_space: bool,
+    /// Number of changes so far.
+    pub revision: u32,
+    pub note: Option<String>,
+    /// How the visitor was recognised at the check-in: code, name, staff or scanner.
+    pub proof: Option<String>,
+    /// How the building checks documents: none, reception or scanner.
+    pub id_check_by: String,
+    pub id_check: Option<IdCheckRow>,
+    /// The title of the agreement, as long as the visitor has to sign it.
+    pub to_sign: Option<String>,
+    pub signature: Option<SignatureRow>,
+    pub admitted: bool,
+    pub pass: Option<PassView>,
+    /// The building has not confirmed the last change yet. Until it does, the visit is as before there.
+    pub unconfirmed: bool,
+    /// The last message to the visitor was not delivered.
+    pub message_failed: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct IdCheckRow {
+    pub valid: bool,
+    pub by: String,
+    pub by_name: String,
+    pub at: Time,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct SignatureRow {
+    pub title: String,
+    pub version: String,
+    /// SHA-256 of the text.
+    pub hash: String,
+    pub name: String,
+    pub at: Time,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitStepRow {
+    /// For example `invited`, `arrived`, `admitted` or `door-denied`.
+    pub kind: String,
+    pub at: Time,
+    /// The name of the person or device. Null: the visitor, the flow or the clock.
+    pub by: Option<String>,
+    /// A door, a parking space, or what a message was about.
+    pub about: Option<String>,
+    /// The recipient of a message. Null: the visitor.
+    pub to: Option<String>,
+    /// A comment or a reason.
+    pub text: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitChanged {
+    /// Of the visit; the first one of a series.
+    #[serde(default)]
+    pub id: String,
+    pub index: u64,
+    /// It was like that before.
+    pub duplicate: bool,
+    /// False: the building cannot be reached. It gets the change when it can.
+    #[serde(default = "always")]
+    pub confirmed: bool,
+}
+
+/// Older gateways answer only when the building has the change.
+fn always() -> bool {
+    true
+}
