@@ -1,3 +1,16 @@
 //! This gateway and its mesh.
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];
+pub mod backup;
+pub mod certificates;
+pub mod change_stream;
+pub mod member_status;
+pub mod members;
+pub mod status;
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
+    backup::ENDPOINTS,
+    certificates::ENDPOINTS,
+    change_stream::ENDPOINTS,
+    members::ENDPOINTS,
+    status::ENDPOINTS,
+];

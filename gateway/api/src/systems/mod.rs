@@ -1,3 +1,13 @@
 //! Other systems: connections, webhooks, MQTT clients and the mail server.
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];
+pub mod connections;
+pub mod mail;
+pub mod service_clients;
+pub mod webhooks;
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
+    connections::ENDPOINTS,
+    mail::ENDPOINTS,
+    service_clients::ENDPOINTS,
+    webhooks::ENDPOINTS,
+];

@@ -2,7 +2,7 @@
 //! the state, so it also works while the building is cut off.
 
 use crate::mesh::secrets::MeshSecrets;
-use serde::{Deserialize, Serialize};
+use spalla_api::systems::mail::MailSource;
 use spalla_consensus::GroupRef;
 use spalla_shared::id::NodeId;
 use spalla_shared::resource::MailServer;
@@ -16,19 +16,6 @@ pub struct MailSettings {
     /// The mesh group.
     pub mesh: GroupRef,
     pub secrets: MeshSecrets,
-}
-
-/// Where a gateway has its mail server from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum MailSource {
-    /// `[notify.mail]` in its configuration file.
-    File,
-    Mesh,
-    /// The server of the mesh needs a password that this gateway does not have.
-    NoPassword,
-    /// It sends no mail.
-    None,
 }
 
 impl MailSettings {

@@ -30,7 +30,7 @@ pub enum RenewalError {
 }
 
 /// Asks for a certificate for a new key.
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CertificateRequest {
     /// The current certificate, PEM. The new one gets the same names.

@@ -1,11 +1,11 @@
 //! Still pictures of cameras. A gateway of the camera's site reads the picture, because others often cannot reach the camera.
 
-use crate::api::App;
-use axum::extract::{Path, State};
+use crate::api::{App, Routes};
 use axum::http::header;
-use axum::response::IntoResponse;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use spalla_api::content::Raw;
+use spalla_api::devices::cameras::ShowCameraStill;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::resource::Device;
@@ -41,11 +41,11 @@ impl Cameras {
     }
 }
 
-/// The current picture of a camera: JPEG, PNG or WebP. It is stored nowhere.
-#[utoipa::path(get, path = "/api/v1/devices/{site}/{name}/still", params(("site" = String, Path), ("name" = String, Path)),
-    responses((status = 200, description = "The picture", content_type = "image/jpeg", body = String), (status = 404, description = "No such device"),
-        (status = 502, description = "The camera sent no picture")))]
-pub async fn still(State(app): State<App>, Path((site, name)): Path<(String, String)>) -> Result<impl IntoResponse, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(still)
+}
+
+async fn still(app: App, ShowCameraStill { site, name }: ShowCameraStill) -> Result<Raw, ApiError> {
     let id = DeviceId::new(format!("{site}/{name}"));
     let camera = app.group.state().read().devices.get(&id).map(|known| known.device.clone());
     let camera = camera.ok_or_else(|| ApiError::not_found(format!("there is no device `{id}`")))?;
@@ -58,7 +58,7 @@ pub async fn still(State(app): State<App>, Path((site, name)): Path<(String, Str
         (header::CACHE_CONTROL, "no-store".into()),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff".into()),
     ];
-    Ok((headers, bytes))
+    Ok(Raw::new((headers, bytes)))
 }
 
 /// Asks the gateways of the camera's site, one after the other.

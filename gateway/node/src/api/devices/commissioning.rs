@@ -1,54 +1,37 @@
 //! Commissioning of a device: what an installer checks before people use it, and the result of the test on site.
 
 use super::declared::{find_device, parse_device_id, telemetry_of};
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
 use crate::devices::telemetry::Quality;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::devices::commissioning::{CheckDevice, DeviceCheck, DeviceChecks, RecordDoorTest, RecordedDoorTest};
+use spalla_api::{ApiError, Data, Read};
 use spalla_engine::access::interlock::CONTACT_PROPERTY;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::{Device, Egress, Resource};
 
-/// The checks of a device, each with `name`, `ok` and `text`. If `ok` is false, the text says what to do.
-#[utoipa::path(get, path = "/api/v1/devices/{site}/{name}/check", params(("site" = String, Path), ("name" = String, Path)),
-    responses((status = 200, description = "The checks", body = serde_json::Value)))]
-pub async fn check(State(app): State<App>, Path((site, name)): Path<(String, String)>) -> Result<Json<Value>, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(check).serve(record)
+}
+
+async fn check(app: App, CheckDevice { site, name }: CheckDevice) -> Result<Read<DeviceChecks>, ApiError> {
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let device = find_device(&app, &id)
         .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
-    let checks: Vec<Value> = [Some(check_connection(&app, &id)), check_egress(&app, &device), check_contact(&app, &device).await]
+    let checks = [Some(check_connection(&app, &id)), check_egress(&app, &device), check_contact(&app, &device).await]
         .into_iter()
         .flatten()
-        .map(|(name, result)| match result {
-            Ok(text) => json!({ "name": name, "ok": true, "text": text }),
-            Err(text) => json!({ "name": name, "ok": false, "text": text }),
-        })
+        .map(|(name, result)| DeviceCheck { name: name.into(), ok: result.is_ok(), text: result.unwrap_or_else(|text| text) })
         .collect();
-    Ok(with_freshness(&app, json!({ "id": id, "checks": checks })))
+    Ok(app.read(DeviceChecks { id, checks }))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TestResult {
-    /// How people leave through the door while no gateway works: `mechanical`, `wired` or `none`.
-    #[schema(value_type = String)]
-    egress: Egress,
-}
-
-/// Records how people leave through a door, after it was tested on site. The audit trail names who did it.
-#[utoipa::path(post, path = "/api/v1/devices/{site}/{name}/check", params(("site" = String, Path), ("name" = String, Path)),
-    request_body = TestResult, responses((status = 200, description = "Recorded", body = serde_json::Value)))]
-pub async fn record(
-    State(app): State<App>,
+async fn record(
+    app: App,
     principal: Principal,
-    Path((site, name)): Path<(String, String)>,
-    Json(result): Json<TestResult>,
-) -> Result<Json<Value>, ApiError> {
+    RecordDoorTest { site, name, body: result }: RecordDoorTest,
+) -> Result<Data<RecordedDoorTest>, ApiError> {
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let declare = |state: &spalla_engine::State| {
         let known = state
@@ -58,7 +41,7 @@ pub async fn record(
         Ok::<_, ApiError>((vec![Resource::Device(Device { egress: Some(result.egress), ..known.device.clone() })], ()))
     };
     let (deployed, ()) = update(&app.group, &principal.actor, declare).await?;
-    Ok(Json(json!({ "data": { "id": id, "egress": result.egress, "index": deployed.index } })))
+    Ok(Data { data: RecordedDoorTest { id, egress: result.egress, index: deployed.index } })
 }
 
 /// What was found, or what to do.

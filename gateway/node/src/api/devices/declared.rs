@@ -1,55 +1,29 @@
 //! Devices: show one, add one with a generated password, and rotate or revoke a password. Never returns an existing password.
 
 use crate::api::people::passwords;
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
 use crate::devices::telemetry::DeviceView;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::devices::declared::{
+    AddDevice, AddedDevice, ChangeDeviceLogin, ChangedDeviceLogin, DeviceDetails, DeviceSession, MqttLogin, ShowDevice,
+};
+use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_broker::clock::wall_now;
 use spalla_engine::people::permission::Place;
 use spalla_shared::device::convention::{Codec, CompiledConvention};
 use spalla_shared::id::{DeviceId, NodeId};
-use spalla_shared::resource::{Device, Egress, Resource};
+use spalla_shared::resource::{Device, Resource};
 use spalla_shared::topic::{DeviceTopic, device_publish_filters, is_level};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewDevice {
-    /// `site/name`.
-    id: String,
-    /// Required for a new device. An existing device keeps every field that is absent from the request.
-    profile: Option<String>,
-    title: Option<String>,
-    groups: Option<Vec<String>>,
-    zone: Option<String>,
-    /// For a reader: the id of the door that it controls.
-    opens: Option<String>,
-    /// Default: a generated password, which is returned only once.
-    password: Option<String>,
-    /// Parameters that the convention of the profile requires, e.g. a topic prefix.
-    parameters: Option<BTreeMap<String, String>>,
-    /// The device through which this one is connected. A device behind a bridge has no login of its own.
-    bridge: Option<String>,
-    /// For a door: how people leave while no gateway works, tested on site: `mechanical`, `wired` or `none`.
-    #[schema(value_type = Option<String>)]
-    egress: Option<Egress>,
-    /// For a reader or a door that does not report it: whether people come `in` or go `out` there.
-    #[schema(value_type = Option<String>)]
-    direction: Option<spalla_shared::resource::Direction>,
+pub fn routes() -> Routes {
+    Routes::default().serve(add).serve(show).serve(operate)
 }
 
-/// Adds a device. For an existing one, updates it and sets a new password.
-#[utoipa::path(post, path = "/api/v1/devices", request_body = NewDevice,
-    responses((status = 200, description = "The device with user name and password; the password is returned only once", body = serde_json::Value)))]
-pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<NewDevice>) -> Result<Json<Value>, ApiError> {
+async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice) -> Result<Data<AddedDevice>, ApiError> {
     let by = principal.actor.clone();
     let id = parse_device_id(&new.id)?;
     principal.require(&app, Verb::Devices, &Place::Site(id.site()))?;
@@ -109,18 +83,12 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
     };
     let (deployed, device) = update(&app.group, &by, declare).await?;
     let (publishes, subscribes) = mqtt_topics(&app, &device);
-    let username = password.as_ref().map(|_| &id);
-    Ok(Json(json!({ "data": {
-        "id": id, "username": username, "password": password, "bridge": device.bridge, "index": deployed.index,
-        "publishes": publishes, "subscribes": subscribes, "findings": missing_egress(&app, std::slice::from_ref(&id)),
-    } })))
+    let username = password.as_ref().map(|_| id.to_string());
+    let findings = missing_egress(&app, std::slice::from_ref(&id));
+    Ok(Data { data: AddedDevice { id, username, password, bridge: device.bridge, index: deployed.index, publishes, subscribes, findings } })
 }
 
-/// One device: declaration, login, topics, connection and telemetry. `reported_by` is the gateway that the telemetry comes from; null if
-/// the gateway to which the device is connected did not answer and the telemetry may be outdated.
-#[utoipa::path(get, path = "/api/v1/devices/{site}/{name}", params(("site" = String, Path), ("name" = String, Path)),
-    responses((status = 200, description = "The device", body = serde_json::Value)))]
-pub async fn show(State(app): State<App>, Path((site, name)): Path<(String, String)>) -> Result<Json<Value>, ApiError> {
+async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<DeviceDetails>, ApiError> {
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let (device, attached) = {
         let state = app.group.state().read();
@@ -132,19 +100,33 @@ pub async fn show(State(app): State<App>, Path((site, name)): Path<(String, Stri
     };
     let (publishes, subscribes) = mqtt_topics(&app, &device);
     let login = match &device.bridge {
-        _ if device.has_password() => "password",
-        _ if device.is_revoked() => "revoked",
-        Some(_) => "bridge",
-        None => "none",
+        _ if device.has_password() => MqttLogin::Password,
+        _ if device.is_revoked() => MqttLogin::Revoked,
+        Some(_) => MqttLogin::Bridge,
+        None => MqttLogin::None,
     };
     let (telemetry, reported_by) = telemetry_of(&app, &id).await;
-    let connection = attached.as_ref().map(|at| json!({ "node": at.node, "session": at.session, "since": at.since.to_rfc3339() }));
-    let data = json!({
-        "id": device.id, "profile": device.profile, "title": device.title, "zone": device.zone, "groups": device.groups,
-        "opens": device.opens, "bridge": device.bridge, "parameters": device.parameters, "login": login,
-        "online": attached.is_some(), "attached": connection, "publishes": publishes, "subscribes": subscribes, "telemetry": telemetry, "reported_by": reported_by,
-    });
-    Ok(with_freshness(&app, data))
+    Ok(app.read(DeviceDetails {
+        id,
+        profile: device.profile.to_string(),
+        title: device.title.to_string(),
+        zone: device.zone.as_deref().map(Into::into),
+        groups: device.groups.iter().map(ToString::to_string).collect(),
+        opens: device.opens,
+        bridge: device.bridge,
+        parameters: texts_by_name(&device.parameters),
+        login,
+        online: attached.is_some(),
+        attached: attached.map(|at| DeviceSession { node: at.node, session: at.session, since: at.since.into() }),
+        publishes,
+        subscribes,
+        telemetry,
+        reported_by,
+    }))
+}
+
+pub(crate) fn texts_by_name(parameters: &BTreeMap<Arc<str>, Arc<str>>) -> BTreeMap<String, String> {
+    parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect()
 }
 
 /// The telemetry of a device, and the gateway that it comes from. The gateway to which the device is connected has it. For a disconnected
@@ -161,16 +143,11 @@ pub(crate) async fn telemetry_of(app: &App, id: &DeviceId) -> (Option<DeviceView
     }
 }
 
-/// `rotate` generates a new password, which is returned only once. `revoke` removes the password. Both end existing sessions within a
-/// second.
-#[utoipa::path(post, path = "/api/v1/devices/{site}/{name}/{action}",
-    params(("site" = String, Path), ("name" = String, Path), ("action" = String, Path, description = "rotate or revoke")),
-    responses((status = 200, description = "The login; after rotate with the new password", body = serde_json::Value)))]
-pub async fn operate(
-    State(app): State<App>,
+async fn operate(
+    app: App,
     principal: Principal,
-    Path((site, name, action)): Path<(String, String, String)>,
-) -> Result<Json<Value>, ApiError> {
+    ChangeDeviceLogin { site, name, action }: ChangeDeviceLogin,
+) -> Result<Data<ChangedDeviceLogin>, ApiError> {
     let by = principal.actor.clone();
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let device_with_login = |state: &spalla_engine::State| {
@@ -192,12 +169,9 @@ pub async fn operate(
         Ok::<_, ApiError>((vec![Resource::Device(device)], ()))
     };
     let (deployed, ()) = update(&app.group, &by, change).await?;
-    let mut data = json!({ "id": id, "login": if password.is_some() { "password" } else { "revoked" }, "index": deployed.index });
-    if let Some(password) = password {
-        data["username"] = json!(id);
-        data["password"] = json!(password);
-    }
-    Ok(Json(json!({ "data": data })))
+    let login = if password.is_some() { MqttLogin::Password } else { MqttLogin::Revoked };
+    let username = password.as_ref().map(|_| id.to_string());
+    Ok(Data { data: ChangedDeviceLogin { id, login, index: deployed.index, username, password } })
 }
 
 /// The doors among `resources` that do not declare how people leave, each with what to do.

@@ -1,36 +1,38 @@
 //! Floor plans of a site: the places of its doors, and the pictures.
 
 use crate::api::resources::pictures;
-use crate::api::{App, with_freshness};
-use axum::Json;
-use axum::extract::{Path, State};
-use axum::response::IntoResponse;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use crate::api::{App, Routes, pagination};
+use spalla_api::content::Raw;
+use spalla_api::devices::floors::{FloorRow, ListFloors, ShowFloorPicture};
+use spalla_api::{ApiError, Page};
 use spalla_shared::resource::{Floor, Picture};
 
 fn floors(app: &App, site: &str) -> Vec<Floor> {
     app.group.state().read().sites.get(site).and_then(|site| site.floors.clone()).unwrap_or_default()
 }
 
-/// The floors of a site, lowest first. `places`: percent from the left and from the top of the picture.
-#[utoipa::path(get, path = "/api/v1/sites/{site}/floors", params(("site" = String, Path)),
-    responses((status = 200, description = "[{title, picture, places}]; `picture` is an address", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>, Path(site): Path<String>) -> Json<Value> {
-    let row = |(number, floor): (usize, &Floor)| {
-        let version = pictures::version(&floor.picture);
-        json!({ "title": floor.title, "places": floor.places, "picture": format!("/api/v1/sites/{site}/floors/{number}/picture?version={version}") })
-    };
-    let data: Vec<Value> = floors(&app, &site).iter().enumerate().map(row).collect();
-    with_freshness(&app, json!(data))
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(picture)
 }
 
-/// The picture of a floor.
-#[utoipa::path(get, path = "/api/v1/sites/{site}/floors/{number}/picture", params(("site" = String, Path), ("number" = usize, Path, description = "From 0")),
-    responses((status = 200, description = "The picture", content_type = "image/svg+xml", body = String), (status = 404, description = "No such floor")))]
-pub async fn picture(State(app): State<App>, Path((site, number)): Path<(String, usize)>) -> Result<impl IntoResponse, ApiError> {
+async fn list(app: App, ListFloors { site, query }: ListFloors) -> Result<Page<FloorRow>, ApiError> {
+    let row = |(number, floor): (usize, &Floor)| {
+        let version = pictures::version(&floor.picture);
+        let row = FloorRow {
+            title: floor.title.to_string(),
+            places: floor.places.clone(),
+            picture: format!("/api/v1/sites/{site}/floors/{number}/picture?version={version}"),
+        };
+        // Keys are ordered as texts.
+        (format!("{number:06}"), row)
+    };
+    let rows = floors(&app, &site).iter().enumerate().map(row).collect();
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
+}
+
+async fn picture(app: App, ShowFloorPicture { site, number }: ShowFloorPicture) -> Result<Raw, ApiError> {
     let floor = floors(&app, &site).into_iter().nth(number);
     let picture = floor.ok_or_else(|| ApiError::not_found(format!("{site} has no floor {number}")))?.picture;
     let picture = Picture::decode(&picture).ok_or_else(|| ApiError::internal("the picture is not valid base64"))?;
-    Ok(pictures::response(picture, true))
+    Ok(Raw::new(pictures::response(picture, true)))
 }

@@ -1,13 +1,11 @@
 //! The list of devices, with their connections and, on request, their states at all gateways.
 
 use super::states::{States, states_of};
-use crate::api::{App, pagination};
-use crate::api::group_selection::GroupQuery;
-use spalla_api::{Page, ApiError};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Query, State};
-use serde::{Deserialize, Serialize};
+use spalla_api::devices::list::{DeviceRow, ListDevices};
+use spalla_api::flows::GroupQuery;
+use spalla_api::{ApiError, Page};
 use spalla_broker::clock::wall_now;
 use spalla_engine::access::control::opening_command;
 use spalla_engine::state::DeviceState;
@@ -17,73 +15,11 @@ use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct DeviceQuery {
-    site: Option<String>,
-    profile: Option<String>,
-    /// A group of devices, for example `doors`. `mesh` or `site:<name>` selects the Raft group whose state is read; default: `mesh`.
-    group: Option<String>,
-    /// `door`, or what the device can do: lock, switch, sensor, counter, reader, camera, barrier, charger, tracker, alarm or display.
-    kind: Option<String>,
-    online: Option<bool>,
-    /// Ids, separated by commas: only these devices.
-    ids: Option<String>,
-    /// Part of the id, title, zone or profile.
-    search: Option<String>,
-    /// Adds the last known states and readings, which the gateways of the devices are asked for.
-    #[serde(default)]
-    states: bool,
-    /// Default 100, at most 1,000.
-    limit: Option<usize>,
-    /// `next` of the previous page.
-    after: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct DeviceRow {
-    /// `site/name`
-    id: String,
-    site: String,
-    title: String,
-    profile: String,
-    zone: Option<String>,
-    groups: Vec<String>,
-    /// For a reader: the door that it controls.
-    opens: Option<String>,
-    /// The device through which this one is connected.
-    bridge: Option<String>,
-    is_door: bool,
-    /// Of a door: the command that opens it for one passage.
-    open_command: Option<String>,
-    /// Of a door: the device that tells whether it is open.
-    contact: Option<String>,
-    /// The camera that shows the device.
-    watched_by: Option<String>,
-    /// It is a camera with a still picture.
-    has_still: bool,
-    online: bool,
-    /// The gateway to which it is connected.
-    node: Option<u64>,
-    /// When it connected or disconnected.
-    since: String,
-    has_password: bool,
-    /// By property, for example `open`. Only with `states=true`; null if its gateway did not answer or has not received any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    states: Option<Option<States>>,
-    /// The states of `contact`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    contact_states: Option<States>,
-}
-
-/// Devices in the order of their ids. `totals`: online and offline. With `states=true`, `unreachable` names the gateways that did not answer
-/// within a second.
-#[utoipa::path(get, path = "/api/v1/devices", params(DeviceQuery), responses((status = 200, description = "Devices", body = Page<DeviceRow>)))]
-pub async fn list(
-    State(app): State<App>,
-    principal: Principal,
-    Query(query): Query<DeviceQuery>,
-) -> Result<Json<Page<DeviceRow>>, ApiError> {
+async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices) -> Result<Page<DeviceRow>, ApiError> {
     let (raft_group, device_group) = match query.group {
         Some(group) if group == "mesh" || group.starts_with("site:") => (Some(group), None),
         group => (None, group),
@@ -128,7 +64,8 @@ pub async fn list(
             page.iter().copied().chain(contacts).filter_map(|entry| Some((last_gateway(entry)?, entry.device.id.clone()))).collect();
         (rows, total, next, gateways)
     };
-    let mut page = Page { totals: Some(totals), ..Page::new(&app, Vec::new(), total, next) };
+    let totals = totals.into_iter().map(|(state, count)| (state.to_owned(), count)).collect();
+    let mut page = Page { totals: Some(totals), ..pagination::page(&app, Vec::new(), total, next) };
     if query.states {
         let (states, unreachable) = states(&app, gateways.into_iter().collect()).await;
         for row in &mut rows {
@@ -138,16 +75,16 @@ pub async fn list(
         page.unreachable = Some(unreachable.iter().map(|node| node.0).collect());
     }
     page.data = rows;
-    Ok(Json(page))
+    Ok(page)
 }
 
 /// The states of devices by id, and the gateways that did not answer.
-async fn states(app: &App, devices: Vec<(NodeId, DeviceId)>) -> (BTreeMap<String, States>, BTreeSet<NodeId>) {
+async fn states(app: &App, devices: Vec<(NodeId, DeviceId)>) -> (BTreeMap<DeviceId, States>, BTreeSet<NodeId>) {
     let (local, remote): (Vec<_>, Vec<_>) = devices.into_iter().partition(|(node, _)| *node == app.config.node);
     let (views, unreachable) = app.remote_devices.states(&remote).await;
     let now = wall_now();
     let local = local.into_iter().filter_map(|(_, id)| Some((id.clone(), app.devices.telemetry.device(&id, now)?)));
-    (local.chain(views).map(|(id, view)| (id.to_string(), states_of(&view, now))).collect(), unreachable)
+    (local.chain(views).map(|(id, view)| (id, states_of(&view, now))).collect(), unreachable)
 }
 
 /// The gateway that has the newest states of a device.
@@ -165,22 +102,22 @@ fn is_kind(profile: &Profile, kind: &str) -> bool {
 fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>) -> DeviceRow {
     let device = &entry.device;
     DeviceRow {
-        id: device.id.to_string(),
-        site: device.id.site().to_string(),
+        id: device.id.clone(),
+        site: device.id.site(),
         title: device.title.to_string(),
         profile: device.profile.to_string(),
         zone: device.zone.as_ref().map(ToString::to_string),
         groups: device.groups.iter().map(ToString::to_string).collect(),
-        opens: device.opens.as_ref().map(ToString::to_string),
-        bridge: device.bridge.as_ref().map(ToString::to_string),
+        opens: device.opens.clone(),
+        bridge: device.bridge.clone(),
         is_door: profile.is_some_and(|profile| profile.is_door()),
         open_command: profile.and_then(|profile| opening_command(profile)).map(|(command, _)| command.to_string()),
-        contact: device.contact.as_ref().map(ToString::to_string),
-        watched_by: device.watched_by.as_ref().map(ToString::to_string),
+        contact: device.contact.clone(),
+        watched_by: device.watched_by.clone(),
         has_still: device.still_url.is_some(),
         online: entry.attached.is_some(),
-        node: entry.attached.as_ref().map(|attached| attached.node.0),
-        since: entry.changed_at.to_rfc3339(),
+        node: entry.attached.as_ref().map(|attached| attached.node),
+        since: entry.changed_at.into(),
         has_password: device.has_password(),
         states: None,
         contact_states: None,

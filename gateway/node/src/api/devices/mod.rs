@@ -14,5 +14,12 @@ pub mod watch;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    cameras::routes()
+        .merge(commissioning::routes())
+        .merge(declared::routes())
+        .merge(floors::routes())
+        .merge(list::routes())
+        .merge(proposals::routes())
+        .merge(sites::routes())
+        .merge(watch::routes())
 }

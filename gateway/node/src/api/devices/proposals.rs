@@ -1,22 +1,22 @@
 //! Device proposals: devices that a bridge has discovered and that are not declared yet. An operator admits them.
 
-use super::declared::{missing_egress, parse_device_id};
+use super::declared::{missing_egress, parse_device_id, texts_by_name};
 use crate::api::people::passwords;
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
+use crate::devices::ingress::ProposedDevice;
 use crate::devices::ingress::device_admission::{AdmissionError, AdmissionOptions, resources_to_deploy};
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::devices::proposals::{AdmitDevice, AdmittedDevice, DeviceProposal, ListDeviceProposals};
+use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_shared::device::FailMode;
 use spalla_shared::resource::Resource;
 
-/// Discovered devices of all gateways that are not declared. `unreachable`: gateways that did not answer.
-#[utoipa::path(get, path = "/api/v1/devices/proposals", responses((status = 200, description = "Proposals", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>) -> Json<Value> {
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(admit)
+}
+
+async fn list(app: App, ListDeviceProposals { query }: ListDeviceProposals) -> Result<Page<DeviceProposal>, ApiError> {
     let (remote, unreachable) = app.remote_devices.proposals().await;
     let mut all = {
         let state = app.group.state().read();
@@ -27,46 +27,28 @@ pub async fn list(State(app): State<App>) -> Json<Value> {
     };
     all.sort_by(|left, right| left.id.cmp(&right.id).then(right.last_seen.cmp(&left.last_seen)));
     all.dedup_by(|later, first| later.id == first.id);
-    let data: Vec<Value> = all
-        .iter()
-        .map(|proposed| {
-            json!({ "id": proposed.id, "bridge": proposed.bridge, "own_login": proposed.own_login, "profile": proposed.profile,
-                "title": proposed.title, "parameters": proposed.parameters, "last_seen": proposed.last_seen.to_rfc3339() })
-        })
-        .collect();
-    let Json(mut body) = with_freshness(&app, json!(data));
-    body["unreachable"] = json!(unreachable);
-    Json(body)
+    let rows = all.into_iter().map(|proposed| (proposed.id.to_string(), row(proposed))).collect();
+    let page = pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())?;
+    Ok(Page { unreachable: Some(unreachable.iter().map(|node| node.0).collect()), ..page })
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct AdmitRequest {
-    /// Device id, `site/name`; default: the proposed one.
-    id: Option<String>,
-    /// Profile; default: the proposed one.
-    profile: Option<String>,
-    title: Option<String>,
-    groups: Option<Vec<String>>,
-    zone: Option<String>,
-    /// For a reader: the id of the door that it controls.
-    opens: Option<String>,
-    /// For a lock or a barrier that announced itself: `safe` (opens on power loss) or `secure` (stays locked).
-    fail_mode: Option<String>,
-    /// For a button or a lock with one action that announced itself: after how many milliseconds the device closes by itself.
-    pulse_ms: Option<u64>,
+fn row(proposed: ProposedDevice) -> DeviceProposal {
+    DeviceProposal {
+        id: proposed.id,
+        bridge: proposed.bridge,
+        own_login: proposed.own_login,
+        profile: proposed.profile.to_string(),
+        title: proposed.title.to_string(),
+        parameters: texts_by_name(&proposed.parameters),
+        last_seen: proposed.last_seen.into(),
+    }
 }
 
-/// Declares a proposed device. Fields of the request override those of the proposal.
-#[utoipa::path(post, path = "/api/v1/devices/proposals/{site}/{name}/admit", request_body = AdmitRequest,
-    params(("site" = String, Path), ("name" = String, Path)),
-    responses((status = 200, description = "The declared device; if it has its own login, with a password that is returned only once", body = serde_json::Value)))]
-pub async fn admit(
-    State(app): State<App>,
+async fn admit(
+    app: App,
     principal: Principal,
-    Path((site, name)): Path<(String, String)>,
-    Json(request): Json<AdmitRequest>,
-) -> Result<Json<Value>, ApiError> {
+    AdmitDevice { site, name, body: request }: AdmitDevice,
+) -> Result<Data<AdmittedDevice>, ApiError> {
     let by = principal.actor.clone();
     let proposed_id = parse_device_id(&format!("{site}/{name}"))?;
     let (remote_node, proposed) = match app.devices.proposals.get(&proposed_id) {
@@ -106,11 +88,16 @@ pub async fn admit(
         None => app.devices.proposals.remove(&proposed_id),
         Some(node) => app.remote_devices.remove_proposal(node, &proposed_id).await,
     }
-    let username = password.as_ref().map(|_| &device.id);
-    Ok(Json(json!({ "data": {
-        "id": device.id, "profile": device.profile, "bridge": device.bridge, "parameters": device.parameters,
-        "username": username, "password": password, "findings": missing_egress(&app, std::slice::from_ref(&device.id)),
-    } })))
+    let admitted = AdmittedDevice {
+        username: password.as_ref().map(|_| device.id.to_string()),
+        password,
+        findings: missing_egress(&app, std::slice::from_ref(&device.id)),
+        id: device.id,
+        profile: device.profile.to_string(),
+        bridge: device.bridge,
+        parameters: texts_by_name(&device.parameters),
+    };
+    Ok(Data { data: admitted })
 }
 
 fn parse_fail_mode(word: &str) -> Result<FailMode, ApiError> {

@@ -1,41 +1,15 @@
 //! The buildings of the mesh: title, time zone and address.
 
-use crate::api::{App, Changed, Read};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
+use spalla_api::devices::sites::{Building, BuildingChange, ChangeBuilding, ShowBuilding};
+use spalla_api::{ApiError, Data, Read};
 use spalla_shared::resource::{Resource, Site};
 use std::collections::BTreeSet;
-use utoipa::ToSchema;
 
 /// Characters of a title.
 const TITLE_LEN_MAX: usize = 200;
-
-#[derive(Serialize, ToSchema)]
-pub struct Building {
-    name: String,
-    /// Empty if there is none.
-    title: String,
-    /// Null until the building is declared; its times are in UTC until then.
-    time_zone: Option<String>,
-    /// Lines, separated by line feeds; empty if there is none.
-    address: String,
-}
-
-/// What is left out stays as it is, and so do the floor plans.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct BuildingChange {
-    /// One line of at most 200 characters.
-    title: Option<String>,
-    /// IANA name, such as `Europe/London`. Required if the building has none yet.
-    time_zone: Option<String>,
-    /// Several lines, at most 500 characters; empty: none.
-    address: Option<String>,
-}
 
 /// The declared sites, and those that only have a gateway.
 pub(crate) fn names(state: &spalla_engine::State) -> BTreeSet<&str> {
@@ -43,26 +17,23 @@ pub(crate) fn names(state: &spalla_engine::State) -> BTreeSet<&str> {
     state.sites.keys().map(|name| &**name).chain(state.nodes.values().map(|node| node.site.as_str())).chain(of_members).collect()
 }
 
-/// A building, also one that is not declared yet.
-#[utoipa::path(get, path = "/api/v1/sites/{site}", params(("site" = String, Path)),
-    responses((status = 200, description = "The building", body = Read<Building>), (status = 404, description = "The mesh has no such building")))]
-pub async fn show(State(app): State<App>, Path(name): Path<String>) -> Result<Json<Read<Building>>, ApiError> {
-    let building = building(&app.group.state().read(), &name)?;
-    Ok(Read::json(&app, building))
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(change)
 }
 
-/// Changes a building, or declares it.
-#[utoipa::path(post, path = "/api/v1/sites/{site}", params(("site" = String, Path)), request_body = BuildingChange,
-    responses((status = 200, description = "The building as it is now", body = Changed<Building>)))]
-pub async fn change(
-    State(app): State<App>,
+async fn show(app: App, ShowBuilding { site }: ShowBuilding) -> Result<Read<Building>, ApiError> {
+    let building = building(&app.group.state().read(), &site)?;
+    Ok(app.read(building))
+}
+
+async fn change(
+    app: App,
     principal: Principal,
-    Path(name): Path<String>,
-    Json(change): Json<BuildingChange>,
-) -> Result<Json<Changed<Building>>, ApiError> {
+    ChangeBuilding { site: name, body: change }: ChangeBuilding,
+) -> Result<Data<Building>, ApiError> {
     let changed = |state: &spalla_engine::State| Ok::<_, ApiError>((vec![Resource::Site(changed(state, &name, &change)?)], ()));
     deploy::update(&app.group, &principal.actor, changed).await?;
-    Ok(Changed::json(building(&app.group.state().read(), &name)?))
+    Ok(Data { data: building(&app.group.state().read(), &name)? })
 }
 
 fn building(state: &spalla_engine::State, name: &str) -> Result<Building, ApiError> {

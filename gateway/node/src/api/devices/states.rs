@@ -1,29 +1,17 @@
 //! The connection and the newest readings of a device, as lists and streams show them.
 
 use crate::devices::telemetry::{DeviceView, Quality};
-use serde::Serialize;
-use serde_json::Value;
+use spalla_api::devices::states::PropertyState;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
-/// The newest value of one property.
-#[derive(Clone, Debug, PartialEq, Serialize, utoipa::ToSchema)]
-pub struct State {
-    value: Value,
-    /// When the device reported it.
-    at: String,
-    age_s: u64,
-    /// False: the value is old, or the device is offline. Do not show it as the current one.
-    live: bool,
-}
-
 /// By property, for example `open` or `locked`.
-pub type States = BTreeMap<String, State>;
+pub type States = BTreeMap<String, PropertyState>;
 
 pub fn states_of(view: &DeviceView, now: Timestamp) -> States {
-    let state = |reading: &crate::devices::telemetry::Reading| State {
+    let state = |reading: &crate::devices::telemetry::Reading| PropertyState {
         value: serde_json::to_value(&reading.value).unwrap_or_default(),
-        at: reading.observed_at.to_rfc3339(),
+        at: reading.observed_at.into(),
         age_s: now.since(reading.observed_at) / 1_000,
         live: reading.quality == Quality::Live,
     };

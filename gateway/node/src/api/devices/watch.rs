@@ -1,13 +1,12 @@
 //! Live device messages of all gateways, raw and decoded, as a stream of server-sent events.
 
-use crate::api::App;
+use crate::api::{App, Routes};
 use crate::devices::ingress::WatchPage;
-use axum::extract::{Query, State};
 use axum::response::sse::{Event, KeepAlive, Sse};
-use futures::Stream;
 use futures::future::join_all;
-use serde::Deserialize;
 use serde_json::json;
+use spalla_api::content::Raw;
+use spalla_api::devices::watch::WatchDevices;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::id::NodeId;
 use std::convert::Infallible;
@@ -21,21 +20,11 @@ const PAGE_WAIT: Duration = Duration::from_secs(2);
 /// Delay before the next request to a gateway that did not answer.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct WatchQuery {
-    /// Only messages of this device, or of the bridge that connects it.
-    device: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(watch)
 }
 
-/// Live messages of devices. Events: `message` with the `node` that received it; `dropped` with a `count` if the client reads too slowly;
-/// `unreachable` and `reachable` when a gateway stops answering and answers again.
-#[utoipa::path(get, path = "/api/v1/devices/watch", params(WatchQuery),
-    responses((status = 200, description = "Server-sent events", content_type = "text/event-stream", body = String)))]
-pub async fn watch(
-    State(app): State<App>,
-    Query(query): Query<WatchQuery>,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
+async fn watch(app: App, WatchDevices { query }: WatchDevices) -> Result<Raw, ApiError> {
     let Some(watcher) = app.devices.watch.subscribe() else {
         return Err(ApiError::new(
             ErrorCode::Limit,
@@ -61,8 +50,9 @@ pub async fn watch(
         }
         drop(watcher);
     });
-    let stream = futures::stream::unfold(receiver, |mut receiver| async move { Some((Ok(receiver.recv().await?), receiver)) });
-    Ok(Sse::new(stream).keep_alive(KeepAlive::default()))
+    let stream =
+        futures::stream::unfold(receiver, |mut receiver| async move { Some((Ok::<_, Infallible>(receiver.recv().await?), receiver)) });
+    Ok(Raw::new(Sse::new(stream).keep_alive(KeepAlive::default())))
 }
 
 /// Forwards the messages of another gateway until the client disconnects.

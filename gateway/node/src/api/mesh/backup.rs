@@ -1,20 +1,21 @@
 //! Download of a mesh backup, created from the data of this gateway.
 
-use crate::api::App;
+use crate::api::{App, Routes};
 use crate::backup::{self, BackupError};
 use axum::body::{Body, Bytes};
-use axum::extract::State;
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use spalla_api::content::Raw;
+use spalla_api::mesh::backup::DownloadBackup;
 use spalla_api::{ApiError, ErrorCode};
 use tokio::io::AsyncReadExt;
 
 const CHUNK_LEN: usize = 64 * 1024;
 
-/// A consistent snapshot of all groups on this gateway with their history, in one file. The gateway keeps working meanwhile.
-#[utoipa::path(get, path = "/api/v1/backup", responses((status = 200, description = "The backup file", content_type = "application/octet-stream"),
-    (status = 429, description = "Another backup is in progress"), (status = 507, description = "Not enough free disk space")))]
-pub async fn download(State(app): State<App>) -> Result<Response, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(download)
+}
+
+async fn download(app: App, _: DownloadBackup) -> Result<Raw, ApiError> {
     // A backup needs as much disk space as the data itself.
     let Ok(permit) = app.backups.clone().try_acquire_owned() else {
         return Err(ApiError::new(ErrorCode::Busy, "another backup is in progress on this gateway; retry when it is complete"));
@@ -41,5 +42,5 @@ pub async fn download(State(app): State<App>) -> Result<Response, ApiError> {
         Ok::<_, std::io::Error>((read > 0).then(|| (Bytes::from(chunk), (file, folder, permit))))
     });
     let headers = [(header::CONTENT_TYPE, "application/octet-stream".to_owned()), (header::CONTENT_LENGTH, len.to_string())];
-    Ok((headers, Body::from_stream(chunks)).into_response())
+    Ok(Raw::new((headers, Body::from_stream(chunks))))
 }

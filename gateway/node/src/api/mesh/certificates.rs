@@ -1,52 +1,36 @@
 //! Certificates of the gateways, and the secrets of this one.
 
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes, pagination};
 use crate::auth::{Principal, RotationError};
-use crate::mesh::members::CertificateAction;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
-use spalla_shared::id::NodeId;
+use spalla_api::mesh::certificates::{
+    ChangeCertificates, ListCertificates, MemberCertificates, RenewalRequest, RotateSecrets, RotatedSecrets,
+};
+use spalla_api::{ApiError, ErrorCode, Page, Read};
 
-/// The public certificates of all gateways, and the authorities that each of them trusts.
-#[utoipa::path(get, path = "/api/v1/mesh/certificates", responses((status = 200, description = "Certificates of each gateway", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>) -> Json<Value> {
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(change).serve(rotate_secrets)
+}
+
+async fn list(app: App, ListCertificates { query }: ListCertificates) -> Result<Page<MemberCertificates>, ApiError> {
     let certificates = app.members.certificates().await;
-    with_freshness(&app, json!(certificates))
+    // Keys are ordered as texts.
+    let rows = certificates.into_iter().map(|member| (format!("{:020}", member.node.0), member)).collect();
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
-/// Requests or installs a certificate of a gateway, or changes the authorities that it trusts. Returns the certificate request, if any.
-#[utoipa::path(post, path = "/api/v1/mesh/members/{node}/certificates", params(("node" = u64, Path)), request_body = CertificateAction,
-    responses((status = 200, description = "{certificate, proof} or null", body = serde_json::Value), (status = 409, description = "Refused by the gateway")))]
-pub async fn change(State(app): State<App>, Path(node): Path<u64>, Json(action): Json<CertificateAction>) -> Result<Json<Value>, ApiError> {
-    let request = app.members.change_certificates(NodeId(node), action).await?;
-    Ok(with_freshness(&app, json!(request)))
+async fn change(app: App, ChangeCertificates { node, body }: ChangeCertificates) -> Result<Read<Option<RenewalRequest>>, ApiError> {
+    let request = app.members.change_certificates(node, body).await?;
+    Ok(app.read(request.map(|request| RenewalRequest { certificate: request.certificate, proof: request.proof })))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RotateSecrets {
-    /// End all credentials and sessions that this gateway signed before.
-    #[serde(default)]
-    revoke: bool,
-}
-
-/// Replaces the API token and the signing key of the gateway that receives the request.
-#[utoipa::path(post, path = "/api/v1/credentials/rotate", request_body = RotateSecrets,
-    responses((status = 200, description = "{token_file, key_file, revoked}", body = serde_json::Value)))]
-pub async fn rotate_secrets(
-    State(app): State<App>,
-    principal: Principal,
-    Json(RotateSecrets { revoke }): Json<RotateSecrets>,
-) -> Result<Json<Value>, ApiError> {
+async fn rotate_secrets(app: App, principal: Principal, RotateSecrets { body }: RotateSecrets) -> Result<Read<RotatedSecrets>, ApiError> {
     let (token_file, key_file) = (&app.config.api.token_file, &app.config.credentials.key_file);
-    let rotation = app.authenticator.rotate(token_file, key_file, revoke, principal.actor).await.map_err(|error| match error {
+    let rotation = app.authenticator.rotate(token_file, key_file, body.revoke, principal.actor).await.map_err(|error| match error {
         RotationError::File(message) => ApiError::internal(message),
         RotationError::Rejected(rejection) => rejection.into(),
         RotationError::Propose(error) => error.into(),
         RotationError::Busy => ApiError::new(ErrorCode::Busy, error.to_string()).with_status(axum::http::StatusCode::CONFLICT),
     })?;
-    Ok(with_freshness(&app, json!(rotation)))
+    let (token_file, key_file) = (rotation.token_file.display().to_string(), rotation.key_file.display().to_string());
+    Ok(app.read(RotatedSecrets { token_file, key_file, revoked: rotation.revoked }))
 }

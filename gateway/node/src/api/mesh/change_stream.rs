@@ -1,14 +1,13 @@
 //! The change stream: one per page of the web interface. It reports what changed, so that the page reads again only what it shows.
 
-use super::live_feed::{DeviceChange, FeedEvent, LogPositions, Subscription};
-use crate::api::App;
+use super::live_feed::{FeedEvent, LogPositions, Subscription};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use axum::response::sse::{Event, Sse};
-use futures::Stream;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::content::Raw;
+use spalla_api::mesh::change_stream::{BeatEvent, StreamChanges};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::people::permission::Sites;
 use spalla_engine::state::changes::Topic;
@@ -22,49 +21,11 @@ use tokio::time::{Interval, MissedTickBehavior};
 
 const BEAT_INTERVAL: Duration = Duration::from_secs(1);
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct ChangesQuery {
-    /// `freshness.applied` of the data that the client has. Changes since then are reported at once. The header `Last-Event-ID`, which browsers
-    /// send when they connect again, takes precedence.
-    after: Option<u64>,
+pub fn routes() -> Routes {
+    Routes::default().serve(stream)
 }
 
-/// Sent each second. If it is late, what the page shows is old.
-#[derive(Serialize, utoipa::ToSchema)]
-struct Beat {
-    now: String,
-    /// Index of the newest applied entry of the mesh group, as in `freshness`.
-    applied: u64,
-    /// The same for each group with a replica on this gateway: a write to a site group returns an index of that group.
-    groups: BTreeMap<String, u64>,
-    /// False: this gateway has no contact with a leader. Reads may be old, and writes fail.
-    quorum: bool,
-    /// The gateway that sends the stream.
-    node: u64,
-}
-
-/// What changed, as server-sent events:
-///
-/// - `beat` each second: `{now, applied, groups, quorum, node}`
-/// - `changed`, at most 4 times per second: `{topics}`, with visits, work-items, devices, instances, alarms, resources, areas and muster. Read
-///   the lists that you show again.
-/// - `device` when a device connects, disconnects, or reports a new state, such as an open door: `{id, online, node, states}`. Measurements such
-///   as temperatures are not reported.
-/// - `gateway` when another gateway stops answering, or answers again: `{node, site, reachable}`. Until it answers, the states of its devices
-///   are old.
-///
-/// The `id` of each event is the index of the newest applied log entry, which is the same at all gateways: a client can continue at another
-/// one. The stream ends with the session, and when the client reads too slowly.
-#[utoipa::path(get, path = "/api/v1/changes", params(ChangesQuery),
-    responses((status = 200, description = "Server-sent events: beat, changed, device, gateway", content_type = "text/event-stream", body = String),
-        (status = 429, description = "Too many streams at this gateway")))]
-pub async fn stream(
-    State(app): State<App>,
-    principal: Principal,
-    Query(query): Query<ChangesQuery>,
-    headers: HeaderMap,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
+async fn stream(app: App, (principal, headers): (Principal, HeaderMap), StreamChanges { query }: StreamChanges) -> Result<Raw, ApiError> {
     let last = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
     let feed = app.live_feed.subscribe(&app).ok_or_else(|| {
         let message = "too many pages are open at this gateway; close some of them or use another gateway";
@@ -77,9 +38,9 @@ pub async fn stream(
     follower.start_after(last.or(query.after));
     let events = futures::stream::unfold(follower, |mut follower| async move {
         let event = follower.next().await?;
-        Some((Ok(event), follower))
+        Some((Ok::<_, Infallible>(event), follower))
     });
-    Ok(Sse::new(events))
+    Ok(Raw::new(Sse::new(events)))
 }
 
 /// What the caller may see.
@@ -169,7 +130,7 @@ impl Follower {
     fn feed_event(&self, event: &FeedEvent) -> Option<Event> {
         let sees = |site: Option<&SiteId>| self.sees.sites.contains(site);
         match event {
-            FeedEvent::Device(change @ DeviceChange { id, .. }) => sees(Some(&id.site())).then(|| self.event("device", &json!(change))),
+            FeedEvent::Device(change) => sees(Some(&change.id.site())).then(|| self.event("device", &json!(change))),
             FeedEvent::Gateway { node, site, reachable } => {
                 sees(site.as_ref()).then(|| self.event("gateway", &json!({ "node": node, "site": site, "reachable": reachable })))
             }
@@ -178,12 +139,12 @@ impl Follower {
 
     fn beat_event(&self) -> Event {
         let groups = self.app.local_groups().iter().map(|group| (group.id().to_string(), group.applied_index())).collect();
-        let beat = Beat {
-            now: self.app.group.now().to_rfc3339(),
+        let beat = BeatEvent {
+            now: self.app.group.now().into(),
             applied: self.app.group.applied_index(),
             groups,
             quorum: !self.app.group.freshness().stale,
-            node: self.app.config.node.0,
+            node: self.app.config.node,
         };
         self.event("beat", &json!(beat))
     }

@@ -9,10 +9,10 @@
 
 use crate::api::App;
 use crate::api::devices::remote::{CHANGES_LEN_MAX, DeviceChanges};
-use crate::api::devices::states::{States, is_online, states_of};
+use crate::api::devices::states::{is_online, states_of};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use serde::Serialize;
+use spalla_api::mesh::change_stream::DeviceChangeEvent;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::state::changes::Changes;
@@ -44,20 +44,9 @@ pub struct LogPosition {
 
 pub type LogPositions = BTreeMap<GroupId, LogPosition>;
 
-#[derive(Clone, Debug, PartialEq, Serialize, utoipa::ToSchema)]
-pub struct DeviceChange {
-    #[schema(value_type = String)]
-    pub id: DeviceId,
-    pub online: bool,
-    /// The gateway that reports it.
-    #[schema(value_type = u64)]
-    pub node: NodeId,
-    pub states: States,
-}
-
 #[derive(Clone, Debug)]
 pub enum FeedEvent {
-    Device(DeviceChange),
+    Device(DeviceChangeEvent),
     /// Another gateway stopped answering, or answers again. Until it does, the states of its devices are old.
     Gateway {
         node: NodeId,
@@ -225,8 +214,8 @@ async fn follow_gateway(events: broadcast::Sender<Arc<FeedEvent>>, app: App, nod
     }
 }
 
-fn device_change(node: NodeId, id: DeviceId, view: &crate::devices::telemetry::DeviceView) -> DeviceChange {
-    DeviceChange { online: is_online(view), states: states_of(view, wall_now()), id, node }
+fn device_change(node: NodeId, id: DeviceId, view: &crate::devices::telemetry::DeviceView) -> DeviceChangeEvent {
+    DeviceChangeEvent { online: is_online(view), states: states_of(view, wall_now()), id, node }
 }
 
 fn log_positions(app: &App) -> LogPositions {

@@ -1,72 +1,71 @@
 //! The mesh: members of its groups, status, invitations, joining, removing gateways, leadership transfer, and the digest of the state.
 
+use super::status::group_summaries;
 use crate::api::auth::{bearer_token, unauthorized};
-use crate::api::group_selection::GroupQuery;
-use crate::api::{App, with_freshness, with_freshness_of};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use crate::mesh::members::{JoinRequest, RemoveRequest, SkipEntryRequest, as_of};
-use axum::Json;
-use axum::extract::rejection::JsonRejection;
-use axum::extract::{Path, Query, State};
-use axum::http::HeaderMap;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use crate::config::{Gateway, Timing};
+use crate::mesh::members::{JoinResponse, RemoveRequest, SkipEntryRequest, as_of};
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use spalla_api::mesh::member_status::MeshStatus;
+use spalla_api::mesh::members::{
+    EntryToSkip, GatewayAddress, GatewayInvitation, GroupMember, GroupMembers, InviteGateway, JoinBody, JoinMesh, JoinedMesh,
+    LeadershipTransfer, MeshTiming, RemoveMember, RemovedMember, RestartTurn, ShareCloudLogin, SharedCloudLogin, ShowMesh, ShowMeshStatus,
+    ShowStateDigest, SkipEntry, SkippedEntry, StateDigest, TakeRestartTurn, TransferLeadership,
+};
+use spalla_api::{ApiError, Read};
 use spalla_engine::state::roster::VotingPolicy;
-use spalla_shared::id::{GroupId, NodeId, SiteId};
+use spalla_shared::id::{GroupId, SiteId};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Members of a group with their roles and lag. `groups` lists all groups with a replica on this gateway.
-/// Without contact to a leader, `leader` is null, `last_leader` is the last known one and `as_of` describes the age of the data.
-#[utoipa::path(get, path = "/api/v1/mesh",
-    params(("group" = Option<String>, Query, description = "mesh (default) or site:<name>"), ("site" = Option<String>, Query, description = "Site name; short for group=site:<name>")),
-    responses((status = 200, description = "Members of the group", body = serde_json::Value)))]
-pub async fn show(State(app): State<App>, Query(query): Query<GroupQuery>) -> Result<Json<Value>, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default()
+        .serve(show)
+        .serve(status)
+        .serve(invite)
+        .serve(join)
+        .serve(remove)
+        .serve(transfer)
+        .serve(share_cloud_login)
+        .serve(restart_turn)
+        .serve(skip_entry)
+        .serve(digest)
+}
+
+async fn show(app: App, ShowMesh { query }: ShowMesh) -> Result<Read<GroupMembers>, ApiError> {
     let group = app.requested_group(&query)?;
     let (term, freshness) = (group.current_leadership().term, group.freshness());
     let leader = freshness.current_leader();
     let sites: BTreeMap<_, _> = app.config.peers.gateways.iter().map(|gateway| (gateway.node, gateway.site.clone())).collect();
-    let members: Vec<Value> = group
-        .members()
-        .into_iter()
-        .map(|member| {
-            json!({
-                "node": member.node, "site": sites.get(&member.node), "voter": member.voter, "address": member.address, "lag": member.lag,
-                "leader": leader == Some(member.node), "self": member.node == app.config.node,
-            })
-        })
-        .collect();
-    let data = json!({
-        "group": group.id(), "leader": leader, "last_leader": freshness.last_known_leader(), "as_of": as_of(&freshness), "term": term,
-        "members": members, "groups": app.group_summaries(),
+    let members = group.members().into_iter().map(|member| GroupMember {
+        node: member.node,
+        site: sites.get(&member.node).cloned(),
+        voter: member.voter,
+        address: member.address,
+        lag: member.lag,
+        leader: leader == Some(member.node),
+        is_self: member.node == app.config.node,
     });
-    Ok(with_freshness_of(&group, data))
+    let data = GroupMembers {
+        group: group.id().clone(),
+        leader,
+        last_leader: freshness.last_known_leader(),
+        as_of: as_of(&freshness),
+        term,
+        members: members.collect(),
+        groups: group_summaries(&app),
+    };
+    Ok(Read { data, freshness: group.freshness() })
 }
 
-/// Leader of each group; role, lag, last contact, disk, clock and version of each gateway. Queries all gateways, which takes up to three
-/// seconds.
-#[utoipa::path(get, path = "/api/v1/mesh/status", responses((status = 200, description = "Status of the mesh and its gateways", body = serde_json::Value)))]
-pub async fn status(State(app): State<App>) -> Json<Value> {
+async fn status(app: App, _: ShowMeshStatus) -> Result<Read<MeshStatus>, ApiError> {
     let status = app.members.status().await;
-    with_freshness(&app, json!(status))
+    Ok(app.read(status))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewInvitation {
-    /// Site of the new gateway; default: any site.
-    site: Option<String>,
-    /// `auto` (default: one gateway of each site votes, in up to five sites), `voter` or `learner`.
-    voting: Option<String>,
-    /// Validity in seconds; default one hour, at most seven days.
-    valid_s: Option<u64>,
-}
-
-/// Creates an invitation, with which one gateway can join before it expires. The token is returned only once.
-#[utoipa::path(post, path = "/api/v1/mesh/invitations", request_body = NewInvitation,
-    responses((status = 200, description = "{token, until}", body = serde_json::Value)))]
-pub async fn invite(State(app): State<App>, principal: Principal, Json(new): Json<NewInvitation>) -> Result<Json<Value>, ApiError> {
+async fn invite(app: App, principal: Principal, InviteGateway { body: new }: InviteGateway) -> Result<Read<GatewayInvitation>, ApiError> {
     let by = principal.actor;
     let voting = match new.voting.as_deref() {
         None | Some("auto") => VotingPolicy::Auto,
@@ -76,120 +75,73 @@ pub async fn invite(State(app): State<App>, principal: Principal, Json(new): Jso
     };
     let site = new.site.map(SiteId::new);
     let invitation = app.members.invite(site, voting, new.valid_s.map(Duration::from_secs), by).await?;
-    Ok(with_freshness(&app, json!({ "token": invitation.token, "until": invitation.until.to_rfc3339() })))
+    Ok(app.read(GatewayInvitation { token: invitation.token, until: invitation.until.into() }))
 }
 
-/// Joins the mesh with an invitation as the bearer token. Returns the id of the new gateway and the data for its configuration.
-#[utoipa::path(post, path = "/api/v1/mesh/join", request_body = JoinRequest,
-    responses((status = 200, description = "Node id, names and gateways", body = serde_json::Value), (status = 403, description = "Unknown, used or expired invitation")))]
-pub async fn join(
-    State(app): State<App>,
-    headers: HeaderMap,
-    request: Result<Json<JoinRequest>, JsonRejection>,
-) -> Result<Json<Value>, ApiError> {
-    let token = bearer_token(&headers).ok_or_else(|| {
-        unauthorized("missing invitation; send `Authorization: Bearer INVITATION` with a token from `spalla mesh invite`")
-    })?;
-    let Json(request) = request.map_err(|rejection| ApiError::invalid(rejection.body_text()))?;
-    let joined = app.members.join(token, &request).await?;
-    Ok(with_freshness(&app, json!(joined)))
+async fn join(
+    app: App,
+    InvitationToken(token): InvitationToken,
+    JoinMesh { body: JoinBody(request) }: JoinMesh,
+) -> Result<Read<JoinedMesh>, ApiError> {
+    let JoinResponse { node, organisation, mesh, timing, gateways, cloud_url } = app.members.join(&token, &request).await?;
+    let timing = match timing {
+        Timing::Lan => MeshTiming::Lan,
+        Timing::Metro => MeshTiming::Metro,
+        Timing::Wan => MeshTiming::Wan,
+    };
+    let gateways = gateways.into_iter().map(|Gateway { node, site, address }| GatewayAddress { node, site, address }).collect();
+    Ok(app.read(JoinedMesh { node, organisation, mesh, timing, gateways, cloud_url }))
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct RemoveQuery {
-    #[serde(default)]
-    force: bool,
-    #[serde(default)]
-    keep_credentials: bool,
+/// An extractor, so that a missing invitation is reported before an invalid body.
+struct InvitationToken(String);
+
+impl FromRequestParts<App> for InvitationToken {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &App) -> Result<Self, ApiError> {
+        let missing = || unauthorized("missing invitation; send `Authorization: Bearer INVITATION` with a token from `spalla mesh invite`");
+        bearer_token(&parts.headers).map(|token| Self(token.into())).ok_or_else(missing)
+    }
 }
 
-/// Removes a gateway permanently; its id is never reused. Rejected if the remaining gateways would have no quorum or an incomplete history.
-#[utoipa::path(delete, path = "/api/v1/mesh/members/{node}",
-    params(("node" = u64, Path), ("force" = Option<bool>, Query, description = "Remove it even if quorum or history is lost"),
-        ("keep_credentials" = Option<bool>, Query, description = "Credentials that it signed remain valid")),
-    responses((status = 200, description = "The remaining voters", body = serde_json::Value), (status = 409, description = "The remaining gateways would have no quorum or an incomplete history")))]
-pub async fn remove(
-    State(app): State<App>,
-    principal: Principal,
-    Path(node): Path<u64>,
-    Query(query): Query<RemoveQuery>,
-) -> Result<Json<Value>, ApiError> {
-    let request = RemoveRequest { node: NodeId(node), force: query.force, keep_credentials: query.keep_credentials, by: principal.actor };
+async fn remove(app: App, principal: Principal, RemoveMember { node, query }: RemoveMember) -> Result<Read<RemovedMember>, ApiError> {
+    let request = RemoveRequest { node, force: query.force, keep_credentials: query.keep_credentials, by: principal.actor };
     let removed = app.members.remove(&request).await?;
-    Ok(with_freshness(&app, json!(removed)))
+    Ok(app.read(removed))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TransferRequest {
-    /// Node id of the new leader; default: the most up-to-date voter.
-    to: Option<u64>,
+async fn transfer(app: App, TransferLeadership { body }: TransferLeadership) -> Result<Read<LeadershipTransfer>, ApiError> {
+    let transferred = app.members.transfer(body.to).await?;
+    Ok(app.read(transferred))
 }
 
-/// Transfers the leadership of the mesh group.
-#[utoipa::path(post, path = "/api/v1/mesh/transfer", request_body = TransferRequest,
-    responses((status = 200, description = "{from, to, duration_ms}", body = serde_json::Value)))]
-pub async fn transfer(State(app): State<App>, Json(request): Json<TransferRequest>) -> Result<Json<Value>, ApiError> {
-    let transferred = app.members.transfer(request.to.map(NodeId)).await?;
-    Ok(with_freshness(&app, json!(transferred)))
-}
-
-/// Gives the login at the control plane that this gateway has to all others. They use it from their next start on.
-#[utoipa::path(post, path = "/api/v1/mesh/cloud-login",
-    responses((status = 200, description = "[{node, site, is_new, error}]: the other gateways", body = serde_json::Value),
-        (status = 409, description = "This gateway has no login at a control plane")))]
-pub async fn share_cloud_login(State(app): State<App>) -> Result<Json<Value>, ApiError> {
+async fn share_cloud_login(app: App, _: ShareCloudLogin) -> Result<Read<Vec<SharedCloudLogin>>, ApiError> {
     let shared = app.members.share_cloud_login().await?;
-    Ok(with_freshness(&app, json!(shared)))
+    Ok(app.read(shared))
 }
 
-/// Asks whether this gateway may restart now. The answer is valid for a minute, and no other gateway gets it meanwhile.
-#[utoipa::path(post, path = "/api/v1/mesh/restart-turn",
-    responses((status = 200, description = "{}", body = serde_json::Value),
-        (status = 409, description = "Another gateway is restarting, or the mesh would have no quorum; ask again later")))]
-pub async fn restart_turn(State(app): State<App>) -> Result<Json<Value>, ApiError> {
+async fn restart_turn(app: App, _: TakeRestartTurn) -> Result<Read<RestartTurn>, ApiError> {
     app.members.allow_restart().await?;
-    Ok(with_freshness(&app, json!({})))
+    Ok(app.read(RestartTurn {}))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SkipEntry {
-    /// `mesh` or `site:<name>`.
-    group: String,
-    /// The log entry at which the group is halted, as `GET /mesh/status` shows it.
-    index: u64,
-    /// For the audit trail.
-    reason: String,
-    /// Also if a gateway of the group does not respond.
-    #[serde(default)]
-    force: bool,
-}
-
-/// Skips a log entry that no gateway can apply, so that its group continues. What the entry was working on is suspended or disabled.
-#[utoipa::path(post, path = "/api/v1/mesh/skip-entry", request_body = SkipEntry,
-    responses((status = 200, description = "{group, index}", body = serde_json::Value), (status = 409, description = "The group is not halted at this entry, or a gateway has applied it")))]
-pub async fn skip_entry(State(app): State<App>, principal: Principal, Json(skip): Json<SkipEntry>) -> Result<Json<Value>, ApiError> {
-    let SkipEntry { group, index, reason, force } = skip;
+async fn skip_entry(app: App, principal: Principal, SkipEntry { body }: SkipEntry) -> Result<Read<SkippedEntry>, ApiError> {
+    let EntryToSkip { group, index, reason, force } = body;
     let request = SkipEntryRequest { group: GroupId::new(group), index, reason: reason.into(), force, by: principal.actor };
     app.members.skip_entry(&request).await?;
-    Ok(with_freshness(&app, json!({ "group": request.group, "index": index })))
+    Ok(app.read(SkippedEntry { group: request.group, index }))
 }
 
-/// Index and SHA-256 of the applied state. Gateways that have applied the same entries return the same digest.
-#[utoipa::path(get, path = "/api/v1/state/digest",
-    params(("group" = Option<String>, Query, description = "mesh (default) or site:<name>"), ("site" = Option<String>, Query, description = "Site name; short for group=site:<name>")),
-    responses((status = 200, description = "{applied, digest}", body = serde_json::Value)))]
-pub async fn digest(State(app): State<App>, Query(query): Query<GroupQuery>) -> Result<Json<Value>, ApiError> {
+async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<Read<StateDigest>, ApiError> {
     // Cloning the state is cheap (its large parts are shared), so the lock is released before hashing. Hashing runs on a blocking
     // thread because a large state takes long.
     let group = app.requested_group(&query)?;
     let hashed_group = group.clone();
     let digest = tokio::task::spawn_blocking(move || {
         let state = hashed_group.state().read().snapshot();
-        json!({ "applied": state.applied, "digest": state.digest(), "audit_seq": state.audit.seq, "audit_head": state.audit.head })
+        StateDigest { applied: state.applied, digest: state.digest(), audit_seq: state.audit.seq, audit_head: state.audit.head.to_string() }
     });
     let data = digest.await.map_err(|error| ApiError::internal(error.to_string()))?;
-    Ok(with_freshness_of(&group, data))
+    Ok(Read { data, freshness: group.freshness() })
 }

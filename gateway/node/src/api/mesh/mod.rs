@@ -10,5 +10,9 @@ pub mod status;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    backup::routes()
+        .merge(certificates::routes())
+        .merge(change_stream::routes())
+        .merge(members::routes())
+        .merge(status::routes())
 }

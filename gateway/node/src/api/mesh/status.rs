@@ -1,90 +1,120 @@
 //! Status of this gateway: `/api/v1/status`, `/healthz`, `/readyz`, `/metrics`. Also reloads the TLS files of its listeners.
 
-use crate::api::{App, with_freshness};
-use axum::Json;
-use axum::extract::State;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use crate::api::{App, Routes};
+use spalla_api::content::Raw;
+use spalla_api::mesh::status::{
+    CheckHealth, CheckReadiness, DeviceTotals, GatewayRole, GatewayStatus, GroupSummary, InstanceTotals, OutboxStatus, ReloadListeners,
+    ReloadedListeners, ShowGatewayStatus, ShowMetrics, StartedGateway, UplinkLease,
+};
+use spalla_api::{ApiError, Data, ErrorCode, Read};
+use spalla_consensus::GroupRef;
 use spalla_engine::record::InstanceStatus;
 use spalla_service::metric::Metric;
 
-/// Status of this gateway: leader, sites, instances, devices, work items, uplink.
-#[utoipa::path(get, path = "/api/v1/status", responses((status = 200, description = "The status, with freshness", body = serde_json::Value)))]
-pub async fn status(State(app): State<App>) -> Json<Value> {
+pub fn routes() -> Routes {
+    Routes::default().serve(status).serve(healthz).serve(readyz).serve(metrics).serve(reload_listeners)
+}
+
+async fn status(app: App, _: ShowGatewayStatus) -> Result<Read<GatewayStatus>, ApiError> {
     let (leadership, freshness) = (app.group.current_leadership(), app.group.freshness());
     // Both take locks of their own, so they are read before the state lock is taken.
-    let groups = app.group_summaries();
-    let gauges: std::collections::BTreeMap<_, _> = app.gauges.read().into_iter().map(|metric| (metric.name, metric.value)).collect();
+    let groups = group_summaries(&app);
+    let gauges = app.gauges.read().into_iter().map(|metric| (metric.name.to_owned(), metric.value)).collect();
     let data = {
         let state = app.group.state().read();
         let count = |status| state.instances.values().filter(|instance| instance.status == status).count();
         let online = state.devices.values().filter(|device| device.attached.is_some()).count();
-        json!({
-            "organisation": app.config.organisation,
-            "mesh": app.config.mesh,
-            "node": app.config.node,
-            "site": app.config.site,
-            "version": env!("CARGO_PKG_VERSION"),
-            "uptime_s": app.started.elapsed().as_secs(),
-            "role": if leadership.is_self { "leader" } else { "follower" },
-            "leader": freshness.current_leader(),
-            "term": leadership.term,
-            "applied": state.applied,
-            "clock": state.clock.to_rfc3339(),
-            "nodes": state.nodes.iter().map(|(id, node)| json!({
-                "node": id, "site": node.site, "boot": node.boot, "version": node.version, "up_at": node.up_at.to_rfc3339(),
-            })).collect::<Vec<_>>(),
-            "flows": state.flows.len(),
-            "instances": {
-                "running": count(InstanceStatus::Running),
-                "suspended": count(InstanceStatus::Suspended),
-                "incidents": state.instances.values().filter(|instance| instance.incident.is_some()).count(),
-                "started": state.counters.started,
-                "completed": state.counters.completed,
-                "faulted": state.counters.faulted,
-                "cancelled": state.counters.cancelled,
+        let nodes = state.nodes.iter().map(|(id, node)| StartedGateway {
+            node: *id,
+            site: node.site.clone(),
+            boot: node.boot,
+            version: node.version.to_string(),
+            up_at: node.up_at.into(),
+        });
+        let lease = state.outbox.lease_holder.as_ref();
+        GatewayStatus {
+            organisation: app.config.organisation.clone(),
+            mesh: app.config.mesh.clone(),
+            node: app.config.node,
+            site: app.config.site.clone(),
+            version: env!("CARGO_PKG_VERSION").into(),
+            uptime_s: app.started.elapsed().as_secs(),
+            role: if leadership.is_self { GatewayRole::Leader } else { GatewayRole::Follower },
+            leader: freshness.current_leader(),
+            term: leadership.term,
+            applied: state.applied,
+            clock: state.clock.into(),
+            nodes: nodes.collect(),
+            flows: state.flows.len(),
+            instances: InstanceTotals {
+                running: count(InstanceStatus::Running),
+                suspended: count(InstanceStatus::Suspended),
+                incidents: state.instances.values().filter(|instance| instance.incident.is_some()).count(),
+                started: state.counters.started,
+                completed: state.counters.completed,
+                faulted: state.counters.faulted,
+                cancelled: state.counters.cancelled,
             },
-            "devices": { "known": state.devices.len(), "online": online, "plain_mqtt_open": app.config.devices.is_plain_mqtt_open() },
-            "work_items_open": state.work_items.len(),
-            "effects_open": state.effects.len(),
-            "outbox": {
-                "newest_seq": state.outbox.newest_seq,
-                "acknowledged_seq": state.outbox.acknowledged_seq,
-                "backlog": state.outbox.items.len(),
-                "lease_holder": state.outbox.lease_holder,
+            devices: DeviceTotals { known: state.devices.len(), online, plain_mqtt_open: app.config.devices.is_plain_mqtt_open() },
+            work_items_open: state.work_items.len(),
+            effects_open: state.effects.len(),
+            outbox: OutboxStatus {
+                newest_seq: state.outbox.newest_seq,
+                acknowledged_seq: state.outbox.acknowledged_seq,
+                backlog: state.outbox.items.len(),
+                lease_holder: lease.map(|lease| UplinkLease { node: lease.node, epoch: lease.epoch, until: lease.until }),
             },
-            "groups": groups,
-            "gateway": gauges,
-        })
+            groups,
+            gateway: gauges,
+        }
     };
-    with_freshness(&app, data)
+    Ok(app.read(data))
 }
 
-/// Liveness probe: succeeds while the process serves requests.
-#[utoipa::path(get, path = "/healthz", responses((status = 200, description = "The process is running", body = String)))]
-pub async fn healthz() -> &'static str {
-    "ok\n"
+/// A summary of each group with a replica on this gateway.
+pub(super) fn group_summaries(app: &App) -> Vec<GroupSummary> {
+    let summary = |group: &GroupRef| {
+        let (term, freshness) = (group.current_leadership().term, group.freshness());
+        let voter = group.members().iter().any(|member| member.node == app.config.node && member.voter);
+        let state = group.state().read();
+        GroupSummary {
+            group: group.id().clone(),
+            leader: freshness.current_leader(),
+            last_leader: freshness.last_known_leader(),
+            term,
+            applied: state.applied,
+            voter,
+            running: state.instances.len(),
+            stale: freshness.stale,
+            leader_seen_ms: freshness.leader_seen_ms,
+            declared_index: state.declared_index,
+            mirrored_index: state.mesh_mirror.as_ref().map(|mirror| mirror.mirrored_index),
+            pending_items: state.relay.outboxes.values().map(|outbox| outbox.items.len()).sum(),
+            mesh_seen_at: state.mesh_mirror.as_ref().and_then(|mirror| mirror.last_contact_at).map(Into::into),
+        }
+    };
+    app.local_groups().iter().map(summary).collect()
 }
 
-/// Readiness probe: succeeds while this gateway is in contact with a leader.
-#[utoipa::path(get, path = "/readyz", responses((status = 200, description = "Ready", body = String), (status = 503, description = "No contact with a leader")))]
-pub async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
+async fn healthz(_: App, _: CheckHealth) -> Result<Raw, ApiError> {
+    Ok(Raw::new("ok\n"))
+}
+
+async fn readyz(app: App, _: CheckReadiness) -> Result<Raw, ApiError> {
     if app.group.freshness().stale {
         return Err(ApiError::new(ErrorCode::NoQuorum, "no contact with a leader; reads may be stale and writes fail"));
     }
-    Ok("ready\n")
+    Ok(Raw::new("ready\n"))
 }
 
-/// Metrics in the Prometheus text format.
-#[utoipa::path(get, path = "/metrics", responses((status = 200, description = "Metrics in the Prometheus text format", body = String)))]
-pub async fn metrics(State(app): State<App>) -> String {
+async fn metrics(app: App, _: ShowMetrics) -> Result<Raw, ApiError> {
     let is_leader = app.group.current_leadership().is_self;
     let mut metrics = vec![Metric::new("is_leader", is_leader.into(), "1 while this gateway leads the mesh.")];
     metrics.extend(metrics_of_mesh(&app.group.state().read()));
     metrics.extend(app.gauges.read());
     let mut out: String = metrics.iter().map(Metric::to_string).collect();
     crate::devices::latency::write_all(&mut out);
-    out
+    Ok(Raw::new(out))
 }
 
 /// The same at all gateways that have applied the same entries.
@@ -106,15 +136,10 @@ fn metrics_of_mesh(state: &spalla_engine::State) -> [Metric; 12] {
     ]
 }
 
-/// Reloads certificate, key, client CA and revocation lists of this gateway's TLS listeners for devices, like SIGHUP.
-/// Ends only the sessions whose client certificate is no longer accepted.
-#[utoipa::path(post, path = "/api/v1/listeners/reload", responses((status = 200, description = "Listener addresses, and the number of sessions that were ended", body = serde_json::Value),
-    (status = 409, description = "A file is invalid; the previous files stay in use")))]
-pub async fn reload_listeners(State(app): State<App>) -> Result<Json<Value>, ApiError> {
+async fn reload_listeners(app: App, _: ReloadListeners) -> Result<Data<ReloadedListeners>, ApiError> {
     let reloader = app.tls_reloader.clone();
     let reloaded = tokio::task::spawn_blocking(move || reloader.reload()).await.map_err(|error| ApiError::internal(error.to_string()))?;
-    match reloaded {
-        Ok(reload) => Ok(Json(json!({ "data": { "addresses": reload.addresses, "disconnected": reload.disconnected } }))),
-        Err(message) => Err(ApiError::new(ErrorCode::Unusable, message)),
-    }
+    let reload = reloaded.map_err(|message| ApiError::new(ErrorCode::Unusable, message))?;
+    let addresses = reload.addresses.iter().map(ToString::to_string).collect();
+    Ok(Data { data: ReloadedListeners { addresses, disconnected: reload.disconnected } })
 }

@@ -1,116 +1,45 @@
 //! The mail server of the mesh, and a test message. The password can be set, but never read.
 
 use crate::api::resources::organisation;
-use crate::api::{App, Changed, Read};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy::{self, DeployError};
-use crate::effects::mail_server::MailSource;
 use crate::mesh::secrets::VALUE_LEN_MAX;
-use axum::Json;
-use axum::extract::State;
-use serde::{Deserialize, Serialize};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::systems::mail::{
+    Delivery, GatewayMail, MailOverview, MailServerSettings, RemoveMailServer, SendTestMail, SetMailServer, ShowMail,
+};
+use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_engine::Command;
 use spalla_engine::command::SecretCommand;
 use spalla_engine::declare::validation;
-use spalla_shared::resource::{MailEncryption, MailServer, Organisation, Resource};
+use spalla_shared::resource::{MailServer, Organisation, Resource};
 use spalla_systems::mail::{Letter, Mailer, check_sender};
 use spalla_systems::secrets::SecretFolder;
 use std::time::Duration;
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 /// Time for a message that a person waits for; less than the time limit of the command line.
 const SEND_TIME_MAX: Duration = Duration::from_secs(20);
 
-#[derive(Serialize, ToSchema)]
-pub struct MailOverview {
-    /// Null if the mesh has none.
-    server: Option<ServerSettings>,
-    gateways: Vec<GatewayMail>,
-    /// Gateways that send no mail, or use another server, as `spalla mesh status` reports them.
-    warnings: Vec<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(set).serve(remove).serve(test)
 }
 
-#[derive(Serialize, ToSchema)]
-pub struct ServerSettings {
-    host: String,
-    port: u16,
-    /// `starttls`, `tls` or `none`.
-    #[schema(value_type = String)]
-    encryption: MailEncryption,
-    sender: String,
-    user: Option<String>,
-    has_password: bool,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct GatewayMail {
-    node: u64,
-    site: String,
-    /// Null if the gateway does not respond, or runs an older version.
-    source: Option<MailSource>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewMailServer {
-    /// Host name or IP address.
-    host: String,
-    /// Default: 587 for `starttls`, 465 for `tls`, 25 for `none`.
-    port: Option<u16>,
-    /// `starttls` (default), `tls` or `none`.
-    #[serde(default)]
-    #[schema(value_type = String)]
-    encryption: MailEncryption,
-    /// `Name <address>`, or an address.
-    sender: String,
-    /// Left out or empty: the server needs no login.
-    user: Option<String>,
-    /// Left out or empty: keep the stored one. That is refused if host, port, encryption or user change.
-    #[schema(format = Password)]
-    password: Option<String>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TestMessage {
-    /// An e-mail address.
-    to: String,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct Delivery {
-    pub to: String,
-    /// Whether the mail server has accepted the message.
-    pub accepted: bool,
-    /// The response of the server, or why there was none.
-    pub answer: String,
-    /// The server that was used.
-    pub server: String,
-}
-
-/// The mail server of the mesh, and which one each gateway uses.
-#[utoipa::path(get, path = "/api/v1/mail", responses((status = 200, description = "The settings, without the password", body = Read<MailOverview>)))]
-pub async fn show(State(app): State<App>) -> Json<Read<MailOverview>> {
+async fn show(app: App, _: ShowMail) -> Result<Read<MailOverview>, ApiError> {
     let status = app.members.status().await;
     let gateways = status.members.iter().map(|member| GatewayMail {
-        node: member.node.0,
-        site: member.site.to_string(),
+        node: member.node,
+        site: member.site.clone(),
         source: member.node_status.as_ref().and_then(|reported| reported.mail),
     });
-    Read::json(&app, MailOverview { server: settings(&app), gateways: gateways.collect(), warnings: status.mail_warnings })
+    Ok(app.read(MailOverview { server: settings(&app), gateways: gateways.collect(), warnings: status.mail_warnings }))
 }
 
-/// Sets the mail server of the mesh. Settings and password change together or not at all.
-#[utoipa::path(put, path = "/api/v1/mail", request_body = NewMailServer,
-    responses((status = 200, description = "The new settings", body = Changed<ServerSettings>),
-        (status = 400, description = "A setting is not valid (`invalid`), or the password must be entered (`password-required`)")))]
-pub async fn set(
-    State(app): State<App>,
+async fn set(
+    app: App,
     principal: Principal,
-    Json(new): Json<NewMailServer>,
-) -> Result<Json<Changed<Option<ServerSettings>>>, ApiError> {
+    SetMailServer { body: new }: SetMailServer,
+) -> Result<Data<Option<MailServerSettings>>, ApiError> {
     let user = new.user.as_deref().map(str::trim).filter(|user| !user.is_empty()).map(Into::into);
     let (host, sender) = (new.host.trim().to_lowercase().into(), new.sender.trim().into());
     let server = MailServer { host, port: new.port, encryption: new.encryption, sender, user };
@@ -129,29 +58,19 @@ pub async fn set(
         with_password(&app, state, command.map_err(DeployError::from)?, &server, password.as_deref())
     })
     .await?;
-    Ok(Changed::json(settings(&app)))
+    Ok(Data { data: settings(&app) })
 }
 
-/// Removes the mail server of the mesh, and its password.
-#[utoipa::path(delete, path = "/api/v1/mail", responses((status = 200, description = "`data` is null", body = Changed<ServerSettings>)))]
-pub async fn remove(State(app): State<App>, principal: Principal) -> Result<Json<Changed<Option<ServerSettings>>>, ApiError> {
+async fn remove(app: App, principal: Principal, _: RemoveMailServer) -> Result<Data<Option<MailServerSettings>>, ApiError> {
     organisation::update(&app, &principal, |organisation| organisation.mail = None).await?;
-    Ok(Changed::json(settings(&app)))
+    Ok(Data { data: settings(&app) })
 }
 
-/// Sends a test message from this gateway, with one attempt, and returns what the server answered.
-#[utoipa::path(post, path = "/api/v1/mail/test", request_body = TestMessage,
-    responses((status = 200, description = "The answer, also if the server refused the message", body = Changed<Delivery>),
-        (status = 409, description = "This gateway has no mail server")))]
-pub async fn test(
-    State(app): State<App>,
-    principal: Principal,
-    Json(test): Json<TestMessage>,
-) -> Result<Json<Changed<Delivery>>, ApiError> {
+async fn test(app: App, principal: Principal, SendTestMail { body: test }: SendTestMail) -> Result<Data<Delivery>, ApiError> {
     let (node, site, by) = (app.config.node, &app.config.site, &principal.actor);
     let text = format!("The mail server works.\n\nGateway {node} in {site} sent this message at the request of {by}.\n");
     let letter = Letter { subject: "Test message from Spalla".into(), text, ..Letter::default() };
-    Ok(Changed::json(send_now(&app, &mailer(&app)?, parse_address(&test.to)?, &letter).await))
+    Ok(Data { data: send_now(&app, &mailer(&app)?, parse_address(&test.to)?, &letter).await })
 }
 
 /// The mailer of this gateway. Refused with 409 if there is none.
@@ -198,9 +117,9 @@ fn with_password(
     }
 }
 
-fn settings(app: &App) -> Option<ServerSettings> {
+fn settings(app: &App) -> Option<MailServerSettings> {
     let state = app.group.state().read();
-    state.mail_server().map(|server| ServerSettings {
+    state.mail_server().map(|server| MailServerSettings {
         host: server.host.to_string(),
         port: server.port(),
         encryption: server.encryption,

@@ -8,5 +8,8 @@ pub mod webhooks;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    connections::routes()
+        .merge(mail::routes())
+        .merge(service_clients::routes())
+        .merge(webhooks::routes())
 }

@@ -2,53 +2,37 @@
 //! existing password.
 
 use crate::api::people::passwords;
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
-use axum::Json;
-use axum::extract::{Path, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::devices::declared::MqttLogin;
+use spalla_api::systems::service_clients::{
+    AddServiceClient, ChangeServiceClientLogin, ChangedServiceClient, ListServiceClients, ServiceClient, ShowServiceClient,
+};
+use spalla_api::{ApiError, Data, Page, Read};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Client, Resource};
 use std::sync::Arc;
 
-/// All service clients with their permissions.
-#[utoipa::path(get, path = "/api/v1/clients", responses((status = 200, description = "Service clients", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>) -> Json<Value> {
-    let data: Vec<Value> = app.group.state().read().clients.values().map(client_json).collect();
-    with_freshness(&app, json!(data))
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show).serve(add).serve(operate)
 }
 
-/// One service client with its permissions.
-#[utoipa::path(get, path = "/api/v1/clients/{name}", params(("name" = String, Path)),
-    responses((status = 200, description = "The service client", body = serde_json::Value)))]
-pub async fn show(State(app): State<App>, Path(name): Path<String>) -> Result<Json<Value>, ApiError> {
+async fn list(app: App, ListServiceClients { query }: ListServiceClients) -> Result<Page<ServiceClient>, ApiError> {
+    let rows = app.group.state().read().clients.iter().map(|(name, client)| (name.to_string(), row(client))).collect();
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
+}
+
+async fn show(app: App, ShowServiceClient { name }: ShowServiceClient) -> Result<Read<ServiceClient>, ApiError> {
     let client = find_client(&app.group.state().read(), &name)?;
-    Ok(with_freshness(&app, client_json(&client)))
+    Ok(app.read(row(&client)))
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewClient {
-    name: String,
-    title: Option<String>,
-    /// Topic filters or `group:NAME`. An existing client keeps the permissions that are absent from the request.
-    subscribe: Option<Vec<String>>,
-    publish: Option<Vec<String>>,
-    /// Devices or `group:NAME` that the client may command. Devices with opening commands are not allowed.
-    commands: Option<Vec<String>>,
-    /// Devices or `group:NAME` on whose behalf the client may publish.
-    publish_as: Option<Vec<String>>,
-    /// Default: a generated password, which is returned only once.
-    password: Option<String>,
-}
-
-/// Adds a service client. For an existing one, sets a new password and the given permissions.
-#[utoipa::path(post, path = "/api/v1/clients", request_body = NewClient,
-    responses((status = 200, description = "The client with user name and password; the password is returned only once", body = serde_json::Value)))]
-pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<NewClient>) -> Result<Json<Value>, ApiError> {
+async fn add(
+    app: App,
+    principal: Principal,
+    AddServiceClient { body: new }: AddServiceClient,
+) -> Result<Data<ChangedServiceClient>, ApiError> {
     let by = principal.actor;
     let (password, hash) = match new.password {
         Some(password) if password.len() < 8 || password.len() > 256 => {
@@ -77,16 +61,11 @@ pub async fn add(State(app): State<App>, principal: Principal, Json(new): Json<N
     change(&app, &by, declare, Some(password)).await
 }
 
-/// `rotate` generates a new password, which is returned only once. `revoke` removes the password. Both end existing sessions within a
-/// second.
-#[utoipa::path(post, path = "/api/v1/clients/{name}/{action}",
-    params(("name" = String, Path), ("action" = String, Path, description = "rotate or revoke")),
-    responses((status = 200, description = "The client; after rotate with the new password", body = serde_json::Value)))]
-pub async fn operate(
-    State(app): State<App>,
+async fn operate(
+    app: App,
     principal: Principal,
-    Path((name, action)): Path<(String, String)>,
-) -> Result<Json<Value>, ApiError> {
+    ChangeServiceClientLogin { name, action }: ChangeServiceClientLogin,
+) -> Result<Data<ChangedServiceClient>, ApiError> {
     let by = principal.actor;
     find_client(&app.group.state().read(), &name)?;
     let (password, hash) = passwords::change(&action, "a client")?;
@@ -100,28 +79,29 @@ async fn change(
     by: &Actor,
     declare: impl Fn(&spalla_engine::State) -> Result<Client, ApiError>,
     password: Option<String>,
-) -> Result<Json<Value>, ApiError> {
+) -> Result<Data<ChangedServiceClient>, ApiError> {
     let resources = |state: &spalla_engine::State| declare(state).map(|client| (vec![Resource::Client(client.clone())], client));
     let (deployed, client) = update(&app.group, by, resources).await?;
-    let mut data = client_json(&client);
-    data["index"] = json!(deployed.index);
-    if let Some(password) = password {
-        data["username"] = json!(format!("{}{}", Client::PREFIX, client.name));
-        data["password"] = json!(password);
-    }
-    Ok(Json(json!({ "data": data })))
+    let username = password.as_ref().map(|_| format!("{}{}", Client::PREFIX, client.name));
+    Ok(Data { data: ChangedServiceClient { client: row(&client), index: deployed.index, username, password } })
 }
 
-fn client_json(client: &Client) -> Value {
+fn row(client: &Client) -> ServiceClient {
     let login = match (client.has_password(), client.is_revoked()) {
-        (true, _) => "password",
-        (_, true) => "revoked",
-        _ => "none",
+        (true, _) => MqttLogin::Password,
+        (_, true) => MqttLogin::Revoked,
+        _ => MqttLogin::None,
     };
-    json!({
-        "name": client.name, "title": client.title, "subscribe": client.subscribe, "publish": client.publish,
-        "commands": client.commands, "publish_as": client.publish_as, "login": login,
-    })
+    let texts = |rules: &[Arc<str>]| rules.iter().map(ToString::to_string).collect();
+    ServiceClient {
+        name: client.name.to_string(),
+        title: client.title.to_string(),
+        subscribe: texts(&client.subscribe),
+        publish: texts(&client.publish),
+        commands: texts(&client.commands),
+        publish_as: texts(&client.publish_as),
+        login,
+    }
 }
 
 fn find_client(state: &spalla_engine::State, name: &str) -> Result<Client, ApiError> {

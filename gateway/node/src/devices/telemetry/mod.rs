@@ -23,59 +23,14 @@ use std::collections::BTreeMap;
 use tokio::sync::watch;
 use window::Windows;
 
+pub use spalla_api::devices::states::{DeviceView, Quality, Reading};
+
 /// Most devices: far more than one site has, far less than memory can hold.
 pub const DEVICES_MAX: usize = 20_000;
 /// Most properties per device, so that a device that invents names cannot exhaust memory.
 pub const PROPERTIES_MAX: usize = 64;
 /// A value without a newer report is stale after this time, unless its profile defines another.
 pub const STALE_AFTER_DEFAULT_MS: u64 = 300_000;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Quality {
-    /// Reported recently by a device that is connected.
-    Live,
-    /// Too old, or the device is disconnected: must not be shown as the current value.
-    Stale,
-    /// Never reported since this gateway started.
-    Unknown,
-}
-
-impl Quality {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Live => "live",
-            Self::Stale => "stale",
-            Self::Unknown => "unknown",
-        }
-    }
-}
-
-/// The newest reading of a property. Unknown readings have the value `null` and zero timestamps.
-#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct Reading {
-    pub value: Value,
-    /// The device's own time if it sent one, but never later than `received_at`.
-    pub observed_at: Timestamp,
-    /// Time of reception by this gateway's clock.
-    pub received_at: Timestamp,
-    pub quality: Quality,
-}
-
-/// The state of one device at this gateway.
-#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
-pub struct DeviceView {
-    /// `None`: the device has not connected to this gateway since it started.
-    pub connected: Option<bool>,
-    /// The open session, which may not be in the log yet.
-    pub session: Option<u64>,
-    /// The availability that the device reported last, possibly through its will.
-    pub reported_online: Option<bool>,
-    pub last_seen: Option<Timestamp>,
-    /// Events received from it since this gateway started.
-    pub events: u64,
-    pub properties: BTreeMap<String, Reading>,
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {

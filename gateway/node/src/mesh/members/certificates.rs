@@ -14,6 +14,7 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
+use spalla_api::mesh::certificates::{CertificateAction, CertificatePurpose, GatewayCertificates, MemberCertificates};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service, Tls};
 use spalla_consensus::Mesh;
@@ -34,42 +35,6 @@ const CLOSE_DELAY: Duration = Duration::from_secs(1);
 const EXPIRY_NOTICE_MS: u64 = 60 * 86_400_000;
 /// Longest text with certificates, bytes.
 const PEM_LEN_MAX: usize = 64 * 1024;
-
-/// The listener that a certificate is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum CertificatePurpose {
-    Mesh,
-    Devices,
-}
-
-/// The public certificates of a gateway, PEM.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct GatewayCertificates {
-    pub mesh: String,
-    /// The authorities whose certificates it accepts from other gateways.
-    pub authorities: String,
-    /// `None`: it serves devices without TLS only.
-    pub devices: Option<String>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields, rename_all = "snake_case")]
-pub enum CertificateAction {
-    /// Creates a new key and returns a request for its certificate. The key is in use after `install` only.
-    Request {
-        purpose: CertificatePurpose,
-    },
-    Install {
-        purpose: CertificatePurpose,
-        certificate: String,
-    },
-    /// Replaces the authorities whose certificates the gateway accepts. `approval`: signed by one that it accepts now.
-    SetAuthorities {
-        authorities: String,
-        approval: String,
-    },
-}
 
 #[derive(Serialize, Deserialize)]
 struct GetCertificates;
@@ -210,19 +175,6 @@ impl CertificateService {
     fn mesh(&self) -> Result<Arc<Mesh>, String> {
         self.mesh.upgrade().ok_or_else(|| "the gateway is shutting down".into())
     }
-}
-
-/// The certificates of one member, or why they are unknown.
-#[derive(Serialize)]
-pub struct MemberCertificates {
-    pub node: NodeId,
-    pub site: SiteId,
-    /// Whether this is the gateway that was asked.
-    #[serde(rename = "self")]
-    pub is_self: bool,
-    #[serde(flatten)]
-    pub certificates: Option<GatewayCertificates>,
-    pub error: Option<String>,
 }
 
 impl Members {

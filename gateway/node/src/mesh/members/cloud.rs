@@ -5,6 +5,7 @@ use crate::config::Config;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
+use spalla_api::mesh::members::SharedCloudLogin;
 use spalla_broker::rpc::Request;
 use spalla_shared::cloud_messages::MeshLogin;
 use spalla_shared::id::{NodeId, SiteId};
@@ -18,19 +19,9 @@ impl Request for SetCloudLogin {
     type Response = Result<bool, String>;
 }
 
-/// What became of the login at one gateway.
-#[derive(Serialize)]
-pub struct SharedLogin {
-    pub node: NodeId,
-    pub site: SiteId,
-    /// Whether it was added. False if the gateway has it already, or after an error.
-    pub is_new: bool,
-    pub error: Option<String>,
-}
-
 impl Members {
     /// Reads the login from the files of this gateway, which may have been changed since its start, and sends it to the others.
-    pub async fn share_cloud_login(&self) -> Result<Vec<SharedLogin>, MembershipError> {
+    pub async fn share_cloud_login(&self) -> Result<Vec<SharedCloudLogin>, MembershipError> {
         let failed = |message: String| MembershipError::new(ErrorCode::Failed, message);
         let config = Config::read_with_environment(&self.config.file).map_err(|error| failed(error.to_string()))?;
         let login = config.cloud.as_ref().map(crate::uplink::login_file::read).transpose().map_err(failed)?.flatten();
@@ -44,7 +35,7 @@ impl Members {
                 Ok(Err(error)) => (false, Some(error)),
                 Err(error) => (false, Some(error.to_string())),
             };
-            SharedLogin { node, site, is_new, error }
+            SharedCloudLogin { node, site, is_new, error }
         };
         Ok(join_all(others.map(|(node, member)| send((node, member.site)))).await)
     }

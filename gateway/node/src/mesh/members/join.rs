@@ -11,6 +11,7 @@ use super::{Members, MembershipError};
 use crate::config::Timing;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
+use spalla_api::mesh::members::JoinRequest;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::mesh::roster::INVITATION_MAX_MS;
 use spalla_engine::state::roster::VotingPolicy;
@@ -34,17 +35,6 @@ pub struct Invitation {
     /// Returned only once, by this call.
     pub token: String,
     pub until: Timestamp,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct JoinRequest {
-    pub site: String,
-    /// host:port of the new gateway's mesh listener, as other gateways reach it.
-    pub address: String,
-    /// PEM of the authority that will sign the gateway's certificate. It must be the mesh's authority; otherwise the new node id could not
-    /// be used.
-    pub ca: String,
 }
 
 /// The configuration of a new gateway, without its certificate.

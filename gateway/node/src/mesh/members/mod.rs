@@ -16,6 +16,7 @@ mod join;
 mod node_registration;
 mod reconcile;
 mod remove;
+mod reported_history;
 mod requests;
 mod restart;
 mod site_overview;
@@ -24,17 +25,14 @@ mod status;
 mod transfer;
 mod unreachable_sites;
 
-pub use certificates::{
-    CertificateAction, CertificatePurpose, CertificateService, GatewayCertificates, MemberCertificates, finish_interrupted_changes,
-    watch_expiry,
-};
-pub use join::{Invitation, JoinRequest, JoinResponse};
+pub use certificates::{CertificateService, finish_interrupted_changes, watch_expiry};
+pub use join::{Invitation, JoinResponse};
 pub use node_registration::register_node;
 pub use reconcile::SiteGroupReconciler;
-pub use remove::{RemoveRequest, RemoveResponse};
+pub use remove::RemoveRequest;
 pub use skip_entry::SkipEntryRequest;
-pub use status::{MemberStatus, MeshStatus, NodeStatus, as_of};
-pub use transfer::LeadershipTransfer;
+pub use spalla_api::mesh::certificates::CertificatePurpose;
+pub use status::as_of;
 
 use crate::config::Config;
 use crate::effects::mail_server::MailSettings;

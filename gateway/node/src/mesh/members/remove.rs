@@ -13,6 +13,7 @@ use super::{CHANGE_TIMEOUT, CHECK_INTERVAL, Members, MembershipError, is_reachab
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
+use spalla_api::mesh::members::RemovedMember;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Mesh;
 use spalla_engine::Command;
@@ -43,7 +44,7 @@ pub struct RemoveRequest {
 
 impl Request for RemoveRequest {
     const METHOD: &'static str = "member.remove";
-    type Response = Result<RemoveResponse, MembershipError>;
+    type Response = Result<RemovedMember, MembershipError>;
 }
 
 /// Drains the callee. The response is that of [`Members::drain`].
@@ -55,26 +56,16 @@ impl Request for Drain {
     type Response = bool;
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RemoveResponse {
-    pub node: NodeId,
-    pub voters: Vec<NodeId>,
-    /// Whether it has left all groups; otherwise that is still in progress.
-    pub done: bool,
-    /// What the operator should know about the remaining mesh.
-    pub warning: Option<String>,
-}
-
 impl Members {
     /// Sends the request to the leader, wherever it is. A leader that is to be removed transfers leadership first.
-    pub async fn remove(&self, request: &RemoveRequest) -> Result<RemoveResponse, MembershipError> {
+    pub async fn remove(&self, request: &RemoveRequest) -> Result<RemovedMember, MembershipError> {
         let _in_progress = self.removals_in_progress.read().await;
         let result = self.at_leader(request, || self.remove_here(request)).await;
         // The others already reject this gateway, so it was removed. Whether it has left all groups is not known here.
         if result.is_err() && request.node == self.node() && self.is_evicted() {
             let members = self.group.members();
             let voters = members.iter().filter(|member| member.voter && member.node != request.node).map(|member| member.node);
-            return Ok(RemoveResponse { node: request.node, voters: voters.collect(), done: false, warning: None });
+            return Ok(RemovedMember { node: request.node, voters: voters.collect(), done: false, warning: None });
         }
         result.map_err(|error| {
             error.without_leader(
@@ -84,7 +75,7 @@ impl Members {
         })
     }
 
-    pub(super) async fn remove_here(&self, request: &RemoveRequest) -> Result<RemoveResponse, MembershipError> {
+    pub(super) async fn remove_here(&self, request: &RemoveRequest) -> Result<RemovedMember, MembershipError> {
         let node = request.node;
         let _lock = self.removal_lock.lock().await;
         // The caller waits a little longer than this.
@@ -124,7 +115,7 @@ impl Members {
                 });
                 let warnings: Vec<String> = even_voters.into_iter().chain(not_drained).chain(unique_history.warning()).collect();
                 let warning = Some(warnings.join("; ")).filter(|text| !text.is_empty());
-                return Ok(RemoveResponse { node, voters, done, warning });
+                return Ok(RemovedMember { node, voters, done, warning });
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
         }

@@ -1,19 +1,18 @@
 //! Collects the status of the mesh from all gateways at once, and describes it in short texts for operators. Changes nothing.
 
-use super::site_overview::SiteOverview;
-use super::{CONTACT_AGE_MAX_MS, Members};
-use crate::effects::mail_server::{self, MailSource};
+use super::{CONTACT_AGE_MAX_MS, Members, reported_history, site_overview};
+use crate::effects::mail_server;
 use crate::mesh::disk_alarm;
 use serde::{Deserialize, Serialize};
+use spalla_api::mesh::member_status::{GroupStatus, HaltStatus, MemberStatus, MemberVoting, MeshStatus, NodeStatus};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
 use spalla_consensus::{GroupRef, Halt, Member};
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_history::disk::{DiskSpace, disk_space, folder_size};
-use spalla_history::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
+use spalla_history::{HistoryCoverage, describe_missing, history_lost_without};
 use spalla_shared::freshness::Freshness;
-use spalla_shared::id::{GroupId, NodeId, SiteId};
-use spalla_shared::time::Timestamp;
+use spalla_shared::id::{NodeId, SiteId};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -48,117 +47,9 @@ impl Request for GetHistory {
     type Response = Option<Vec<HistoryCoverage>>;
 }
 
-/// What a gateway reports about itself.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeStatus {
-    pub version: String,
-    /// The newest semantics of the log that its build supports.
-    pub semantics: u32,
-    pub boot: u64,
-    pub uptime_s: u64,
-    pub applied: u64,
-    /// Its wall clock.
-    pub clock: Timestamp,
-    /// Size in bytes of its data folder, and free and total bytes of the disk with the data folder.
-    pub data_size: u64,
-    pub disk_free: u64,
-    pub disk_size: u64,
-    /// Whether other machines can connect to its device listeners without TLS.
-    #[serde(default)]
-    pub plain_mqtt_open: bool,
-    /// Whether expired audit records can only be deleted after their export.
-    #[serde(default)]
-    pub needs_export: bool,
-    /// Which history of each group it has. `None` if the history cannot be read, or if an older build does not report it.
-    #[serde(default)]
-    pub history: Option<Vec<HistoryCoverage>>,
-    /// `None` if an older build does not report it, or if the gateway has no replica of its site's group yet.
-    #[serde(default)]
-    pub site_overview: Option<SiteOverview>,
-    /// Groups that are halted at this gateway.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub halted: Vec<HaltStatus>,
-    /// `None` if an older build does not report it.
-    #[serde(default)]
-    pub mail: Option<MailSource>,
-}
-
-/// The log entry that a gateway cannot apply.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HaltStatus {
-    pub group: GroupId,
-    pub index: u64,
-    /// Message of the panic.
-    pub reason: String,
-    /// What the entry was working on.
-    pub suspect: String,
-}
-
-impl HaltStatus {
-    fn of(group: &GroupRef) -> Option<Self> {
-        let Halt { index, reason, suspect } = group.halt()?;
-        Some(Self { group: group.id().clone(), index, reason, suspect: suspect.to_string() })
-    }
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub struct MemberStatus {
-    pub node: NodeId,
-    pub site: SiteId,
-    pub address: String,
-    pub leader: bool,
-    pub voter: bool,
-    pub voting: VotingPolicy,
-    /// Log entries that it has not replicated yet. Known on the leader only.
-    pub lag: Option<u64>,
-    /// Milliseconds since its last response to the leader.
-    pub last_contact_ms: Option<u64>,
-    /// Difference to the clock of the called gateway, accurate to half a round trip; positive if this member's clock is ahead.
-    pub clock_skew_ms: Option<i64>,
-    /// `None` if it does not respond.
-    pub node_status: Option<NodeStatus>,
-    #[serde(rename = "self")]
-    pub is_self: bool,
-    pub summary: String,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub struct GroupStatus {
-    pub group: GroupId,
-    /// `None` if this gateway has no contact with a leader.
-    pub leader: Option<NodeId>,
-    /// The last known leader, if this gateway has no contact with a leader.
-    pub last_leader: Option<NodeId>,
-    /// The age of this information, as text; `None` if it is current.
-    pub as_of: Option<String>,
-    pub term: u64,
-    pub voters: Vec<NodeId>,
-    pub learners: Vec<NodeId>,
-    /// Whether a membership change is in progress. Until it completes, both the old and the new voters need a quorum.
-    pub changing: bool,
-    /// The semantics version in force in this group's log.
-    pub semantics: u32,
-    /// Why the group is halted at the called gateway.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub halt: Option<HaltStatus>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub struct MeshStatus {
-    /// The groups with a replica at the called gateway.
-    pub groups: Vec<GroupStatus>,
-    pub leader: Option<NodeId>,
-    /// The age of roles and voters, as text; `None` if there is contact with a leader.
-    pub as_of: Option<String>,
-    /// The semantics of the log in force. Newer ones are activated when all gateways support them.
-    pub semantics: u32,
-    pub epoch: u64,
-    pub invitations: usize,
-    /// History that no gateway has, by group. `None` if a gateway does not report its history.
-    pub missing_history: Option<BTreeMap<GroupId, MissingHistory>>,
-    pub members: Vec<MemberStatus>,
-    /// Gateways that send no mail, or use another server than that of the mesh.
-    pub mail_warnings: Vec<String>,
+fn halt_status(group: &GroupRef) -> Option<HaltStatus> {
+    let Halt { index, reason, suspect } = group.halt()?;
+    Some(HaltStatus { group: group.id().clone(), index, reason, suspect: suspect.to_string() })
 }
 
 impl Members {
@@ -186,10 +77,10 @@ impl Members {
             disk_size,
             plain_mqtt_open: self.config.devices.is_plain_mqtt_open(),
             needs_export,
-            history,
+            history: history.map(|history| history.into_iter().map(reported_history::report).collect()),
             mail: Some(self.mail.source()),
-            site_overview: mesh.as_ref().and_then(|mesh| SiteOverview::of(mesh, &self.group, &self.config.site)),
-            halted: mesh.map(|mesh| mesh.groups().iter().filter_map(HaltStatus::of).collect()).unwrap_or_default(),
+            site_overview: mesh.as_ref().and_then(|mesh| site_overview::of(mesh, &self.group, &self.config.site)),
+            halted: mesh.map(|mesh| mesh.groups().iter().filter_map(halt_status).collect()).unwrap_or_default(),
         }
     }
 
@@ -228,8 +119,10 @@ impl Members {
         let mut node_statuses: BTreeMap<NodeId, (Option<i64>, NodeStatus)> =
             futures::future::join_all(requests).await.into_iter().flatten().collect();
         let members: Vec<MemberStatus> = members.into_iter().map(|member| self.member_status(member, leader, &mut node_statuses)).collect();
+        let history = |member: &MemberStatus| member.node_status.as_ref()?.history.clone();
         let histories: Option<Vec<Vec<HistoryCoverage>>> =
-            members.iter().map(|member| member.node_status.as_ref()?.history.clone()).collect();
+            members.iter().map(|member| Some(history(member)?.iter().map(reported_history::coverage).collect())).collect();
+        let lost = histories.map(|histories| history_lost_without(None, &histories));
         // Before the lock: it reads the states of all groups, and a second read of the same state could wait for ever.
         let groups = self.groups();
         let mail: Vec<_> = members.iter().filter_map(|member| Some((member.node, member.node_status.as_ref()?.mail?))).collect();
@@ -241,7 +134,7 @@ impl Members {
             semantics: state.semantics,
             epoch: state.roster.recoveries,
             invitations: state.roster.invitations.len(),
-            missing_history: histories.map(|histories| history_lost_without(None, &histories)),
+            missing_history: lost.map(|lost| lost.into_iter().map(|(group, missing)| (group, reported_history::gaps(missing))).collect()),
             members,
             mail_warnings: mail_server::warnings(&mail, state.mail_server().is_some()),
         }
@@ -264,7 +157,7 @@ impl Members {
                 learners,
                 changing: group.is_membership_changing(),
                 semantics: group.state().read().semantics,
-                halt: HaltStatus::of(group),
+                halt: halt_status(group),
             }
         };
         groups.iter().map(status).collect()
@@ -288,7 +181,11 @@ impl Members {
             address: member.address,
             leader: is_leader,
             voter: member.voter,
-            voting: entry.map(|entry| entry.voting).unwrap_or_default(),
+            voting: match entry.map(|entry| entry.voting).unwrap_or_default() {
+                VotingPolicy::Auto => MemberVoting::Auto,
+                VotingPolicy::Voter => MemberVoting::Voter,
+                VotingPolicy::Learner => MemberVoting::Learner,
+            },
             lag: if is_leader { Some(0) } else { member.lag },
             last_contact_ms: if is_leader { Some(0) } else { member.last_contact_ms },
             clock_skew_ms,
@@ -350,12 +247,12 @@ fn summary(name: &str, member: &MemberStatus, version: &str) -> String {
             if node_status.version != version {
                 parts.push(format!("runs version {}", node_status.version));
             }
-            let incomplete: Vec<&HistoryCoverage> =
-                node_status.history.iter().flatten().filter(|coverage| !coverage.missing.is_empty()).collect();
+            let history = node_status.history.iter().flatten().map(reported_history::coverage);
+            let incomplete: Vec<HistoryCoverage> = history.filter(|coverage| !coverage.missing.is_empty()).collect();
             if !incomplete.is_empty() {
                 parts.push(format!(
                     "history incomplete (missing {})",
-                    describe_missing(incomplete.into_iter().map(|coverage| (&coverage.group, &coverage.missing)))
+                    describe_missing(incomplete.iter().map(|coverage| (&coverage.group, &coverage.missing)))
                 ));
             }
             for halt in &node_status.halted {
@@ -413,7 +310,7 @@ mod tests {
             address: String::new(),
             leader: false,
             voter: true,
-            voting: VotingPolicy::Auto,
+            voting: MemberVoting::Auto,
             lag: Some(0),
             last_contact_ms: Some(40_000),
             clock_skew_ms: None,

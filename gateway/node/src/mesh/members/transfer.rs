@@ -3,6 +3,7 @@
 use super::{Members, MembershipError, is_caught_up, status};
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
+use spalla_api::mesh::members::LeadershipTransfer;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Member;
 use spalla_shared::id::NodeId;
@@ -18,13 +19,6 @@ pub(super) struct TransferRequest(pub Option<NodeId>);
 impl Request for TransferRequest {
     const METHOD: &'static str = "member.transfer";
     type Response = Result<LeadershipTransfer, MembershipError>;
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LeadershipTransfer {
-    pub from: NodeId,
-    pub to: NodeId,
-    pub duration_ms: u64,
 }
 
 /// The reachable voter that lags least.

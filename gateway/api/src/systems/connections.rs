@@ -1,0 +1,161 @@
+//! Connections to other systems: their state, a test of each gateway, and their feeds.
+
+use crate::Access::Needs;
+use crate::{Data, Page, PageQuery, Read, Scope, Time, endpoints};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use spalla_shared::connector::{Idempotency, RecordKind};
+use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::verb::Verb;
+use std::collections::{BTreeMap, BTreeSet};
+use utoipa::{IntoParams, ToSchema};
+
+endpoints! {
+    /// All connections with their feeds and problems.
+    ListConnections {
+        route: GET "/api/v1/connections",
+        query: PageQuery,
+        response: Page<ConnectionRow>,
+        access: Needs(Verb::Connections, Scope::Mesh),
+    }
+
+    /// One connection, with the operations that flows can call and their arguments.
+    ShowConnection {
+        route: GET "/api/v1/connections/{name}",
+        path: { name: String },
+        response: Read<ConnectionDetails>,
+        access: Needs(Verb::Connections, Scope::Mesh),
+    }
+
+    /// Asks each gateway whether it could use the connection: its secrets exist, and the system answers.
+    CheckConnection {
+        route: POST "/api/v1/connections/{name}/check",
+        path: { name: String },
+        response: Read<Vec<ConnectionCheck>>,
+        access: Needs(Verb::Connections, Scope::Mesh),
+    }
+
+    /// Reads a feed now.
+    RunFeed {
+        route: POST "/api/v1/connections/{name}/feeds/{feed}/run",
+        path: { name: String, feed: String },
+        query: FeedRunQuery,
+        response: Data<FeedReceipt>,
+        access: Needs(Verb::Connections, Scope::Mesh),
+    }
+
+    /// Confirms that the records which a feed no longer finds were really deleted. People among them lose their access.
+    ConfirmFeedDeletions {
+        route: POST "/api/v1/connections/{name}/feeds/{feed}/confirm",
+        path: { name: String, feed: String },
+        response: Data<FeedReceipt>,
+        errors: { 404: "Nothing waits for a confirmation" },
+        access: Needs(Verb::People, Scope::Mesh),
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionRow {
+    pub name: String,
+    pub title: String,
+    pub connector: String,
+    /// Of the connector; null if that does not exist.
+    pub version: Option<u32>,
+    /// The title of the connector.
+    pub product: Option<String>,
+    /// Sites; empty: all.
+    pub reachable_from: Vec<String>,
+    pub open_calls: usize,
+    pub last_response_at: Option<Time>,
+    pub problem: Option<ConnectionProblem>,
+    pub feeds: Vec<FeedStatus>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionProblem {
+    pub at: Time,
+    pub problem: String,
+}
+
+/// `title`, `every`, `into` and `emit` are as in the connector; null if it does not have the feed.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedStatus {
+    pub name: String,
+    pub title: Option<String>,
+    pub every: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub into: Option<RecordKind>,
+    pub emit: Option<String>,
+    pub records: usize,
+    /// Also if a run is requested.
+    pub is_running: bool,
+    pub completed_at: Option<Time>,
+    /// When it last read everything.
+    pub full_at: Option<Time>,
+    pub problem: Option<FeedProblem>,
+    /// The missing records are deleted only after a confirmation.
+    pub needs_confirmation: bool,
+    pub missing_count: usize,
+    /// Up to 50 of the records that it no longer finds.
+    pub missing: Vec<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedProblem {
+    pub since: Time,
+    pub problem: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionDetails {
+    #[serde(flatten)]
+    pub connection: ConnectionRow,
+    pub operations: Vec<ConnectionOperation>,
+    pub parameters: BTreeMap<String, String>,
+    /// Their names.
+    pub secrets: Vec<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionOperation {
+    /// The name by which flows call it.
+    pub function: String,
+    pub title: String,
+    /// The schema of its arguments.
+    pub with: Value,
+    /// The types of its errors.
+    pub errors: BTreeSet<String>,
+    pub reads_only: bool,
+    pub opens: bool,
+    /// As in the connector: `safe`, `none`, `{key}` or `{lookup}`.
+    #[schema(value_type = Value)]
+    pub idempotency: Idempotency,
+    pub example: Option<OperationExample>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OperationExample {
+    pub with: Value,
+    pub output: Value,
+}
+
+/// Whether one gateway can use a connection.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionCheck {
+    pub node: NodeId,
+    pub site: SiteId,
+    pub ok: bool,
+    pub problem: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+pub struct FeedRunQuery {
+    /// Read everything, not only what has changed.
+    #[serde(default)]
+    pub full: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeedReceipt {
+    pub index: u64,
+}
