@@ -1,3 +1,21 @@
 //! People, their logins, tokens and permissions.
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];
+pub mod list;
+pub mod login_links;
+pub mod machine_logins;
+pub mod passkeys;
+pub mod personal_data;
+pub mod sessions;
+pub mod single_sign_on;
+pub mod tokens;
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
+    list::ENDPOINTS,
+    login_links::ENDPOINTS,
+    machine_logins::ENDPOINTS,
+    passkeys::ENDPOINTS,
+    personal_data::ENDPOINTS,
+    sessions::ENDPOINTS,
+    single_sign_on::ENDPOINTS,
+    tokens::ENDPOINTS,
+];

@@ -1,44 +1,19 @@
 //! The declared people.
 
-use crate::api::{App, pagination};
-use spalla_api::{Page, ApiError};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Query, State};
-use serde::{Deserialize, Serialize};
+use spalla_api::people::list::{ListPeople, PersonRow};
+use spalla_api::{ApiError, Page};
 use spalla_engine::people::permission::Place;
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct PersonQuery {
-    /// Part of the id or the name.
-    search: Option<String>,
-    role: Option<String>,
-    /// Default 100, at most 1,000.
-    limit: Option<usize>,
-    /// `next` of the previous page.
-    after: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct PersonRow {
-    id: String,
-    name: String,
-    roles: Vec<String>,
-    /// Whether the person has a password. Null for callers without the permission `people`.
-    has_login: Option<bool>,
-}
-
-/// People in the order of their ids.
-#[utoipa::path(get, path = "/api/v1/people", params(PersonQuery), responses((status = 200, description = "People", body = Page<PersonRow>)))]
-pub async fn list(
-    State(app): State<App>,
-    principal: Principal,
-    Query(query): Query<PersonQuery>,
-) -> Result<Json<Page<PersonRow>>, ApiError> {
+async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
     let search = query.search.as_deref().map(str::to_lowercase);
     let (rows, total, next) = {
         let state = app.group.state().read();
@@ -59,5 +34,5 @@ pub async fn list(
         };
         (page.iter().map(row).collect(), total, next)
     };
-    Ok(Json(Page::new(&app, rows, total, next)))
+    Ok(pagination::page(&app, rows, total, next))
 }

@@ -14,5 +14,12 @@ pub mod tokens;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    list::routes()
+        .merge(login_links::routes())
+        .merge(machine_logins::routes())
+        .merge(passkeys::routes())
+        .merge(personal_data::routes())
+        .merge(sessions::routes())
+        .merge(single_sign_on::routes())
+        .merge(tokens::routes())
 }

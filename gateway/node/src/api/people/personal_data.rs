@@ -2,14 +2,13 @@
 //!
 //! People are found by their id, and by the names, addresses and card numbers that are declared for them or were given for their visits.
 
-use crate::api::App;
 use crate::api::records::audit::record_export;
+use crate::api::resources::apply::declared_person;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use serde_json::json;
+use spalla_api::people::personal_data::{ErasePerson, ErasedPerson, ExportPersonalData, PersonalData, PersonalHistory, PersonalInstance, PersonalLastPassage, PersonalLogin, PersonalTraceLine, PersonalVisit};
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::declare::change_control::required_approvals;
@@ -30,27 +29,11 @@ const RECORDS_MAX: usize = 10_000;
 /// Instances that an error names.
 const NAMED_MAX: usize = 5;
 
-#[derive(Default, Deserialize, utoipa::IntoParams, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Identifiers {
-    /// Other names, addresses and numbers of the person, separated by semicolons: `Vera Vogel; +49 170 1234567`.
-    #[serde(default)]
-    also: String,
+pub fn routes() -> Routes {
+    Routes::default().serve(export).serve(erase)
 }
 
-/// Everything that this gateway holds about a person: the declaration, the login, passes, visits, work items, flow instances with their traces,
-/// and the audit trail. Needs the permissions `people` and `export`.
-///
-/// `person` can also be the e-mail address or the name of a visitor. Not included: workbooks, backups, and groups of other sites without a replica
-/// on this gateway.
-#[utoipa::path(get, path = "/api/v1/people/{person}/data", params(("person" = String, Path), Identifiers),
-    responses((status = 200, description = "{identifiers, person, login, passes, last_seen, visits, work_items, running, history, complete}", body = serde_json::Value)))]
-pub async fn export(
-    State(app): State<App>,
-    principal: Principal,
-    Path(person): Path<String>,
-    Query(also): Query<Identifiers>,
-) -> Result<Json<Value>, ApiError> {
+async fn export(app: App, principal: Principal, ExportPersonalData { person, query: also }: ExportPersonalData) -> Result<Data<PersonalData>, ApiError> {
     principal.require(&app, Verb::Export, &Place::Everywhere)?;
     record_export(&app, &principal, &AuditFilter { person: Some(person.clone()), ..AuditFilter::default() }).await?;
     let identity = identify(&app, &person, &also.also)?;
@@ -64,12 +47,12 @@ pub async fn export(
                     .visits
                     .iter()
                     .filter(|(_, visit)| names_visit(&identity, visit))
-                    .map(|(id, visit)| json!({ "id": id, "visit": visit })),
+                    .map(|(id, visit)| PersonalVisit { id: id.clone(), visit: json!(visit) }),
             );
             passes.extend(state.credentials.values().filter(|pass| identity.is_person(&pass.holder)).map(|pass| json!(pass)));
             let items = state.work_items.values().filter(|item| identity.is_person(&item.to) || identity.erase_value(&item.data).is_some());
             work_items.extend(items.map(|item| json!(item)));
-            running.extend(running_instances(&state, &identity).into_iter().map(|(id, flow)| json!({ "id": id, "flow": flow })));
+            running.extend(running_instances(&state, &identity).into_iter().map(|(id, flow)| PersonalInstance { id, flow }));
         }
         let records = history.find_person(&identity, RECORDS_MAX)?;
         Ok::<_, spalla_history::HistoryError>((visits, passes, work_items, running, records))
@@ -82,34 +65,28 @@ pub async fn export(
         match record {
             NamingRow::Audit(row) => audit.push(json!(row)),
             NamingRow::Instance(row) => instances.push(json!(row)),
-            NamingRow::Task { group, row } => traces.push(json!({ "group": group, "instance": row.instance, "line": row.line })),
+            NamingRow::Task { group, row } => traces.push(PersonalTraceLine { group, line: json!(row.line), instance: row.instance }),
         }
     }
     let state = app.group.state().read();
-    let login = state.identity.accounts.get(person.as_str()).map(|account| {
-        let passkeys: Vec<_> = account.passkeys.iter().map(|passkey| &passkey.name).collect();
-        json!({ "has_password": account.password_hash.is_some(), "passkeys": passkeys, "identity_provider": account.provider.as_ref().map(|link| &link.subject) })
+    let login = state.identity.accounts.get(person.as_str()).map(|account| PersonalLogin {
+        has_password: account.password_hash.is_some(),
+        passkeys: account.passkeys.iter().map(|passkey| passkey.name.to_string()).collect(),
+        identity_provider: account.provider.as_ref().map(|link| link.subject.to_string()),
     });
-    Ok(Json(json!({ "data": {
-        "person": state.people.get(person.as_str()), "login": login, "last_seen": state.presence.get(person.as_str()),
-        "passes": passes, "visits": visits, "work_items": work_items, "running": running,
-        "history": { "instances": instances, "traces": traces, "audit": audit }, "complete": is_complete,
-    } })))
+    let last_seen = state.presence.get(person.as_str()).map(|seen| PersonalLastPassage {
+        inside: seen.inside,
+        site: seen.site.clone(),
+        zone: seen.zone.as_deref().map(str::to_owned),
+        device: seen.device.clone(),
+        at: seen.at,
+    });
+    let person = state.people.get(person.as_str()).map(|person| declared_person(person, true));
+    let history = PersonalHistory { instances, traces, audit };
+    Ok(Data { data: PersonalData { person, login, last_seen, passes, visits, work_items, running, history, complete: is_complete } })
 }
 
-/// Erases a person: their declaration, login, passes and visits, and their name in work items, in the history of all gateways and in workbooks. A
-/// pseudonym takes its place. It cannot be undone.
-///
-/// Rejected while a flow runs for the person, while they are inside as a visitor, and while a feed would declare them again.
-#[utoipa::path(post, path = "/api/v1/people/{person}/erase", params(("person" = String, Path)), request_body = Identifiers,
-    responses((status = 200, description = "{pseudonym, index}", body = serde_json::Value),
-        (status = 409, description = "Something still runs for the person; nothing was erased")))]
-pub async fn erase(
-    State(app): State<App>,
-    principal: Principal,
-    Path(person): Path<String>,
-    Json(also): Json<Identifiers>,
-) -> Result<Json<Value>, ApiError> {
+async fn erase(app: App, principal: Principal, ErasePerson { person, body: also }: ErasePerson) -> Result<Data<ErasedPerson>, ApiError> {
     if principal.person().is_some_and(|own| **own == *person) {
         return Err(conflict("you cannot erase yourself; ask another person with the permission `people`"));
     }
@@ -118,10 +95,10 @@ pub async fn erase(
     let (groups, searched) = (app.local_groups(), identity.clone());
     let checked = tokio::task::spawn_blocking(move || groups.iter().try_for_each(|group| check_group(group, &searched))).await;
     checked.map_err(|error| ApiError::internal(error.to_string()))??;
-    let pseudonym = identity.pseudonym.clone();
+    let pseudonym = identity.pseudonym.to_string();
     let receipt = app.group.propose(Command::Erase { erasure: identity, by: principal.actor.clone() }).await?;
     receipt.reply?;
-    Ok(Json(json!({ "data": { "pseudonym": pseudonym, "index": receipt.index } })))
+    Ok(Data { data: ErasedPerson { pseudonym, index: receipt.index } })
 }
 
 /// What identifies the person, with a new pseudonym.

@@ -3,16 +3,14 @@
 use super::declarations::{Precondition, differing};
 use super::library::not_set_up;
 use crate::api::devices::declared::missing_egress;
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
 use crate::devices::mqtt::home_assistant_templates;
-use axum::Json;
-use axum::extract::{Query, State};
 use axum::http::HeaderMap;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::content::Yaml;
+use spalla_api::resources::apply::{AppliedResources, ApplyResources, DeclaredPerson, DeclaredPool, DeclaredProfile, DeclaredResources, DeclaredSite, LeasedUnit, ListResources};
+use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
@@ -23,45 +21,19 @@ use spalla_engine::{local_time, version_order};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{self, MailServer, Person, Resource};
+use spalla_shared::resource::{self, Area, MailServer, Person, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use spalla_systems::mail::check_sender;
 use spalla_systems::secrets::SecretFolder;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-#[derive(Deserialize)]
-pub struct ApplyQuery {
-    /// Validate without applying. `changed` lists what would change.
-    #[serde(default)]
-    dry_run: bool,
-    /// What the change is for. People who must approve it see the text.
-    #[serde(default)]
-    reason: String,
-    /// The reason of an emergency change: it takes effect without the approvals that policies require.
-    #[serde(default, rename = "override")]
-    emergency: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(apply).serve(list)
 }
 
-/// Declares flows, profiles, devices, pools, areas, sites, people, policies, service clients and webhooks from YAML documents, all or none.
-///
-/// To change a resource without losing changes that others make at the same time: read it with `GET /api/v1/resources/{kind}/{name}`, and
-/// send the value of its header `ETag` as `If-Match`. With several resources, send all their versions, separated by commas.
-#[utoipa::path(post, path = "/api/v1/apply", request_body(content = String, content_type = "application/yaml"),
-    params(("dry_run" = Option<bool>, Query, description = "Validate without applying"),
-        ("reason" = Option<String>, Query, description = "What the change is for, if other people must approve it"),
-        ("override" = Option<String>, Query, description = "The reason of an emergency change: it takes effect without approval and is reviewed later"),
-        ("If-Match" = Option<String>, Header, description = "Apply only if each resource has one of these versions; `*`: if each exists"),
-        ("If-None-Match" = Option<String>, Header, description = "`*`: apply only if none of the resources exists yet")),
-    responses((status = 200, description = "The declared resources, and those that changed, or would change with `dry_run`", body = serde_json::Value), (status = 400, description = "All errors, with line and column"),
-        (status = 412, description = "A resource has another version than `If-Match` requires: someone else has changed it. Nothing was applied")))]
-pub async fn apply(
-    State(app): State<App>,
-    Query(query): Query<ApplyQuery>,
-    headers: HeaderMap,
-    principal: Principal,
-    text: String,
-) -> Result<Json<Value>, ApiError> {
+async fn apply(app: App, (principal, headers): (Principal, HeaderMap), ApplyResources { query, body: Yaml(text) }: ApplyResources) -> Result<Data<AppliedResources>, ApiError> {
     let (by, precondition) = (principal.actor.clone(), Precondition::of(&headers)?);
     let check = |state: &spalla_engine::State, resources: &[Resource]| {
         precondition.as_ref().map_or(Ok(()), |required| required.check(state, resources))
@@ -70,7 +42,7 @@ pub async fn apply(
         let first = diagnostics.first().map(|diagnostic| diagnostic.to_string()).unwrap_or_default();
         let more = diagnostics.len().saturating_sub(1);
         let message = if more == 0 { first } else { format!("{first} (and {more} more)") };
-        ApiError::invalid(message).with_details(json!(diagnostics))
+        ApiError::invalid(message).with_details(diagnostics)
     })?;
     for resource in &resources {
         principal.require_declaration(&app, &app.group.state().read(), resource)?;
@@ -82,7 +54,7 @@ pub async fn apply(
     let own = resources.clone();
     principal.add_from_library(&app, &app.group.state().read(), &mut resources)?;
     let lost_password = complete_organisation(&app.group.state().read(), &mut resources)?;
-    let secrets = check_secrets(&app, &resources).await?;
+    let secrets = check_secrets(&app, &resources).await?.into_iter().collect();
     let declared: Vec<String> = resources
         .iter()
         .map(|resource| {
@@ -101,9 +73,8 @@ pub async fn apply(
         check(&state, &own)?;
         let changed = differing(&state, &resources);
         deployment.command(&state, by)?;
-        return Ok(Json(json!({ "data": {
-            "declared": declared, "changed": changed, "findings": findings, "secrets": secrets, "policies": policies, "dry_run": true,
-        } })));
+        let data = AppliedResources { declared, changed, findings, secrets, policies, dry_run: true, ..AppliedResources::default() };
+        return Ok(Data { data });
     }
     let flows: Vec<FlowKey> = resources
         .iter()
@@ -131,11 +102,18 @@ pub async fn apply(
     };
     findings.extend(missing_egress(&app, &devices));
     findings.extend(flows.iter().filter_map(|flow| not_set_up(&app.group.state().read(), flow)));
-    Ok(Json(json!({ "data": {
-        "declared": declared, "changed": deployed.changed, "schedules": schedules, "findings": findings, "secrets": secrets,
-        "policies": policies, "pending": deployed.pending,
-        "index": deployed.index,
-    } })))
+    let data = AppliedResources {
+        declared,
+        changed: deployed.changed.iter().map(ToString::to_string).collect(),
+        schedules: Some(schedules),
+        findings,
+        secrets,
+        policies,
+        pending: Some(deployed.pending),
+        index: Some(deployed.index),
+        dry_run: false,
+    };
+    Ok(Data { data })
 }
 
 /// Adds the current settings that a declared organisation leaves out: people set them in the browser. Returns a finding if the mail server
@@ -204,43 +182,66 @@ async fn check_secrets(app: &App, resources: &[Resource]) -> Result<BTreeSet<Str
     Ok(secrets)
 }
 
-/// Profiles, pools with their leases, areas, sites, people, and the names of the settings of flows.
-#[utoipa::path(get, path = "/api/v1/resources", responses((status = 200, description = "Declared resources, without flows and devices", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>, principal: Principal) -> Json<Value> {
+async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<DeclaredResources>, ApiError> {
     let data = {
         let state = app.group.state().read();
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Anywhere).is_ok();
         let may_view =
             |site: &Option<SiteId>| principal.decide(&state, Verb::View, &site.clone().map_or(Place::Everywhere, Place::Site)).is_ok();
-        json!({
-            "profiles": state.profiles.values().map(|profile| json!({ "name": profile.name, "version": profile.version, "title": profile.title })).collect::<Vec<_>>(),
-            "pools": state.pools.values().map(|pool| json!({
-                "name": pool.pool.name,
-                "units": pool.pool.units.len(),
-                "leased": pool.leases.iter().map(|(unit, lease)| json!({ "unit": unit, "holder": lease.holder, "since": lease.since.to_rfc3339() })).collect::<Vec<_>>(),
-                "waiting": pool.queue.len(),
-            })).collect::<Vec<_>>(),
-            "areas": state.areas.values().collect::<Vec<_>>(),
-            "settings": state.settings.iter().filter(|(_, settings)| may_view(&settings.site)).map(|(name, _)| name).collect::<Vec<_>>(),
-            "sites": sites(&state, app.group.now()),
-            "people": state.people.values().map(|person| person_json(person, sees_contacts)).collect::<Vec<_>>(),
-        })
+        let profiles = state.profiles.values().map(|profile| DeclaredProfile {
+            name: profile.name.to_string(),
+            version: profile.version,
+            title: profile.title.to_string(),
+        });
+        DeclaredResources {
+            profiles: profiles.collect(),
+            pools: pools(&state),
+            areas: state.areas.values().map(|area| Area::clone(area)).collect(),
+            settings: state.settings.iter().filter(|(_, settings)| may_view(&settings.site)).map(|(name, _)| name.to_string()).collect(),
+            sites: sites(&state, app.group.now()),
+            people: state.people.values().map(|person| declared_person(person, sees_contacts)).collect(),
+        }
     };
-    with_freshness(&app, data)
+    Ok(app.read(data))
 }
 
-/// The declared sites, and those with gateways. `time_zone` and `local_time` are null for a site that is not declared.
-fn sites(state: &spalla_engine::State, now: Timestamp) -> Vec<Value> {
-    let to_json = |name: &str| match state.sites.get(name) {
-        Some(site) => json!({
-            "name": name, "title": site.title, "time_zone": site.time_zone, "local_time": site.rules.to_wall(now).to_iso8601(),
-        }),
-        None => json!({ "name": name, "title": null, "time_zone": null, "local_time": null }),
+fn pools(state: &spalla_engine::State) -> Vec<DeclaredPool> {
+    let pools = state.pools.values().map(|pool| {
+        let leased = pool.leases.iter().map(|(unit, lease)| LeasedUnit {
+            unit: unit.to_string(),
+            holder: lease.holder.to_string(),
+            since: lease.since.into(),
+        });
+        DeclaredPool { name: pool.pool.name.to_string(), units: pool.pool.units.len(), leased: leased.collect(), waiting: pool.queue.len() }
+    });
+    pools.collect()
+}
+
+/// The declared sites, and those with gateways.
+fn sites(state: &spalla_engine::State, now: Timestamp) -> Vec<DeclaredSite> {
+    let row = |name: &str| {
+        let site = state.sites.get(name);
+        DeclaredSite {
+            name: name.to_owned(),
+            title: site.map(|site| site.title.to_string()),
+            time_zone: site.map(|site| site.time_zone.to_string()),
+            local_time: site.map(|site| site.rules.to_wall(now).to_iso8601()),
+        }
     };
-    crate::api::devices::sites::names(state).into_iter().map(to_json).collect()
+    crate::api::devices::sites::names(state).into_iter().map(row).collect()
 }
 
 /// `all`: with contact data and card numbers, which are enough to copy simple cards.
-pub(crate) fn person_json(person: &Person, all: bool) -> Value {
-    if all { json!(person) } else { json!({ "id": person.id, "name": person.name, "roles": person.roles }) }
+pub(crate) fn declared_person(person: &Person, all: bool) -> DeclaredPerson {
+    let Person { id, name, roles, contact, cards, certificates, active } = person;
+    let roles = roles.iter().map(ToString::to_string).collect();
+    let public = DeclaredPerson { id: id.to_string(), name: name.to_string(), roles, ..DeclaredPerson::default() };
+    if !all {
+        return public;
+    }
+    let texts = |map: &BTreeMap<Arc<str>, Arc<str>>| -> BTreeMap<String, String> {
+        map.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect()
+    };
+    let cards = cards.iter().map(ToString::to_string).collect();
+    DeclaredPerson { contact: Some(texts(contact)), cards, certificates: texts(certificates), active: *active, ..public }
 }

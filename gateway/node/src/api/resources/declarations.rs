@@ -7,13 +7,12 @@
 //! POST /apply   If-Match: "5f1c…"        -> 200, or 412 if the device has another version by now
 //! ```
 
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderName, header};
-use axum::response::IntoResponse;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use spalla_api::resources::declarations::{ShowResource, VersionedDocument};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::people::permission::Place;
 use spalla_shared::id::{DeviceId, SiteId};
@@ -21,16 +20,11 @@ use spalla_shared::outside_text::{Texts, mark};
 use spalla_shared::resource::{FlowDocument, Resource, ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
 
-/// One declared resource as a document for `apply`, without its password. The header `ETag` contains its version.
-#[utoipa::path(get, path = "/api/v1/resources/{kind}/{name}",
-    params(("kind" = String, Path, description = "flow, settings, profile, device, pool, area, person, role, policy, client, site, organisation, webhook, connector or connection"),
-        ("name" = String, Path, description = "Name or id; write `/` as `%2F`: `hq%2Fdoor-1`, `spalla%2Fvisitor:1.0.0`")),
-    responses((status = 200, description = "The resource, with its version in the header `ETag`", body = serde_json::Value)))]
-pub async fn show(
-    State(app): State<App>,
-    principal: Principal,
-    Path((kind, name)): Path<(String, String)>,
-) -> Result<impl IntoResponse, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(show)
+}
+
+async fn show(app: App, principal: Principal, ShowResource { kind, name }: ShowResource) -> Result<VersionedDocument, ApiError> {
     // The same permissions as for `/devices/{site}/{name}`, `/clients/{name}` and `/webhooks`.
     match kind.as_str() {
         "device" => principal.require(&app, Verb::View, &Place::Site(DeviceId::new(&name).site()))?,
@@ -45,7 +39,7 @@ pub async fn show(
     }
     let declared = document(&app.group.state().read(), &kind, &name);
     let declared = declared.ok_or_else(|| ApiError::not_found(format!("{kind} `{name}` is not declared")))?;
-    Ok(([(header::ETAG, etag(&declared))], with_freshness(&app, declared)))
+    Ok(VersionedDocument { version: Some(etag(&declared)), document: app.read(declared) })
 }
 
 /// The versions that a request requires, from its headers `If-Match` and `If-None-Match`.

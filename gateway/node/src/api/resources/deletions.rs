@@ -1,15 +1,12 @@
 //! Deletes declared resources.
 
 use super::declarations::Precondition;
-use crate::api::App;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
-use axum::Json;
-use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::resources::deletions::{DeleteResource, DeletedResource};
+use spalla_api::{ApiError, Data};
 use spalla_engine::command::FlowAction;
 use spalla_engine::declare::deletion::{in_use, running_users};
 use spalla_engine::people::permission::Place;
@@ -18,35 +15,11 @@ use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::resource::{ResourceKey, ResourceKind};
 use spalla_shared::verb::Verb;
 
-#[derive(Deserialize)]
-pub struct DeleteQuery {
-    /// What the deletion is for. People who must approve it see the text.
-    #[serde(default)]
-    reason: String,
-    /// The reason of an emergency change: it takes effect without the approvals that policies require.
-    #[serde(default, rename = "override")]
-    emergency: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(delete)
 }
 
-/// Deletes a declared resource. Rejected while flows, other resources or running instances use it; the message names them.
-///
-/// A deleted device or service client is disconnected, and its login no longer works. A deleted person loses all passes, sessions and tokens; the
-/// history keeps their name until `POST /api/v1/people/{person}/erase`.
-#[utoipa::path(delete, path = "/api/v1/resources/{kind}/{name}",
-    params(("kind" = String, Path, description = "flow, settings, profile, device, pool, area, person, role, policy, client, site, webhook, connector or connection"),
-        ("name" = String, Path, description = "Name or id; write `/` as `%2F`"),
-        ("reason" = Option<String>, Query, description = "What the deletion is for, if other people must approve it"),
-        ("override" = Option<String>, Query, description = "The reason of an emergency change: it takes effect without approval and is reviewed later"),
-        ("If-Match" = Option<String>, Header, description = "Delete only this version, as in the header `ETag` of `GET`")),
-    responses((status = 200, description = "{deleted, pending, index}", body = serde_json::Value),
-        (status = 409, description = "The resource is in use; nothing was deleted")))]
-pub async fn delete(
-    State(app): State<App>,
-    principal: Principal,
-    Path((kind, name)): Path<(String, String)>,
-    Query(query): Query<DeleteQuery>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, ApiError> {
+async fn delete(app: App, (principal, headers): (Principal, HeaderMap), DeleteResource { kind, name, query }: DeleteResource) -> Result<Data<DeletedResource>, ApiError> {
     if kind == "flow" {
         return delete_flow(&app, &principal, &name).await;
     }
@@ -79,10 +52,10 @@ pub async fn delete(
         _ => Ok(()),
     };
     let deleted = change_control::delete(&app.group, &resource, &principal.actor, &reason, check).await?;
-    Ok(Json(json!({ "data": { "deleted": resource.to_string(), "pending": deleted.pending, "index": deleted.index } })))
+    Ok(Data { data: DeletedResource { deleted: resource.to_string(), pending: deleted.pending, index: deleted.index } })
 }
 
-async fn delete_flow(app: &App, principal: &Principal, name: &str) -> Result<Json<Value>, ApiError> {
+async fn delete_flow(app: &App, principal: &Principal, name: &str) -> Result<Data<DeletedResource>, ApiError> {
     principal.require(app, Verb::Flows, &Place::Everywhere)?;
     let parts = name.split_once(':').and_then(|(path, version)| Some((path.split_once('/')?, version)));
     let Some(((namespace, name), version)) = parts else {
@@ -90,7 +63,7 @@ async fn delete_flow(app: &App, principal: &Principal, name: &str) -> Result<Jso
     };
     let flow = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
     let deleted = change_control::change_flow(&app.group, &flow, FlowAction::Remove, &principal.actor).await?;
-    Ok(Json(json!({ "data": { "deleted": format!("flow {flow}"), "pending": deleted.pending, "index": deleted.index } })))
+    Ok(Data { data: DeletedResource { deleted: format!("flow {flow}"), pending: deleted.pending, index: deleted.index } })
 }
 
 /// Flows of the site can keep a door open or locked, which only the group of the site knows.

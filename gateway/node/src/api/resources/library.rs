@@ -1,112 +1,29 @@
 //! The library of this program: what it has, what the mesh has of it, and the deploy of an item or of its newer version.
 
 use super::declarations::to_document;
-use crate::api::App;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
 use crate::declare::deploy::Deployed;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
+use spalla_api::resources::library::{ChangeResult, DeployLibraryItem, DifferenceLine, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem};
+use spalla_api::{ApiError, Data};
 use spalla_library::{self as library, Item, Kind};
 use spalla_shared::diff;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::Resource;
-use utoipa::ToSchema;
 
-/// A flow, profile or connector of the library.
-#[derive(Serialize, ToSchema)]
-pub struct LibraryItem {
-    /// flow, profile or connector.
-    kind: &'static str,
-    name: String,
-    title: String,
-    /// What a flow does; empty for other kinds.
-    summary: String,
-    /// The version in this program.
-    version: String,
-    /// The version that the mesh uses; null if it has none.
-    deployed: Option<String>,
-    /// The mesh has only older versions.
-    is_newer: bool,
-    /// For a flow: the buildings in which it is switched on and has its required settings.
-    sites: Vec<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show).serve(deploy)
 }
 
-#[derive(Serialize, ToSchema)]
-pub struct LibraryList {
-    data: Vec<LibraryItem>,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct LibraryDetails {
-    #[serde(flatten)]
-    item: LibraryItem,
-    /// The YAML file.
-    text: String,
-    /// From the version of the mesh to that of this program. Empty if they are equal, or if the mesh has none.
-    differences: Vec<DifferenceLine>,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct DifferenceLine {
-    /// `+`, `-`, a space for an unchanged line, or `…` for lines that are left out.
-    sign: &'static str,
-    text: String,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct LibraryDetailsResponse {
-    data: LibraryDetails,
-}
-
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub struct ListQuery {
-    /// Only flows, profiles or connectors: flow, profile or connector.
-    kind: Option<String>,
-    /// Only what is newer than the version of the mesh.
-    #[serde(default)]
-    newer: bool,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct LibraryDeploy {
-    /// What the change is for, if other people must approve it.
-    #[serde(default)]
-    reason: String,
-}
-
-/// The result of a change of declared resources.
-#[derive(Serialize, ToSchema)]
-pub struct ChangeResult {
-    /// The resources that have changed.
-    changed: Vec<String>,
-    /// Not empty: nothing has changed yet, and the change waits for the votes on these work items.
-    pending: Vec<String>,
-    /// What remains to be done.
-    findings: Vec<String>,
-    index: u64,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct ChangeResponse {
-    data: ChangeResult,
-}
-
-impl From<Deployed> for ChangeResponse {
+impl From<Deployed> for ChangeResult {
     fn from(Deployed { index, changed, pending }: Deployed) -> Self {
         let (changed, pending) = (changed.iter().map(ToString::to_string).collect(), pending.iter().map(ToString::to_string).collect());
-        Self { data: ChangeResult { changed, pending, findings: Vec::new(), index } }
+        Self { changed, pending, findings: Vec::new(), index }
     }
 }
 
-/// The flows, profiles and connectors that are built into this program.
-#[utoipa::path(get, path = "/api/v1/library", params(ListQuery), responses((status = 200, description = "The library", body = LibraryList)))]
-pub async fn list(State(app): State<App>, Query(query): Query<ListQuery>) -> Result<Json<LibraryList>, ApiError> {
+async fn list(app: App, ListLibrary { query }: ListLibrary) -> Result<Data<Vec<LibraryItem>>, ApiError> {
     let unknown = |kind: &str| ApiError::invalid(format!("the library has no kind `{kind}`; use flow, profile or connector"));
     let kind = query.kind.map(|kind| Kind::parse(&kind).ok_or_else(|| unknown(&kind))).transpose()?;
     let mut items: Vec<&Item> = library::items().iter().filter(|item| kind.is_none_or(|kind| item.kind == kind)).collect();
@@ -116,35 +33,22 @@ pub async fn list(State(app): State<App>, Query(query): Query<ListQuery>) -> Res
     }
     let items = parsed(items).await?;
     let state = app.group.state().read();
-    Ok(Json(LibraryList {
-        data: items.into_iter().filter(|item| !query.newer || item.is_newer(&state)).map(|item| describe(&state, item)).collect(),
-    }))
+    let items = items.into_iter().filter(|item| !query.newer || item.is_newer(&state));
+    Ok(Data { data: items.map(|item| describe(&state, item)).collect() })
 }
 
-/// One item with its file, and how it differs from the version that the mesh uses.
-#[utoipa::path(get, path = "/api/v1/library/{name}", params(("name" = String, Path, description = "Write `/` as `%2F`: `spalla%2Flockdown`")),
-    responses((status = 200, description = "The item", body = LibraryDetailsResponse), (status = 404, description = "The library has no such item")))]
-pub async fn show(State(app): State<App>, Path(name): Path<String>) -> Result<Json<LibraryDetailsResponse>, ApiError> {
+async fn show(app: App, ShowLibraryItem { name }: ShowLibraryItem) -> Result<Data<LibraryDetails>, ApiError> {
     let (item, resource) = find(&name)?;
     let (described, deployed) = {
         let state = app.group.state().read();
         (describe(&state, item), item.deployed(&state))
     };
     let lines = deployed.map(|deployed| diff::lines(&to_document(&deployed), &to_document(resource))).unwrap_or_default();
-    let differences = lines.into_iter().map(|diff::Line { sign, text }| DifferenceLine { sign, text }).collect();
-    Ok(Json(LibraryDetailsResponse { data: LibraryDetails { item: described, text: item.text(), differences } }))
+    let differences = lines.into_iter().map(|diff::Line { sign, text }| DifferenceLine { sign: sign.into(), text }).collect();
+    Ok(Data { data: LibraryDetails { item: described, text: item.text(), differences } })
 }
 
-/// Deploys an item, or its newer version, as `apply` does with its file. The settings of a flow are kept.
-#[utoipa::path(post, path = "/api/v1/library/{name}/deploy", request_body = LibraryDeploy,
-    params(("name" = String, Path, description = "Write `/` as `%2F`: `spalla%2Flockdown`")),
-    responses((status = 200, description = "What has changed", body = ChangeResponse), (status = 404, description = "The library has no such item")))]
-pub async fn deploy(
-    State(app): State<App>,
-    principal: Principal,
-    Path(name): Path<String>,
-    Json(request): Json<LibraryDeploy>,
-) -> Result<Json<ChangeResponse>, ApiError> {
+async fn deploy(app: App, principal: Principal, DeployLibraryItem { name, body }: DeployLibraryItem) -> Result<Data<ChangeResult>, ApiError> {
     let (item, resource) = find(&name)?;
     let mut resources = vec![resource.clone()];
     {
@@ -153,12 +57,12 @@ pub async fn deploy(
         principal.require_declaration(&app, &state, resource)?;
         principal.add_from_library(&app, &state, &mut resources)?;
     }
-    let reason = Reason { text: request.reason.into(), is_emergency: false };
+    let reason = Reason { text: body.reason.into(), is_emergency: false };
     let deployed = change_control::declare::<ApiError>(&app.group, resources, &principal.actor, &reason, |_| Ok(())).await?;
-    let mut response = ChangeResponse::from(deployed);
+    let mut data = ChangeResult::from(deployed);
     let state = app.group.state().read();
-    response.data.findings.extend(state.current_flow(&name).and_then(|flow| not_set_up(&state, flow)));
-    Ok(Json(response))
+    data.findings.extend(state.current_flow(&name).and_then(|flow| not_set_up(&state, flow)));
+    Ok(Data { data })
 }
 
 /// A finding for a flow that is meant to run, but starts nowhere because required settings have no values.
@@ -199,7 +103,7 @@ fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
         .into_iter()
         .flat_map(|plan| state.site_names().into_iter().filter(|site| plan.runs_at(site) && state.is_switched_on(&plan.key, Some(site))));
     LibraryItem {
-        kind: item.kind.as_str(),
+        kind: item.kind.as_str().into(),
         name: item.name.clone(),
         title: item.title().to_owned(),
         summary: item.summary().to_owned(),

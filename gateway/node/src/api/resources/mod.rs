@@ -13,5 +13,11 @@ pub mod policies;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    apply::routes()
+        .merge(declarations::routes())
+        .merge(deletions::routes())
+        .merge(library::routes())
+        .merge(organisation::routes())
+        .merge(pending_changes::routes())
+        .merge(policies::routes())
 }

@@ -1,79 +1,28 @@
 //! The name and logo of the organisation, and how long visits are kept. Name and logo need no login: the login page and passes show them.
 
 use super::pictures;
-use crate::api::{App, Changed, Read};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy;
-use axum::Json;
-use axum::body::Bytes;
-use axum::extract::{Query, State};
-use axum::response::Response;
-use serde::{Deserialize, Serialize};
-use spalla_api::ApiError;
+use spalla_api::content::{File, Raw};
+use spalla_api::resources::organisation::{Brand, ChangeOrganisation, OrganisationSettings, RemoveLogo, SetLogo, ShowBrand, ShowLogo, ShowOrganisation};
+use spalla_api::{ApiError, Data, Read};
 use spalla_shared::resource::{Organisation, Picture, Resource};
-use utoipa::ToSchema;
 
-/// What every page shows of the organisation.
-#[derive(Serialize, ToSchema)]
-pub struct Brand {
-    /// Null if none is set.
-    title: Option<String>,
-    /// Address of the logo; null if there is none. A new logo has a new address.
-    logo: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(brand).serve(show).serve(change).serve(logo).serve(set_logo).serve(remove_logo)
 }
 
-#[derive(Serialize, ToSchema)]
-pub struct OrganisationSettings {
-    #[serde(flatten)]
-    brand: Brand,
-    /// How long a visit is kept after its end.
-    visits_kept_days: u32,
+async fn brand(app: App, _: ShowBrand) -> Result<Read<Brand>, ApiError> {
+    let brand = brand_of(&app.group.state().read());
+    Ok(app.read(brand))
 }
 
-/// What is left out stays as it is.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct OrganisationChange {
-    /// One line of at most 200 characters; empty: none.
-    title: Option<String>,
-    /// From 1 to 3650.
-    visits_kept_days: Option<u32>,
+async fn show(app: App, _: ShowOrganisation) -> Result<Read<OrganisationSettings>, ApiError> {
+    Ok(app.read(settings(&app)))
 }
 
-#[derive(Deserialize)]
-pub struct LogoQuery {
-    version: Option<String>,
-}
-
-impl Brand {
-    pub(crate) fn of(state: &spalla_engine::State) -> Self {
-        let logo = state.organisation.as_ref().and_then(|organisation| organisation.logo.as_deref());
-        let logo = logo.map(|logo| format!("/api/v1/organisation/logo?version={}", pictures::version(logo)));
-        Self { title: state.organisation_title().map(str::to_owned), logo }
-    }
-}
-
-/// The name and the logo of the organisation. Needs no login.
-#[utoipa::path(get, path = "/api/v1/organisation/brand", responses((status = 200, description = "Name and logo", body = Read<Brand>)))]
-pub async fn brand(State(app): State<App>) -> Json<Read<Brand>> {
-    let brand = Brand::of(&app.group.state().read());
-    Read::json(&app, brand)
-}
-
-/// The settings of the organisation.
-#[utoipa::path(get, path = "/api/v1/organisation", responses((status = 200, description = "The settings", body = Read<OrganisationSettings>)))]
-pub async fn show(State(app): State<App>) -> Json<Read<OrganisationSettings>> {
-    Read::json(&app, settings(&app))
-}
-
-/// Changes the name of the organisation, or how long visits are kept.
-#[utoipa::path(post, path = "/api/v1/organisation", request_body = OrganisationChange,
-    responses((status = 200, description = "The new settings", body = Changed<OrganisationSettings>)))]
-pub async fn change(
-    State(app): State<App>,
-    principal: Principal,
-    Json(change): Json<OrganisationChange>,
-) -> Result<Json<Changed<OrganisationSettings>>, ApiError> {
+async fn change(app: App, principal: Principal, ChangeOrganisation { body: change }: ChangeOrganisation) -> Result<Data<OrganisationSettings>, ApiError> {
     update(&app, &principal, |organisation| {
         if let Some(title) = change.title.as_deref().map(str::trim) {
             organisation.title = (!title.is_empty()).then(|| title.into());
@@ -81,34 +30,26 @@ pub async fn change(
         organisation.visits_kept_days = change.visits_kept_days.or(organisation.visits_kept_days);
     })
     .await?;
-    Ok(Changed::json(settings(&app)))
+    Ok(Data { data: settings(&app) })
 }
 
-/// The logo. Needs no login.
-#[utoipa::path(get, path = "/api/v1/organisation/logo", params(("version" = Option<String>, Query, description = "With the current one, browsers keep the picture")),
-    responses((status = 200, description = "The picture", content_type = "image/*"), (status = 404, description = "There is no logo")))]
-pub async fn logo(State(app): State<App>, Query(query): Query<LogoQuery>) -> Result<Response, ApiError> {
+async fn logo(app: App, ShowLogo { query }: ShowLogo) -> Result<Raw, ApiError> {
     let organisation = app.group.state().read().organisation.clone().unwrap_or_default();
     let picture = organisation.logo_picture().ok_or_else(|| ApiError::not_found("the organisation has no logo"))?;
-    Ok(pictures::response(picture, query.version == organisation.logo.as_deref().map(pictures::version)))
+    Ok(Raw(pictures::response(picture, query.version == organisation.logo.as_deref().map(pictures::version))))
 }
 
-/// Replaces the logo: PNG, JPEG, WebP or SVG of at most 256 KiB.
-#[utoipa::path(put, path = "/api/v1/organisation/logo", request_body(description = "The file", content_type = "image/*"),
-    responses((status = 200, description = "The new settings", body = Changed<OrganisationSettings>)))]
-pub async fn set_logo(State(app): State<App>, principal: Principal, file: Bytes) -> Result<Json<Changed<OrganisationSettings>>, ApiError> {
+async fn set_logo(app: App, principal: Principal, SetLogo { body: File(file) }: SetLogo) -> Result<Data<OrganisationSettings>, ApiError> {
     let picture =
         Picture::from_file(file.into()).ok_or_else(|| ApiError::invalid("the logo is not a picture; use PNG, JPEG, WebP or SVG"))?;
     let logo = picture.encode();
     update(&app, &principal, |organisation| organisation.logo = Some(logo.as_str().into())).await?;
-    Ok(Changed::json(settings(&app)))
+    Ok(Data { data: settings(&app) })
 }
 
-/// Removes the logo.
-#[utoipa::path(delete, path = "/api/v1/organisation/logo", responses((status = 200, description = "The new settings", body = Changed<OrganisationSettings>)))]
-pub async fn remove_logo(State(app): State<App>, principal: Principal) -> Result<Json<Changed<OrganisationSettings>>, ApiError> {
+async fn remove_logo(app: App, principal: Principal, _: RemoveLogo) -> Result<Data<OrganisationSettings>, ApiError> {
     update(&app, &principal, |organisation| organisation.logo = None).await?;
-    Ok(Changed::json(settings(&app)))
+    Ok(Data { data: settings(&app) })
 }
 
 /// Changes the current settings; what others change at the same time is kept.
@@ -124,5 +65,11 @@ pub(crate) async fn update(app: &App, principal: &Principal, change: impl Fn(&mu
 
 fn settings(app: &App) -> OrganisationSettings {
     let state = app.group.state().read();
-    OrganisationSettings { brand: Brand::of(&state), visits_kept_days: state.visits_kept_days() }
+    OrganisationSettings { brand: brand_of(&state), visits_kept_days: state.visits_kept_days() }
+}
+
+pub(crate) fn brand_of(state: &spalla_engine::State) -> Brand {
+    let logo = state.organisation.as_ref().and_then(|organisation| organisation.logo.as_deref());
+    let logo = logo.map(|logo| format!("/api/v1/organisation/logo?version={}", pictures::version(logo)));
+    Brand { title: state.organisation_title().map(str::to_owned), logo }
 }

@@ -1,50 +1,54 @@
 //! Changes of rules that wait for approval, and emergency changes that wait for a review. People vote on their work items.
 
 use super::declarations::{document, to_document};
-use crate::api::{App, with_freshness};
-use axum::Json;
-use axum::extract::State;
-use serde_json::{Value, json};
+use crate::api::{App, Routes, pagination};
+use serde_json::Value;
+use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow, PendingResource};
+use spalla_api::{ApiError, Page};
 use spalla_engine::declare::pending_change::title;
 use spalla_engine::state::pending_change::{Change, PendingChange};
-use std::sync::Arc;
 
-/// All changes that wait for someone, oldest first, with each resource as it is now and as it will be.
-#[utoipa::path(get, path = "/api/v1/pending-changes",
-    responses((status = 200, description = "{id, title, by, at, reason, in_effect, work_items, resources: [{kind, name, before, after}]}", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>) -> Json<Value> {
-    let data = {
-        let state = app.group.state().read();
-        let mut changes: Vec<(&Arc<str>, &PendingChange)> = state.pending_changes.iter().collect();
-        changes.sort_by_key(|(_, change)| change.at);
-        changes.into_iter().map(|(id, change)| to_json(&state, id, change)).collect()
-    };
-    with_freshness(&app, data)
+pub fn routes() -> Routes {
+    Routes::default().serve(list)
 }
 
-fn to_json(state: &spalla_engine::State, id: &str, pending: &PendingChange) -> Value {
-    let resources: Vec<Value> = match &pending.change {
+async fn list(app: App, ListPendingChanges { query }: ListPendingChanges) -> Result<Page<PendingChangeRow>, ApiError> {
+    let rows = {
+        let state = app.group.state().read();
+        // Keys are compared as texts.
+        state.pending_changes.iter().map(|(id, change)| (format!("{:020},{id}", change.at.millis()), row(&state, id, change))).collect()
+    };
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
+}
+
+fn row(state: &spalla_engine::State, id: &str, pending: &PendingChange) -> PendingChangeRow {
+    let resources = match &pending.change {
         Change::Flow { .. } => Vec::new(),
         Change::Deletion(resource) => {
             let (kind, name) = (resource.kind.as_str(), &resource.name);
-            vec![
-                json!({ "kind": kind, "name": name, "before": document(state, kind, name).map(|before| shown(kind, before)), "after": null }),
-            ]
+            let before = document(state, kind, name).map(|before| shown(kind, before));
+            vec![PendingResource { kind: kind.into(), name: name.to_string(), before, after: None }]
         }
         Change::Resources(resources) => resources
             .iter()
             .map(|resource| {
                 let (kind, name) = resource.kind_and_name();
                 let (before, after) = (replaced(state, kind, &name).map(|before| shown(kind, before)), shown(kind, to_document(resource)));
-                json!({ "kind": kind, "name": name, "before": before, "after": after })
+                PendingResource { kind: kind.into(), name, before, after: Some(after) }
             })
-            .filter(|resource| resource["before"] != resource["after"])
+            .filter(|resource| resource.before != resource.after)
             .collect(),
     };
-    json!({
-        "id": id, "title": title(&pending.change), "by": pending.by, "at": pending.at.to_rfc3339(), "reason": pending.reason,
-        "in_effect": pending.is_in_effect, "work_items": pending.work_items, "resources": resources,
-    })
+    PendingChangeRow {
+        id: id.to_owned(),
+        title: title(&pending.change),
+        by: pending.by.clone(),
+        at: pending.at.into(),
+        reason: pending.reason.to_string(),
+        in_effect: pending.is_in_effect,
+        work_items: pending.work_items.iter().cloned().collect(),
+        resources,
+    }
 }
 
 /// The resource as it is now. A new version of a flow replaces its current version.

@@ -1,49 +1,51 @@
 //! Policies: what they decided lately, and what a new one would have decided. `apply` declares them.
 
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use serde_json::json;
+use spalla_api::content::Yaml;
+use spalla_api::resources::policies::{ListPolicies, PolicyDecision, PolicyDenial, PolicyDetails, PolicyRow, PolicyTest, PolicyTestResult, ShowPolicy, TestPolicies};
+use spalla_api::{ApiError, Page, Read};
 use spalla_engine::declare::policy_impact;
+use spalla_engine::flows::policy::replay::{DeniedAction, ReplayResult};
 use spalla_engine::people::permission::Place;
 use spalla_shared::resource::{self, Policy, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 const DAY_MS: i64 = 86_400_000;
 /// Time for which the list counts decisions.
 const COUNTED_DAYS: i64 = 7;
 /// Decisions in the details of a policy.
 const DECISIONS_MAX: u32 = 50;
+const DAYS_DEFAULT: u32 = 7;
 const DAYS_MAX: u32 = 366;
 
-/// All policies, with the number of their decisions in the last seven days.
-#[utoipa::path(get, path = "/api/v1/policies", responses((status = 200, description = "Policies with `denied`, `would_deny` and `exempted`", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>) -> Result<Json<Value>, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show).serve(test)
+}
+
+async fn list(app: App, ListPolicies { query }: ListPolicies) -> Result<Page<PolicyRow>, ApiError> {
     let since = Timestamp(app.group.now().millis() - COUNTED_DAYS * DAY_MS);
     let decisions = app.history.policy_decisions(since).await.map_err(internal)?;
     let count = |name: &str, decision: &str| {
         decisions.iter().find(|(policy, known, _)| policy == name && known == decision).map_or(0, |(_, _, count)| *count)
     };
-    let policies: Vec<Arc<Policy>> = app.group.state().read().policies.values().cloned().collect();
-    let to_json = |policy: &Arc<Policy>| {
-        let name = &*policy.name;
-        json!({
-            "name": name, "title": policy.title, "mode": policy.mode, "applies_to": policy.applies_to, "require": policy.require,
-            "denied": count(name, "denied"), "would_deny": count(name, "would-deny"), "exempted": count(name, "exempted"),
-        })
+    let row = |policy: &Policy| PolicyRow {
+        name: policy.name.to_string(),
+        title: policy.title.to_string(),
+        mode: policy.mode,
+        applies_to: policy.applies_to.clone(),
+        require: policy.require.clone(),
+        denied: count(&policy.name, "denied"),
+        would_deny: count(&policy.name, "would-deny"),
+        exempted: count(&policy.name, "exempted"),
     };
-    Ok(with_freshness(&app, policies.iter().map(to_json).collect()))
+    let rows = app.group.state().read().policies.iter().map(|(name, policy)| (name.to_string(), row(policy))).collect();
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
-/// One policy, the flows that it blocks, and for callers with the permission `audit` its newest decisions.
-#[utoipa::path(get, path = "/api/v1/policies/{name}", params(("name" = String, Path)),
-    responses((status = 200, description = "{policy, findings, decisions}", body = serde_json::Value), (status = 404, description = "No such policy")))]
-pub async fn show(State(app): State<App>, principal: Principal, Path(name): Path<String>) -> Result<Json<Value>, ApiError> {
+async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -> Result<Read<PolicyDetails>, ApiError> {
     let (policy, findings, sees_audit) = {
         let state = app.group.state().read();
         let policy = state.policies.get(name.as_str()).cloned();
@@ -62,40 +64,22 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(name): Path
                 ..Default::default()
             };
             let rows = app.history.audit(filter).await.map_err(internal)?.rows;
-            decisions.extend(
-                rows.into_iter()
-                    .map(|row| (row.at, json!({ "at": row.at.to_rfc3339(), "by": row.actor, "decision": row.action, "data": row.data }))),
-            );
+            decisions.extend(rows.into_iter().map(|row| PolicyDecision { at: row.at.into(), by: row.actor, decision: row.action, data: json!(row.data) }));
         }
-        decisions.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
+        decisions.sort_by_key(|decision| std::cmp::Reverse(decision.at));
         decisions.truncate(DECISIONS_MAX as usize);
     }
-    let decisions: Vec<Value> = decisions.into_iter().map(|(_, decision)| decision).collect();
-    Ok(with_freshness(&app, json!({ "policy": policy, "findings": findings, "decisions": decisions })))
+    Ok(app.read(PolicyDetails { policy: (*policy).clone(), findings, decisions }))
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct TestQuery {
-    #[serde(default = "week")]
-    days: u32,
-}
-
-fn week() -> u32 {
-    7
-}
-
-/// What the policies in the request would have denied during the last days, whatever their mode. Changes nothing.
-#[utoipa::path(post, path = "/api/v1/policies/test", request_body(content = String, content_type = "application/yaml"),
-    params(("days" = Option<u32>, Query, description = "Default 7, at most 366")),
-    responses((status = 200, description = "{results: {POLICY: {checked, denied, examples}}, findings, records, stopped_at}", body = serde_json::Value)))]
-pub async fn test(State(app): State<App>, Query(query): Query<TestQuery>, text: String) -> Result<Json<Value>, ApiError> {
-    if query.days == 0 || query.days > DAYS_MAX {
+async fn test(app: App, TestPolicies { query, body: Yaml(text) }: TestPolicies) -> Result<Read<PolicyTest>, ApiError> {
+    let days = query.days.unwrap_or(DAYS_DEFAULT);
+    if days == 0 || days > DAYS_MAX {
         return Err(ApiError::invalid(format!("`days` must be between 1 and {DAYS_MAX}")));
     }
     let resources = resource::read(&text).map_err(|errors| {
         let first = errors.first().map(ToString::to_string).unwrap_or_default();
-        ApiError::invalid(first).with_details(json!(errors))
+        ApiError::invalid(first).with_details(errors)
     })?;
     let policies: Vec<Policy> =
         resources.iter().filter_map(|resource| if let Resource::Policy(policy) = resource { Some(policy.clone()) } else { None }).collect();
@@ -104,12 +88,15 @@ pub async fn test(State(app): State<App>, Query(query): Query<TestQuery>, text: 
     }
     let findings = policy_impact::findings(&app.group.state().read(), &resources);
     let states = app.local_groups().iter().map(|group| group.state().read().snapshot()).collect();
-    let since = Timestamp(app.group.now().millis() - i64::from(query.days) * DAY_MS);
+    let since = Timestamp(app.group.now().millis() - i64::from(days) * DAY_MS);
     let replay = app.history.replay_policies(states, policies, since).await.map_err(internal)?;
-    let mut data = json!(replay);
-    data["findings"] = json!(findings);
-    data["since"] = json!(since.to_rfc3339());
-    Ok(with_freshness(&app, data))
+    let results = replay.results.into_iter().map(|(name, result)| (name.to_string(), test_result(result))).collect();
+    Ok(app.read(PolicyTest { results, records: replay.records, stopped_at: replay.stopped_at, findings, since: since.into() }))
+}
+
+fn test_result(ReplayResult { checked, denied, examples }: ReplayResult) -> PolicyTestResult {
+    let denial = |DeniedAction { at, action, instance, flow, reason }| PolicyDenial { at, action, instance, flow, reason };
+    PolicyTestResult { checked, denied, examples: examples.into_iter().map(denial).collect() }
 }
 
 fn internal(error: spalla_history::HistoryError) -> ApiError {

@@ -1,0 +1,201 @@
+//! Sessions of people: login, logout, and what the caller may do.
+
+use crate::Access::{LoggedIn, Needs, Public};
+use crate::resources::organisation::Brand;
+use crate::{Data, Page, PageQuery, Scope, Time, endpoints};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::verb::Verb;
+use utoipa::{IntoParams, ToSchema};
+
+endpoints! {
+    /// Starts a session.
+    LogIn {
+        route: POST "/api/v1/login",
+        body: LoginRequest,
+        response: Data<StartedSession>,
+        errors: { 401: "Wrong name, password or code" },
+        access: Public,
+    }
+
+    /// Changes the password of the caller, ends all of their sessions and starts a new one.
+    ChangePassword {
+        route: POST "/api/v1/password",
+        body: PasswordRequest,
+        response: Data<StartedSession>,
+        access: LoggedIn,
+    }
+
+    /// Ends the session at all gateways.
+    LogOut {
+        route: POST "/api/v1/logout",
+        query: LogoutQuery,
+        response: Data<IdentityChanged>,
+        access: LoggedIn,
+    }
+
+    /// The caller, with their roles and permissions, and the buildings.
+    WhoAmI {
+        route: GET "/api/v1/whoami",
+        response: Data<Caller>,
+        access: LoggedIn,
+    }
+
+    /// Whether a person may do something, and why. To ask about others, the caller needs the permission `people`.
+    ExplainPermission {
+        route: GET "/api/v1/permissions",
+        query: PermissionQuery,
+        response: Data<PermissionDecision>,
+        access: LoggedIn,
+    }
+
+    /// The declared and the default roles, with what they allow, and where.
+    ListRoles {
+        route: GET "/api/v1/roles",
+        query: PageQuery,
+        response: Page<RoleRow>,
+        access: LoggedIn,
+    }
+
+    /// Removes the password and open login codes of a person who leaves, and ends all of their sessions.
+    RemoveLogin {
+        route: POST "/api/v1/people/{person}/remove-login",
+        path: { person: String },
+        response: Data<IdentityChanged>,
+        access: Needs(Verb::People, Scope::Mesh),
+    }
+
+    /// Ends all sessions of the person, for example after a phone was lost.
+    EndSessions {
+        route: POST "/api/v1/people/{person}/end-sessions",
+        path: { person: String },
+        response: Data<IdentityChanged>,
+        access: Needs(Verb::People, Scope::Mesh),
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LoginRequest {
+    /// Id of the person, usually an e-mail address. With a login code it is only needed for the first operator of a mesh.
+    pub person: Option<String>,
+    /// The password; with a code, the new password.
+    pub password: Option<String>,
+    /// A one-time login code.
+    pub code: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PasswordRequest {
+    pub old: String,
+    pub new: String,
+}
+
+/// The response to every successful login.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct StartedSession {
+    pub token: String,
+    pub person: String,
+    pub expires_at: Time,
+}
+
+/// The change of a login, session, passkey or token is committed.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct IdentityChanged {}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct LogoutQuery {
+    /// End all sessions of the caller.
+    #[serde(default)]
+    pub all: bool,
+}
+
+/// `person`, `name`, `roles`, `expires_at` and `open_work_items` are null if the caller is not a person.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Caller {
+    pub actor: Actor,
+    pub person: Option<String>,
+    pub name: Option<String>,
+    pub roles: Option<Vec<String>>,
+    /// What the caller may do at any site.
+    pub permissions: Vec<Verb>,
+    /// End of the session.
+    pub expires_at: Option<Time>,
+    /// Number of work items that the person can answer.
+    pub open_work_items: Option<usize>,
+    #[serde(default)]
+    pub brand: Brand,
+    #[serde(default)]
+    pub has_mail_server: bool,
+    pub organisation: String,
+    pub mesh: String,
+    /// The site of this gateway.
+    pub site: SiteId,
+    /// The declared sites, and those of gateways without a declaration.
+    pub sites: Vec<KnownSite>,
+    pub lockdowns: Vec<RunningLockdown>,
+    /// Sites with open alarms.
+    pub open_alarms: Vec<OpenAlarmCount>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct KnownSite {
+    pub name: String,
+    /// Null if the site is not declared.
+    pub title: Option<String>,
+    /// Null if the site is not declared.
+    pub time_zone: Option<String>,
+    /// This gateway has a replica of the site's group, with its alarms and lockdowns.
+    pub is_local: bool,
+    /// Base URL of a gateway there, if it accepts remote connections.
+    pub gateway: Option<String>,
+}
+
+/// A running instance of a flow with the tag `form: lockdown`.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RunningLockdown {
+    pub site: Option<SiteId>,
+    pub since: Time,
+    pub by: Actor,
+    /// `reason` in the input of the flow.
+    pub reason: Option<Value>,
+    /// `until` in the context of the flow.
+    pub until: Option<Value>,
+    /// `notLocked` in the context of the flow.
+    pub not_locked: Option<Value>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OpenAlarmCount {
+    pub site: SiteId,
+    pub count: usize,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct PermissionQuery {
+    /// Default: the caller.
+    pub person: Option<String>,
+    /// view, start, approve, passes, open, lockdown, devices, flows, people, audit, mesh, connections or export.
+    pub verb: String,
+    /// Default: all sites.
+    pub site: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PermissionDecision {
+    pub allowed: bool,
+    pub reason: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RoleRow {
+    pub name: String,
+    pub title: String,
+    pub allows: Vec<Verb>,
+    /// Empty: all sites.
+    pub sites: Vec<String>,
+}

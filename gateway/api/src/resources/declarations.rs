@@ -1,0 +1,47 @@
+//! Declared resources as documents that `apply` accepts, and their versions.
+
+use crate::Access::Needs;
+use crate::content::Reply;
+use crate::openapi::Operation;
+use crate::{ApiError, Read, Scope, endpoints};
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use serde_json::Value;
+use spalla_shared::verb::Verb;
+
+endpoints! {
+    /// One declared resource as a document for `apply`, without its password. The header `ETag` contains its version.
+    ShowResource {
+        route: GET "/api/v1/resources/{kind}/{name}",
+        path: {
+            /// flow, settings, profile, device, pool, area, person, role, policy, client, site, organisation, webhook, connector or connection
+            kind: String,
+            /// Name or id; write `/` as `%2F`: `hq%2Fdoor-1`, `spalla%2Fvisitor:1.0.0`
+            name: String,
+        },
+        response: VersionedDocument,
+        access: Needs(Verb::View, Scope::Any),
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct VersionedDocument {
+    /// The header `ETag`, with its quotes. `None` if the response has none.
+    pub version: Option<String>,
+    pub document: Read<Value>,
+}
+
+impl Reply for VersionedDocument {
+    fn describe(operation: &mut Operation) {
+        operation.json_response::<Read<Value>>();
+    }
+
+    fn respond(self) -> Response {
+        (self.version.map(|version| [(header::ETAG, version)]), self.document.respond()).into_response()
+    }
+
+    async fn read(response: Response) -> Result<Self, ApiError> {
+        let version = response.headers().get(header::ETAG).and_then(|value| value.to_str().ok()).map(str::to_owned);
+        Ok(Self { version, document: Read::<Value>::read(response).await? })
+    }
+}
