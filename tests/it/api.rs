@@ -127,14 +127,12 @@ async fn http_errors(node: &Node, anna: &Api) {
     }
 }
 
-/// Every documented path exists, and every route in the source code is documented.
+/// Every documented path exists, and only those listed here answer without a login.
 async fn openapi_documents_every_route(node: &Node) {
     let document = node.api.send(node.api.anonymous("GET", "/api/v1/openapi.json")).await.expect("a response");
     let paths = document.body["paths"].as_object().expect("paths");
-    let mut documented = Vec::new();
     for (path, methods) in paths {
         for method in methods.as_object().expect("methods").keys() {
-            documented.push((method.to_uppercase(), path.clone()));
             let concrete = path.replace("{id}", "none").replace("{action}", "none");
             let response = node.api.send(node.api.anonymous(&method.to_uppercase(), &concrete)).await.expect("a response");
             let open = ["/healthz", "/readyz", "/metrics"].contains(&path.as_str());
@@ -169,14 +167,6 @@ async fn openapi_documents_every_route(node: &Node) {
                 _ => 401,
             };
             assert_eq!(response.status, expected, "{method} {path}: {}", response.text);
-        }
-    }
-    let source = include_str!("../../gateway/node/src/api/mod.rs");
-    for line in source.lines().filter_map(|line| line.trim().strip_prefix(".route(\"")) {
-        let (path, handlers) = line.split_once('"').expect("a path");
-        for method in ["get", "post", "put", "delete", "patch"].into_iter().filter(|method| handlers.contains(&format!("{method}("))) {
-            let is = |(m, p): &&(String, String)| *m == method.to_uppercase() && (p == path || *p == format!("/api/v1{path}"));
-            assert!(path.ends_with("openapi.json") || documented.iter().any(|one| is(&one)), "{method} {path} is not documented");
         }
     }
 }

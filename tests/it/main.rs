@@ -15,6 +15,7 @@ mod devices;
 mod disaster_recovery;
 mod disk_faults;
 mod documentation;
+mod endpoints;
 mod failover;
 mod feeds;
 mod fire;

@@ -62,7 +62,8 @@ impl Client {
         Ok(all)
     }
 
-    async fn send(&self, Outgoing { method, target, body }: Outgoing) -> Result<Response, ApiError> {
+    /// For a request that was put together by hand. A response that is no success becomes an error.
+    pub async fn send(&self, Outgoing { method, target, body }: Outgoing) -> Result<Response, ApiError> {
         let mut request = Request::builder().method(method);
         if let Some(token) = &self.token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));

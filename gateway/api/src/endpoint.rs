@@ -1,9 +1,9 @@
 //! An endpoint is declared once, with [`endpoints!`](crate::endpoints). The declaration gives the server its route, permission and
 //! extractor, the client its request and response, and the OpenAPI document its operation.
 
-use crate::permission::{Access, FromCloud};
 use crate::content::Reply;
 use crate::openapi::Operation;
+use crate::permission::{Access, FromCloud};
 use axum::body::Bytes;
 use axum::extract::Request;
 use axum::http::Method;

@@ -1,6 +1,5 @@
 //! The contract of the HTTP API: each endpoint with its types and its permission, and the client. Knows neither server nor state.
 
-mod permission;
 mod client;
 pub mod content;
 mod endpoint;
@@ -8,6 +7,7 @@ mod envelope;
 mod error;
 pub mod letters;
 pub mod openapi;
+mod permission;
 mod time;
 
 pub mod access;
@@ -19,11 +19,11 @@ pub mod records;
 pub mod resources;
 pub mod systems;
 
-pub use permission::{Access, FromCloud, Scope};
 pub use client::Client;
 pub use endpoint::{Declaration, Endpoint, Outgoing, segment};
 pub use envelope::{Data, PAGE_LEN_MAX, Page, PageQuery, Read};
 pub use error::{ApiError, ErrorBody};
+pub use permission::{Access, FromCloud, Scope};
 pub use spalla_shared::error_code::ErrorCode;
 pub use time::Time;
 
@@ -35,7 +35,16 @@ pub const BODY_SIZE_MAX: usize = 4 * 1024 * 1024;
 
 /// All endpoints of a gateway. SCIM is a standard of its own, and not among them.
 pub fn gateway_endpoints() -> impl Iterator<Item = &'static Declaration> + Clone {
-    let subjects = [access::ENDPOINTS, devices::ENDPOINTS, flows::ENDPOINTS, mesh::ENDPOINTS, people::ENDPOINTS, records::ENDPOINTS, resources::ENDPOINTS, systems::ENDPOINTS];
+    let subjects = [
+        access::ENDPOINTS,
+        devices::ENDPOINTS,
+        flows::ENDPOINTS,
+        mesh::ENDPOINTS,
+        people::ENDPOINTS,
+        records::ENDPOINTS,
+        resources::ENDPOINTS,
+        systems::ENDPOINTS,
+    ];
     subjects.into_iter().flatten().copied().flatten().copied()
 }
 

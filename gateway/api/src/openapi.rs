@@ -1,7 +1,7 @@
 //! Makes an OpenAPI 3.1 document from the declarations of endpoints.
 
-use crate::permission::{Access, Scope};
 use crate::content::JSON;
+use crate::permission::{Access, Scope};
 use crate::{Declaration, ErrorBody};
 use serde_json::{Map, Value, json};
 use utoipa::openapi::path::ParameterIn;

@@ -4,6 +4,7 @@ use super::client::{Client, encoded};
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use serde_json::{Value, json};
+use spalla_api::access::areas::{ForgiveInArea, ForgiveRequest};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -59,13 +60,11 @@ pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<Ex
             }
         }
         AreaCommand::Forgive { name, target: ForgiveTarget { person, all } } => {
-            let request = json!({ "person": person, "all": all });
-            let body = client.post(&format!("/areas/{}/forgive", encoded(&name)), &request).await?;
-            let data = &body["data"];
-            match data["forgiven"].as_u64() {
-                _ if json => output::json(data),
-                Some(0) => outln!("no position was recorded; nothing changed"),
-                _ => outln!("{} people forgiven; their next passage is allowed", cell(&data["forgiven"])),
+            let done = client.call(ForgiveInArea { name, body: ForgiveRequest { person, all } }).await?.data;
+            match done.forgiven {
+                _ if json => output::json(&json!(done)),
+                0 => outln!("no position was recorded; nothing changed"),
+                people => outln!("{people} people forgiven; their next passage is allowed"),
             }
         }
     }

@@ -3,10 +3,16 @@
 use super::error::{CliError, usage_error};
 use super::sessions;
 use anyhow::{Context, Result, bail};
+use axum::body::Bytes;
+use futures::TryStreamExt;
+use reqwest::Method;
 use serde_json::Value;
-use std::fmt::Write;
+use spalla_api::content::{File, JSON, Raw, RequestBody, Yaml};
+use spalla_api::{ApiError, Endpoint, Outgoing};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
+
+pub use spalla_api::segment as encoded;
 
 /// Maximum duration of a stream.
 const STREAM_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(7 * 86_400);
@@ -47,8 +53,7 @@ const STREAM_EVENT_SIZE_MAX: usize = 1024 * 1024;
 
 pub struct Client {
     base: String,
-    token: String,
-    http: reqwest::Client,
+    api: spalla_api::Client,
 }
 
 impl Client {
@@ -108,7 +113,7 @@ impl Client {
             let certificate = reqwest::Certificate::from_pem(&pem).with_context(|| format!("--api-ca {}", ca.display()))?;
             http = http.tls_certs_merge([certificate]);
         }
-        Ok(Self { base, token, http: http.build()? })
+        Ok(Self { api: spalla_api::Client::http(http.build()?, &base).with_token(Some(token)), base })
     }
 
     /// Base URL of the gateway.
@@ -116,8 +121,12 @@ impl Client {
         &self.base
     }
 
+    pub async fn call<E: Endpoint>(&self, request: E) -> Result<E::Response> {
+        self.api.call(request).await.map_err(refusal)
+    }
+
     pub async fn get(&self, path: &str) -> Result<Value> {
-        self.send(self.http.get(format!("{}/api/v1{path}", self.base))).await
+        self.send(Method::GET, path, None).await
     }
 
     /// All pages of a list, as one.
@@ -136,43 +145,43 @@ impl Client {
     }
 
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value> {
-        self.send(self.http.post(format!("{}/api/v1{path}", self.base)).json(body)).await
+        self.send(Method::POST, path, Some((JSON, body.to_string().into()))).await
     }
 
     pub async fn post_text(&self, path: &str, body: String) -> Result<Value> {
-        self.send(self.http.post(format!("{}/api/v1{path}", self.base)).header("content-type", "application/yaml").body(body)).await
+        self.send(Method::POST, path, Yaml(body).encode()).await
     }
 
     pub async fn put(&self, path: &str, body: &Value) -> Result<Value> {
-        self.send(self.http.put(format!("{}/api/v1{path}", self.base)).json(body)).await
+        self.send(Method::PUT, path, Some((JSON, body.to_string().into()))).await
     }
 
     pub async fn put_file(&self, path: &str, file: Vec<u8>) -> Result<Value> {
-        self.send(self.http.put(format!("{}/api/v1{path}", self.base)).header("content-type", "application/octet-stream").body(file)).await
+        self.send(Method::PUT, path, File(file.into()).encode()).await
     }
 
     pub async fn delete(&self, path: &str) -> Result<Value> {
-        self.send(self.http.delete(format!("{}/api/v1{path}", self.base))).await
+        self.send(Method::DELETE, path, None).await
     }
 
     /// GET for a response that is not JSON.
     pub async fn get_text(&self, path: &str) -> Result<String> {
-        Ok(self.execute(self.http.get(format!("{}/api/v1{path}", self.base))).await?.text().await?)
+        execute(&self.api, Method::GET, path, None).await?.text().await.map_err(refusal)
     }
 
     pub async fn metrics(&self) -> Result<String> {
-        Ok(self.execute(self.http.get(format!("{}/metrics", self.base))).await?.text().await?)
+        let response = self.api.send(Outgoing { method: Method::GET, target: "/metrics".into(), body: None }).await.map_err(refusal)?;
+        Raw(response).text().await.map_err(refusal)
     }
 
     /// Writes the response to a file that only its owner can read.
     pub async fn download(&self, path: &str, to: &std::path::Path) -> Result<()> {
         use std::io::Write as _;
         use std::os::unix::fs::OpenOptionsExt;
-        let request = self.http.get(format!("{}/api/v1{path}", self.base)).timeout(DOWNLOAD_TIME_MAX);
-        let mut response = self.execute(request).await?;
+        let mut chunks = execute(&self.api.clone().with_timeout(DOWNLOAD_TIME_MAX), Method::GET, path, None).await?.chunks();
         let file = std::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(to);
         let mut file = file.with_context(|| to.display().to_string())?;
-        while let Some(chunk) = response.chunk().await? {
+        while let Some(chunk) = chunks.try_next().await? {
             file.write_all(&chunk).with_context(|| to.display().to_string())?;
         }
         file.sync_all().with_context(|| to.display().to_string())
@@ -180,10 +189,9 @@ impl Client {
 
     /// Calls `on_event` with name and data of each server-sent event, until it breaks (`Some`) or the gateway ends the stream (`None`).
     pub async fn stream<T>(&self, path: &str, mut on_event: impl FnMut(&str, &Value) -> ControlFlow<T>) -> Result<Option<T>> {
-        let request = self.http.get(format!("{}/api/v1{path}", self.base)).timeout(STREAM_TIME_MAX);
-        let mut response = self.execute(request).await?;
+        let mut chunks = execute(&self.api.clone().with_timeout(STREAM_TIME_MAX), Method::GET, path, None).await?.chunks();
         let mut buffer = Vec::new();
-        while let Some(chunk) = response.chunk().await? {
+        while let Some(chunk) = chunks.try_next().await? {
             buffer.extend_from_slice(&chunk);
             if buffer.len() > STREAM_EVENT_SIZE_MAX {
                 bail!(CliError::new("failed", format!("{}: received an event larger than {STREAM_EVENT_SIZE_MAX} bytes", self.base)));
@@ -202,67 +210,27 @@ impl Client {
         Ok(None)
     }
 
-    async fn send(&self, request: reqwest::RequestBuilder) -> Result<Value> {
-        let text = self.execute(request).await?.text().await;
-        let text = text.map_err(|error| CliError::new("no-gateway", format!("{}: {}", self.base, describe_transport_error(&error))))?;
+    async fn send(&self, method: Method, path: &str, body: Option<(&'static str, Bytes)>) -> Result<Value> {
+        let text = execute(&self.api, method, path, body).await?.text().await.map_err(refusal)?;
         Ok(serde_json::from_str(&text).unwrap_or(Value::String(text)))
-    }
-
-    /// Sends the request. An error response becomes a [`CliError`] with its code and message.
-    async fn execute(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response> {
-        let request = if self.token.is_empty() { request } else { request.bearer_auth(&self.token) };
-        let unreachable = |error| CliError::new("no-gateway", format!("{}: {}", self.base, describe_transport_error(&error)));
-        let response = request.send().await.map_err(unreachable)?;
-        let status = response.status();
-        if status.is_success() {
-            return Ok(response);
-        }
-        let text = response.text().await.map_err(unreachable)?;
-        let body: Value = serde_json::from_str(&text).unwrap_or(Value::String(text));
-        let message = body["error"]["message"].as_str().map_or_else(|| format!("HTTP {status}: {body}"), str::to_owned);
-        let mut full_message = message;
-        for detail in body["error"]["details"].as_array().into_iter().flatten().skip(1) {
-            let line =
-                format!("\n  line {}, column {}: {}", detail["line"], detail["column"], detail["message"].as_str().unwrap_or_default());
-            full_message.push_str(&line);
-        }
-        let code = body["error"]["code"].as_str().unwrap_or("failed");
-        bail!(CliError::new(code, full_message))
     }
 }
 
-/// Why there is no response, and what to check.
-fn describe_transport_error(error: &reqwest::Error) -> &'static str {
-    if error.is_timeout() {
-        return "the request timed out; check the load and the network connection of the gateway";
-    }
-    if error.is_connect() {
-        return "cannot connect; check that the gateway is running";
-    }
-    let causes = std::iter::successors(std::error::Error::source(error), |cause| cause.source());
-    if causes.filter_map(|cause| cause.downcast_ref::<hyper::Error>()).any(hyper::Error::is_parse) {
-        return "the server does not speak HTTP; use the address of `api.listen`";
-    }
-    "the connection closed before the response was complete; a change may have been applied: check before you retry"
+async fn execute(api: &spalla_api::Client, method: Method, path: &str, body: Option<(&'static str, Bytes)>) -> Result<Raw> {
+    api.send(Outgoing { method, target: format!("/api/v1{path}"), body }).await.map(Raw).map_err(refusal)
+}
+
+/// A [`CliError`] with the code and the message, and with the further findings in a document.
+fn refusal(ApiError { code, message, details, .. }: ApiError) -> anyhow::Error {
+    let line = |one: &Value| format!("\n  line {}, column {}: {}", one["line"], one["column"], one["message"].as_str().unwrap_or_default());
+    let findings: String = details.as_array().into_iter().flatten().skip(1).map(line).collect();
+    CliError::new(code.name(), message + &findings).into()
 }
 
 /// Adds `group=…` to the query of a path, if a group is given.
 pub fn with_group(path: &str, group: Option<&str>) -> String {
     let separator = if path.contains('?') { '&' } else { '?' };
     group.map_or_else(|| path.to_owned(), |group| format!("{path}{separator}group={}", encoded(group)))
-}
-
-/// Percent-encodes text for use as a path segment or a query value.
-pub fn encoded(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut out, byte| {
-        if byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~') {
-            out.push(char::from(byte));
-        } else {
-            // Writing to a String cannot fail.
-            let _ = write!(out, "%{byte:02X}");
-        }
-        out
-    })
 }
 
 #[cfg(test)]
@@ -281,7 +249,7 @@ mod tests {
             let _ = socket.read(&mut [0; 1024]).await;
             let _ = socket.write_all(response).await;
         });
-        let client = Client { base, token: "t".into(), http: reqwest::Client::new() };
+        let client = Client { api: spalla_api::Client::http(reqwest::Client::new(), &base), base };
         let error = client.delete("/mesh/members/3").await.expect_err("no response");
         served.await.expect("served");
         assert!(error.downcast_ref::<CliError>().is_some_and(CliError::is_unreachable), "{error}");

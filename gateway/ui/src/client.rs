@@ -4,30 +4,25 @@
 use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
 use super::{templates, translations};
-use axum::Router;
-use axum::body::{Body, Bytes};
+use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method, Request, header};
+use axum::http::{HeaderValue, Method, header};
 use axum::response::{Html, IntoResponse, Response};
 use jiff::tz::TimeZone;
 use minijinja::value::Serde;
 use serde_json::{Value, json};
+use spalla_api::content::Reply;
+use spalla_api::{ApiError, Outgoing};
 use spalla_service::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE, ZONE_COOKIE, cookie};
 use std::convert::Infallible;
 use std::net::SocketAddr;
-use tower::ServiceExt;
-
-/// Largest response of the API that a page reads, bytes.
-const RESPONSE_LEN_MAX: usize = 16 * 1024 * 1024;
 
 /// One request of a browser.
 #[derive(Clone)]
 pub struct Client {
-    api: Router,
+    api: spalla_api::Client,
     host: Option<HeaderValue>,
-    from: Option<SocketAddr>,
-    session: Option<String>,
     pub language: String,
     /// Path and query of the page, or of the page that has sent the form, to return to it after the login.
     pub address: String,
@@ -85,37 +80,13 @@ impl Client {
         own.is_some() && own.as_deref() == self.host.as_ref().and_then(|host| host.to_str().ok())
     }
 
-    async fn call(&self, method: Method, path: &str, body: Option<(&str, Bytes)>) -> Result<Value, ApiRefusal> {
-        let internal = |message: String| ApiRefusal::new(500, "internal", message);
-        let mut request = Request::builder().method(method).uri(format!("/api/v1{path}"));
-        if let Some(host) = &self.host {
-            request = request.header(header::HOST, host);
-        }
-        if let Some(session) = &self.session {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {session}"));
-        }
-        if let Some(from) = self.from {
-            request = request.extension(from);
-        }
-        let body = match body {
-            Some((kind, bytes)) => {
-                request = request.header(header::CONTENT_TYPE, kind);
-                Body::from(bytes)
-            }
-            None => Body::empty(),
-        };
-        let request = request.body(body).map_err(|error| internal(error.to_string()))?;
-        let response: Response = self.api.clone().oneshot(request).await.unwrap_or_else(|never: Infallible| match never {});
-        let status = response.status();
-        let body = axum::body::to_bytes(response.into_body(), RESPONSE_LEN_MAX).await.map_err(|error| internal(error.to_string()))?;
-        let body: Value = serde_json::from_slice(&body).map_err(|error| internal(error.to_string()))?;
-        if status.is_success() {
-            return Ok(body);
-        }
-        let text = |key: &str| body["error"][key].as_str().unwrap_or_default().to_owned();
-        let (code, message) = (text("code"), text("message"));
-        let (message, details) = (translations::refusal(&self.language, &code, message), body["error"]["details"].clone());
-        Err(ApiRefusal { status: status.as_u16(), code, message, details })
+    async fn call(&self, method: Method, path: &str, body: Option<(&'static str, Bytes)>) -> Result<Value, ApiRefusal> {
+        let request = Outgoing { method, target: format!("/api/v1{path}"), body };
+        let response = async { Value::read(self.api.send(request).await?).await };
+        response.await.map_err(|ApiError { status, code, message, details }| {
+            let message = translations::refusal(&self.language, code.name(), message);
+            ApiRefusal { status: status.as_u16(), code: code.name().into(), message, details }
+        })
     }
 
     /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`)
@@ -185,12 +156,12 @@ impl FromRequestParts<super::Ui> for Client {
         // A form has an address of its own, which often cannot be opened.
         let form_page = if parts.method.is_safe() { None } else { FormPage::of(&parts.headers) };
         let address = form_page.map(|page| page.address()).or_else(|| parts.uri.path_and_query().map(ToString::to_string));
+        // HTTP/2 has the host in the address.
+        let host = parts.headers.get(header::HOST).cloned().or_else(|| parts.uri.authority()?.as_str().parse().ok());
+        let api = spalla_api::Client::local(ui.api.clone(), host.clone(), parts.extensions.get::<SocketAddr>().copied());
         Ok(Self {
-            api: ui.api.clone(),
-            // HTTP/2 has the host in the address.
-            host: parts.headers.get(header::HOST).cloned().or_else(|| parts.uri.authority()?.as_str().parse().ok()),
-            from: parts.extensions.get::<SocketAddr>().copied(),
-            session: cookie(&parts.headers, SESSION_COOKIE).filter(|session| !session.is_empty()),
+            api: api.with_token(cookie(&parts.headers, SESSION_COOKIE)),
+            host,
             language: chosen.unwrap_or_else(|| translations::preferred(text(header::ACCEPT_LANGUAGE)).to_owned()),
             address: address.unwrap_or_else(|| "/".into()),
             browser_zone: cookie(&parts.headers, ZONE_COOKIE).filter(|zone| TimeZone::get(zone).is_ok()),

@@ -56,12 +56,12 @@ mod watch_list;
 mod work_items;
 
 pub use error::PageError;
+pub use spalla_api::segment;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Router, middleware};
 use client::Client;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use spalla_api::letters::Letters;
 
 /// The words of the mails that gateways send.
@@ -150,12 +150,4 @@ async fn home(client: Client) -> Result<Response, PageError> {
 /// Shows every part of the visual language, for people who build pages.
 async fn style(client: Client) -> Result<Response, PageError> {
     client.page("pages/style.html", serde_json::json!({})).await
-}
-
-/// Characters that stay as they are in a path segment or query value.
-const UNRESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-
-/// Encodes a text as one segment of a path, or as a value in a query.
-pub fn segment(text: &str) -> String {
-    utf8_percent_encode(text, UNRESERVED).to_string()
 }

@@ -7,10 +7,5 @@ pub mod member_status;
 pub mod members;
 pub mod status;
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
-    backup::ENDPOINTS,
-    certificates::ENDPOINTS,
-    change_stream::ENDPOINTS,
-    members::ENDPOINTS,
-    status::ENDPOINTS,
-];
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] =
+    &[backup::ENDPOINTS, certificates::ENDPOINTS, change_stream::ENDPOINTS, members::ENDPOINTS, status::ENDPOINTS];

@@ -1,3 +1,6 @@
 //! The audit trail and the history.
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[];
+pub mod audit;
+pub mod history;
+
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[audit::ENDPOINTS, history::ENDPOINTS];

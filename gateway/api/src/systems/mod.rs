@@ -5,9 +5,5 @@ pub mod mail;
 pub mod service_clients;
 pub mod webhooks;
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
-    connections::ENDPOINTS,
-    mail::ENDPOINTS,
-    service_clients::ENDPOINTS,
-    webhooks::ENDPOINTS,
-];
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] =
+    &[connections::ENDPOINTS, mail::ENDPOINTS, service_clients::ENDPOINTS, webhooks::ENDPOINTS];

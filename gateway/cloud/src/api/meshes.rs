@@ -5,7 +5,6 @@
 //! browser -> /doors -> pages of the gateways, over this API --------------+-> forward -> uplink -> API of the mesh
 //! ```
 
-use spalla_api::FromCloud;
 use super::{App, Session, log_in};
 use crate::store::Role;
 use crate::{GroupName, RequestError};
@@ -19,6 +18,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use spalla_api::FromCloud;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_shared::cloud_messages::CloudRequest;
 use spalla_shared::topic::is_name;

@@ -1,18 +1,18 @@
 //! Authenticates each request, and checks that its sender may do what the declaration of its endpoint asks for.
 
-use axum::http::Method;
-use spalla_api::{Access, Scope};
-use spalla_shared::id::SiteId;
 use super::App;
 use crate::auth::Principal;
 use axum::extract::{FromRequestParts, MatchedPath, Request, State};
+use axum::http::Method;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::Response;
+use spalla_api::{Access, Scope};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::people::permission::Place;
+use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
@@ -31,7 +31,8 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
             app.authenticator.authenticate(&token).await.map_err(|reason| unauthorized(&reason))?
         }
     };
-    let place = |scope| place(scope, &path, request.uri().path());
+    let uri = request.uri().clone();
+    let place = |scope| place(scope, &path, uri.path());
     match access {
         Access::Needs(verb, scope) => principal.require(&app, verb, &place(scope))?,
         Access::NeedsEither(verb, other, scope) => {

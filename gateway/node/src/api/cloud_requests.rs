@@ -9,7 +9,6 @@
 //! cmd {POST /…, nonce}    -> the response of the API
 //! ```
 
-use spalla_api::FromCloud;
 use super::App;
 use crate::uplink::{IncomingRequest, rollout_signature};
 use axum::Router;
@@ -19,6 +18,7 @@ use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use parking_lot::Mutex;
+use spalla_api::FromCloud;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_shared::cloud_messages::{CloudRequest, CloudResponse};

@@ -2,9 +2,8 @@
 //! that name an object go to the group that has it.
 
 use super::App;
-use serde::Deserialize;
-use serde_json::{Value, json};
 use spalla_api::ApiError;
+pub(super) use spalla_api::flows::GroupQuery;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::command::FlowSelector;
@@ -12,26 +11,13 @@ use spalla_shared::flow::plan::Scope;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::collections::BTreeSet;
 
-#[derive(Clone, Debug, Default, Deserialize)]
-pub struct GroupQuery {
-    /// `mesh` or `site:<name>`.
-    pub group: Option<String>,
-    /// Site name; short for `group=site:<name>`.
-    pub site: Option<String>,
-}
-
-impl GroupQuery {
-    pub fn is_empty(&self) -> bool {
-        self.group.is_none() && self.site.is_none()
-    }
-
-    pub(super) fn id(&self) -> Result<Option<GroupId>, ApiError> {
-        match (&self.group, &self.site) {
-            (Some(_), Some(_)) => Err(ApiError::invalid("give `group` or `site`, not both")),
-            (Some(group), None) => Ok(Some(GroupId::new(group))),
-            (None, Some(site)) => Ok(Some(GroupId::of_site(&SiteId::new(site)))),
-            (None, None) => Ok(None),
-        }
+/// The group that the query names.
+pub(super) fn group_id(query: &GroupQuery) -> Result<Option<GroupId>, ApiError> {
+    match (&query.group, &query.site) {
+        (Some(_), Some(_)) => Err(ApiError::invalid("give `group` or `site`, not both")),
+        (Some(group), None) => Ok(Some(GroupId::new(group))),
+        (None, Some(site)) => Ok(Some(GroupId::of_site(&SiteId::new(site)))),
+        (None, None) => Ok(None),
     }
 }
 
@@ -47,7 +33,7 @@ impl App {
     }
 
     fn explicit_group(&self, query: &GroupQuery) -> Result<Option<GroupRef>, ApiError> {
-        let Some(id) = query.id()? else { return Ok(None) };
+        let Some(id) = group_id(query)? else { return Ok(None) };
         self.local_group(&id).map(Some)
     }
 
@@ -86,22 +72,6 @@ impl App {
         }
         let found = self.local_groups().into_iter().find(|group| has(&group.state().read()));
         Ok(found.unwrap_or_else(|| self.group.clone()))
-    }
-
-    /// A summary of each group with a replica on this gateway.
-    pub(super) fn group_summaries(&self) -> Vec<Value> {
-        let summary = |group: &GroupRef| {
-            let (term, freshness) = (group.current_leadership().term, group.freshness());
-            let voter = group.members().iter().any(|member| member.node == self.config.node && member.voter);
-            let state = group.state().read();
-            let pending_items: usize = state.relay.outboxes.values().map(|outbox| outbox.items.len()).sum();
-            json!({
-                "group": group.id(), "leader": freshness.current_leader(), "last_leader": freshness.last_known_leader(), "term": term, "applied": state.applied, "voter": voter,
-                "running": state.instances.len(), "stale": freshness.stale, "leader_seen_ms": freshness.leader_seen_ms,
-                "declared_index": state.declared_index, "mirrored_index": state.mesh_mirror.as_ref().map(|mirror| mirror.mirrored_index), "pending_items": pending_items, "mesh_seen_at": state.mesh_mirror.as_ref().and_then(|mirror| mirror.last_contact_at).map(|at| at.to_rfc3339()),
-            })
-        };
-        self.local_groups().iter().map(summary).collect()
     }
 }
 

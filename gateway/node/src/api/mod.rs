@@ -91,7 +91,16 @@ pub type Pages = fn(api: Router, has_tls: bool) -> Router;
 type Routes = spalla_service::routes::Routes<App>;
 
 fn routes() -> Routes {
-    let subjects = [access::routes(), devices::routes(), flows::routes(), mesh::routes(), people::routes(), records::routes(), resources::routes(), systems::routes()];
+    let subjects = [
+        access::routes(),
+        devices::routes(),
+        flows::routes(),
+        mesh::routes(),
+        people::routes(),
+        records::routes(),
+        resources::routes(),
+        systems::routes(),
+    ];
     subjects.into_iter().fold(Routes::default(), Routes::merge)
 }
 

@@ -52,7 +52,10 @@ fn row(app: &App, state: &State, area: &Area) -> AreaRow {
         // A gateway without a leader cannot reach any other site.
         let isolated = app.group.freshness().stale;
         let sites: BTreeSet<SiteId> = area.doors.iter().map(DeviceId::site).collect();
-        sites.into_iter().filter(|site| state.anti_passback.unreachable_sites.contains(site) || isolated && *site != app.config.site).collect()
+        sites
+            .into_iter()
+            .filter(|site| state.anti_passback.unreachable_sites.contains(site) || isolated && *site != app.config.site)
+            .collect()
     });
     AreaRow {
         name: area.name.to_string(),

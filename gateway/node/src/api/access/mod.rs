@@ -10,5 +10,10 @@ pub mod watch_list;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    areas::routes().merge(credentials::routes()).merge(muster::routes()).merge(search::routes()).merge(visits::routes()).merge(watch_list::routes())
+    areas::routes()
+        .merge(credentials::routes())
+        .merge(muster::routes())
+        .merge(search::routes())
+        .merge(visits::routes())
+        .merge(watch_list::routes())
 }

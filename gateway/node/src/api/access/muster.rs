@@ -9,7 +9,10 @@ use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
-use spalla_api::access::muster::{FinishRollCall, MarkInRollCall, MarkRequest, MusterDoor, MusterList, MusterMark, MusterPerson, MusterTotals, RollCallChanged, ShowRollCall};
+use spalla_api::access::muster::{
+    FinishRollCall, MarkInRollCall, MarkRequest, MusterDoor, MusterList, MusterMark, MusterPerson, MusterTotals, RollCallChanged,
+    ShowRollCall,
+};
 use spalla_api::{ApiError, Data, Read, Time};
 use spalla_consensus::GroupRef;
 use spalla_engine::access::muster;

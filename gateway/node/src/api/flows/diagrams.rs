@@ -1,15 +1,15 @@
 //! Flow diagrams as SVG: of a deployed version, or of an instance with its progress.
 
-use super::instance_trace::entry_json;
+use super::instance_trace::trace_entry;
 use super::instances::{finished_row, running_row, sees_data};
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Path, State};
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use serde_json::json;
+use spalla_api::content::Raw;
+use spalla_api::flows::diagrams::{DrawFlow, DrawInstance, ShowInstanceTimeline, TimelineStep};
+use spalla_api::flows::instances::InstanceDetails;
+use spalla_api::{ApiError, Read};
 use spalla_shared::diagram::{self, Progress};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::InstanceId;
@@ -18,51 +18,54 @@ use std::sync::Arc;
 /// Trace pages that are read for one diagram. The progress of a longer trace is incomplete.
 const PAGES_MAX: usize = 10;
 
-/// Diagram of a deployed flow.
-#[utoipa::path(get, path = "/api/v1/flows/{namespace}/{name}/{version}/diagram",
-    params(("namespace" = String, Path), ("name" = String, Path), ("version" = String, Path)),
-    responses((status = 200, description = "SVG", body = String, content_type = "image/svg+xml"), (status = 404, description = "No such flow")))]
-pub async fn flow(State(app): State<App>, Path((namespace, name, version)): Path<(String, String, String)>) -> Result<Response, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(flow).serve(instance).serve(timeline)
+}
+
+async fn flow(app: App, DrawFlow { namespace, name, version }: DrawFlow) -> Result<Raw, ApiError> {
     let key = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
     render(&app, &key, None).await
 }
 
-/// Diagram of an instance: completed tasks, and what it waits for.
-#[utoipa::path(get, path = "/api/v1/instances/{id}/diagram", params(("id" = String, Path)),
-    responses((status = 200, description = "SVG", body = String, content_type = "image/svg+xml"), (status = 404, description = "No such instance")))]
-pub async fn instance(State(app): State<App>, Path(id): Path<String>) -> Result<Response, ApiError> {
-    let (key, instance) = instance_with_trace(&app, &id).await?;
+async fn instance(app: App, DrawInstance { id }: DrawInstance) -> Result<Raw, ApiError> {
+    let (key, details) = instance_with_trace(&app, id).await?;
     let zone = {
         let state = app.group.state().read();
-        let site = instance["group"].as_str().and_then(|group| group.strip_prefix("site:")).unwrap_or(app.config.site.as_str());
-        state.sites.get(site).map(|site| site.time_zone.to_string()).unwrap_or_default()
+        let site = details.instance.group.site().unwrap_or_else(|| app.config.site.clone());
+        state.sites.get(site.as_str()).map(|site| site.time_zone.to_string()).unwrap_or_default()
     };
-    render(&app, &key, Some(Progress::from_instance(&instance, &zone))).await
+    render(&app, &key, Some(Progress::from_instance(&json!(details), &zone))).await
 }
 
-/// What happened in an instance, in sentences, oldest first; then what it waits for. Only steps that matter to people: no internal ones.
-#[utoipa::path(get, path = "/api/v1/instances/{id}/timeline", params(("id" = String, Path)),
-    responses((status = 200, description = "Steps: at, kind, title, lines, state (done, failed, waiting, blocked), result", body = serde_json::Value),
-        (status = 404, description = "No such instance")))]
-pub async fn timeline(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<Value>, ApiError> {
-    let (key, mut instance) = instance_with_trace(&app, &id).await?;
+async fn timeline(
+    app: App,
+    principal: Principal,
+    ShowInstanceTimeline { id }: ShowInstanceTimeline,
+) -> Result<Read<Vec<TimelineStep>>, ApiError> {
+    let (key, mut details) = instance_with_trace(&app, id).await?;
     if !sees_data(&app, &principal)
-        && let Some(trace) = instance["trace"].as_array_mut()
+        && let Some(trace) = &mut details.trace
     {
-        trace.retain(|entry| entry["event"] != "called");
+        trace.retain(|entry| entry.event != "called");
     }
     let plan = find_plan(&app, &key)?;
     let people = app.group.state().read().people.values().map(|person| (format!("user:{}", person.id), person.name.to_string())).collect();
-    Ok(with_freshness(&app, json!(diagram::timeline(&plan, &instance, &people))))
+    let steps = diagram::timeline(&plan, &json!(details), &people).into_iter().map(|moment| TimelineStep {
+        at: moment.at,
+        title: moment.title,
+        lines: moment.lines,
+        state: moment.state.into(),
+        result: moment.result,
+    });
+    Ok(app.read(steps.collect()))
 }
 
-/// The flow of an instance, and the instance in the format of the API with its trace.
-async fn instance_with_trace(app: &App, id: &str) -> Result<(FlowKey, Value), ApiError> {
-    let id = InstanceId::new(id);
+/// The flow of an instance, and the instance with its trace.
+async fn instance_with_trace(app: &App, id: InstanceId) -> Result<(FlowKey, InstanceDetails), ApiError> {
     let internal = |error: spalla_history::HistoryError| ApiError::internal(error.to_string());
     let groups = app.local_groups();
     let running = groups.iter().find_map(|group| Some((group.id(), group.state().read().instances.get(&id).cloned()?)));
-    let (key, mut instance) = match running {
+    let (key, instance) = match running {
         Some((group, running)) => (running.flow.clone(), running_row(group, &running)),
         None => {
             let stored = app.history.instance(id.clone()).await.map_err(internal)?;
@@ -77,14 +80,13 @@ async fn instance_with_trace(app: &App, id: &str) -> Result<(FlowKey, Value), Ap
     let mut after = None;
     for _ in 0..PAGES_MAX {
         let page = app.history.trace(id.clone(), after, spalla_history::PAGE_LEN_MAX).await.map_err(internal)?;
-        entries.extend(page.rows.iter().map(entry_json));
+        entries.extend(page.rows.iter().map(trace_entry));
         after = page.next;
         if after.is_none() {
             break;
         }
     }
-    instance["trace"] = entries.into();
-    Ok((key, instance))
+    Ok((key, InstanceDetails { instance, context: None, trace: Some(entries), trace_cut: after.is_some() }))
 }
 
 fn find_plan(app: &App, key: &FlowKey) -> Result<Arc<Plan>, ApiError> {
@@ -92,7 +94,7 @@ fn find_plan(app: &App, key: &FlowKey) -> Result<Arc<Plan>, ApiError> {
     plan.ok_or_else(|| ApiError::not_found(format!("flow `{key}` is not deployed; list deployed flows with `spalla flow list`")))
 }
 
-async fn render(app: &App, key: &FlowKey, progress: Option<Progress>) -> Result<Response, ApiError> {
+async fn render(app: &App, key: &FlowKey, progress: Option<Progress>) -> Result<Raw, ApiError> {
     let plan = find_plan(app, key)?;
     // Rendering a large flow takes long and must not block other requests.
     let rendered = tokio::task::spawn_blocking(move || diagram::svg(&plan, progress.as_ref())).await;
@@ -102,5 +104,5 @@ async fn render(app: &App, key: &FlowKey, progress: Option<Progress>) -> Result<
         (header::CONTENT_SECURITY_POLICY, "default-src 'none'; style-src 'unsafe-inline'"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    Ok((headers, svg).into_response())
+    Ok(Raw::new((headers, svg)))
 }

@@ -1,14 +1,11 @@
 //! Starts a flow instance: finds the flow and the group in which it runs, and checks the permission.
 
 use super::versions;
-use crate::api::group_selection::{GroupQuery, scope_of};
-use crate::api::{App, propose_to};
+use crate::api::group_selection::scope_of;
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Query, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use spalla_api::flows::instance_start::{InstanceStarted, StartInstance};
+use spalla_api::{ApiError, Data};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::FlowSelector;
 use spalla_engine::people::permission::Place;
@@ -23,32 +20,15 @@ use std::time::Duration;
 /// How long a start waits for a site group to receive a flow that the mesh group has. Leaves time for an election and a retry.
 const MIRROR_TIME_MAX: Duration = Duration::from_secs(5);
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewInstance {
-    /// `namespace/name` (the current version) or `namespace/name:version`.
-    #[serde(default)]
-    flow: Option<String>,
-    /// Instead of `flow`: its tag `form`, for example `lockdown`.
-    #[serde(default)]
-    form: Option<String>,
-    #[schema(value_type = Object)]
-    #[serde(default)]
-    input: FlowValue,
-    /// Idempotency key: a repeated key returns the instance that the first request started.
-    key: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(start)
 }
 
-/// Starts a flow. A flow with site scope starts at the site of this gateway unless `group` or `site` is given.
-#[utoipa::path(post, path = "/api/v1/instances", request_body = NewInstance,
-    params(("group" = Option<String>, Query, description = "mesh (default) or site:<name>"), ("site" = Option<String>, Query, description = "Site name; short for group=site:<name>")),
-    responses((status = 200, description = "{instance, index}", body = serde_json::Value), (status = 404, description = "No such flow")))]
-pub async fn start(
-    State(app): State<App>,
-    Query(query): Query<GroupQuery>,
+async fn start(
+    app: App,
     principal: Principal,
-    Json(new): Json<NewInstance>,
-) -> Result<Json<Value>, ApiError> {
+    StartInstance { query, body: new }: StartInstance,
+) -> Result<Data<InstanceStarted>, ApiError> {
     let by = principal.actor.clone();
     let is_form = new.form.is_some();
     let flow = match (new.flow, new.form) {
@@ -78,16 +58,17 @@ pub async fn start(
         let mut applied = group.applied();
         drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| scope_of(&group, &flow).is_some())).await);
     }
-    require_start(&app, &principal, &group, &flow, &new.input)?;
+    let input = FlowValue::from(&new.input);
+    require_start(&app, &principal, &group, &flow, &input)?;
     let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
-    let command = Command::StartInstance { flow, input: new.input, key: key.into(), by, on_behalf_of };
+    let command = Command::StartInstance { flow, input, key: key.into(), by, on_behalf_of };
     let (receipt, accepted) = propose_to(&group, command).await?;
     let instance = match accepted {
         Accepted::Started { instance } => Some(instance),
         _ => None,
     };
-    Ok(Json(json!({ "data": { "instance": instance, "index": receipt.index, "group": group.id() } })))
+    Ok(Data { data: InstanceStarted { instance, index: receipt.index, group: group.id().clone() } })
 }
 
 /// A flow that this gateway does not know may have been deployed at another one a moment ago. Catching up costs a log entry, so only those

@@ -1,12 +1,11 @@
 //! The trace of an instance: in pages, or as a stream until the instance ends.
 
-use crate::api::{App, with_freshness};
-use axum::Json;
-use axum::extract::{Path, Query, State};
+use crate::api::{App, Routes};
 use axum::response::sse::{Event, KeepAlive, Sse};
-use futures::Stream;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
+use spalla_api::content::Raw;
+use spalla_api::flows::instance_trace::{FollowTrace, ShowTrace, TraceEnd, TraceEntry, TracePage};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_history::TaskRow;
 use spalla_shared::id::InstanceId;
@@ -24,45 +23,32 @@ const READ_INTERVAL_MIN: Duration = Duration::from_millis(100);
 
 static STREAMS: Semaphore = Semaphore::const_new(STREAMS_MAX);
 
-#[derive(Deserialize)]
-pub struct PageQuery {
-    /// `seq` of the last entry that the client has.
-    after: Option<String>,
-    /// Maximum number of entries; default and upper bound 1,000.
-    limit: Option<u32>,
+pub fn routes() -> Routes {
+    Routes::default().serve(page).serve(stream)
 }
 
-pub fn entry_json(row: &TaskRow) -> Value {
-    json!({
-        "seq": format!("{}.{}", row.index, row.ordinal), "at": row.at.to_rfc3339(), "reference": row.reference, "name": row.name,
-        "event": row.what, "data": row.data,
-    })
+pub(super) fn trace_entry(row: &TaskRow) -> TraceEntry {
+    TraceEntry {
+        seq: format!("{}.{}", row.index, row.ordinal),
+        at: row.at.into(),
+        reference: row.reference.clone(),
+        name: row.name.clone(),
+        event: row.what.clone(),
+        data: (&row.data).into(),
+    }
 }
 
-/// Trace entries, oldest first. To read the next page, pass `next` as `after`.
-#[utoipa::path(get, path = "/api/v1/instances/{id}/trace",
-    params(("id" = String, Path), ("after" = Option<String>, Query, description = "`seq` of the last entry that the client has"), ("limit" = Option<u32>, Query)),
-    responses((status = 200, description = "Entries: seq, at, reference, name, event, data", body = serde_json::Value), (status = 404, description = "No such instance")))]
-pub async fn page(State(app): State<App>, Path(id): Path<String>, Query(query): Query<PageQuery>) -> Result<Json<Value>, ApiError> {
-    let id = find_instance(&app, &id).await?;
+async fn page(app: App, ShowTrace { id, query }: ShowTrace) -> Result<TracePage, ApiError> {
+    require_instance(&app, &id).await?;
     let after = query.after.as_deref().map(parse_seq).transpose()?;
     let limit = query.limit.unwrap_or(ENTRIES_MAX).min(ENTRIES_MAX);
     let page = app.history.trace(id, after, limit).await.map_err(internal)?;
-    let Json(mut body) = with_freshness(&app, page.rows.iter().map(entry_json).collect());
-    body["next"] = json!(page.next.map(|(index, ordinal)| format!("{index}.{ordinal}")));
-    Ok(Json(body))
+    let next = page.next.map(|(index, ordinal)| format!("{index}.{ordinal}"));
+    Ok(TracePage { data: page.rows.iter().map(trace_entry).collect(), next, freshness: app.group.freshness() })
 }
 
-/// Live trace as server-sent events: an `entry` event for each trace entry, then `end` with the status and output of the instance.
-#[utoipa::path(get, path = "/api/v1/instances/{id}/trace/stream",
-    params(("id" = String, Path), ("after" = Option<String>, Query, description = "`seq` of the last entry that the client has")),
-    responses((status = 200, description = "Server-sent events: entry, end", body = String), (status = 404, description = "No such instance"), (status = 429, description = "Too many streams")))]
-pub async fn stream(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    Query(query): Query<PageQuery>,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
-    let id = find_instance(&app, &id).await?;
+async fn stream(app: App, FollowTrace { id, query }: FollowTrace) -> Result<Raw, ApiError> {
+    require_instance(&app, &id).await?;
     let after = query.after.as_deref().map(parse_seq).transpose()?;
     let permit = STREAMS.try_acquire().map_err(|_| {
         let message = format!("this gateway already serves {STREAMS_MAX} trace streams; use another gateway or retry later");
@@ -72,9 +58,9 @@ pub async fn stream(
     let follower = Follower { app, id, after, written, pending: VecDeque::new(), ended: false, _permit: permit };
     let events = futures::stream::unfold(follower, |mut follower| async move {
         let event = follower.next().await?;
-        Some((Ok(event), follower))
+        Some((Ok::<_, Infallible>(event), follower))
     });
-    Ok(Sse::new(events).keep_alive(KeepAlive::default()))
+    Ok(Raw::new(Sse::new(events).keep_alive(KeepAlive::default())))
 }
 
 struct Follower {
@@ -104,12 +90,13 @@ impl Follower {
             if let Some(last) = page.rows.last() {
                 self.after = Some((last.index, last.ordinal));
             }
-            self.pending.extend(page.rows.iter().map(|row| event("entry", &entry_json(row)).id(format!("{}.{}", row.index, row.ordinal))));
+            self.pending.extend(page.rows.iter().map(trace_entry).map(|entry| event("entry", &entry).id(&entry.seq)));
             if page.next.is_some() {
                 continue;
             }
             if let Some(ended) = stored.filter(|stored| stored.ended_at.is_some()) {
-                let end = json!({ "status": ended.status, "output": ended.output, "problem": ended.problem });
+                let (output, problem) = (ended.output.as_ref().map(Into::into), ended.problem.as_ref().map(Into::into));
+                let end = TraceEnd { status: ended.status, output, problem };
                 self.pending.push_back(event("end", &end));
                 self.ended = true;
             }
@@ -121,16 +108,15 @@ impl Follower {
     }
 }
 
-fn event(kind: &str, data: &Value) -> Event {
-    Event::default().event(kind).data(data.to_string())
+fn event(kind: &str, data: &impl Serialize) -> Event {
+    Event::default().event(kind).data(json!(data).to_string())
 }
 
 /// Checks that the instance exists, running or finished.
-async fn find_instance(app: &App, id: &str) -> Result<InstanceId, ApiError> {
-    let id = InstanceId::new(id);
-    let running = app.local_groups().iter().any(|group| group.state().read().instances.contains_key(&id));
+async fn require_instance(app: &App, id: &InstanceId) -> Result<(), ApiError> {
+    let running = app.local_groups().iter().any(|group| group.state().read().instances.contains_key(id));
     if running || app.history.instance(id.clone()).await.map_err(internal)?.is_some() {
-        return Ok(id);
+        return Ok(());
     }
     Err(ApiError::not_found(format!("instance `{id}` does not exist; list instances with `spalla instance list --status all`")))
 }

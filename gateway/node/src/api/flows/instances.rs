@@ -2,21 +2,23 @@
 //! instances come from the applied state, finished ones from the history database.
 
 use super::instance_start::require_start;
-use super::instance_trace::entry_json;
-use crate::api::group_selection::GroupQuery;
-use spalla_api::{Page, PAGE_LEN_MAX, ApiError};
-use crate::api::pagination::first_sorted;
-use crate::api::{App, propose_to, with_freshness_of};
+use super::instance_trace::trace_entry;
+use crate::api::group_selection::group_id;
+use crate::api::pagination::{self, first_sorted};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
+use spalla_api::flows::GroupQuery;
+use spalla_api::flows::instances::{
+    InstanceDetails, InstanceIncident, InstanceItem, InstanceOperated, InstanceOperation, InstancePosition, ListInstances, OperateInstance,
+    ShowInstance,
+};
+use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
 use spalla_engine::Command;
 use spalla_engine::command::{FlowSelector, OperatorAction};
 use spalla_engine::people::permission::Place;
 use spalla_engine::record::InstanceStatus;
-use spalla_engine::state::instance::{Incident, Instance, Position};
+use spalla_engine::state::instance::Instance;
 use spalla_history::{InstanceFilter, InstanceRow};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{GroupId, InstanceId};
@@ -30,68 +32,11 @@ use std::sync::Arc;
 const TRACE_LEN_MAX: u32 = 1_000;
 const STATUSES: [&str; 8] = ["running", "suspended", "incident", "finished", "completed", "faulted", "cancelled", "all"];
 
-#[derive(Deserialize, utoipa::IntoParams)]
-pub struct InstanceQuery {
-    /// running (default; includes suspended and incident), suspended, incident, finished (includes completed, faulted and cancelled), completed,
-    /// faulted, cancelled or all.
-    status: Option<String>,
-    /// Default 100, at most 1,000.
-    limit: Option<usize>,
-    /// `namespace/name:version` or a part of it.
-    flow: Option<String>,
-    /// Exact business key.
-    key: Option<String>,
-    /// RFC 3339.
-    started_before: Option<String>,
-    /// `next` of the previous page.
-    after: Option<String>,
-    /// The former name of `after`.
-    before: Option<String>,
-    /// `mesh` or `site:<name>`; default: all groups with a replica on this gateway.
-    group: Option<String>,
-    /// Site name; short for `group=site:<name>`.
-    site: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show).serve(operate)
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct InstanceItem {
-    #[schema(value_type = String)]
-    id: InstanceId,
-    #[schema(value_type = String)]
-    group: GroupId,
-    /// `namespace/name:version`
-    flow: String,
-    /// running, suspended, completed, faulted or cancelled
-    #[schema(value_type = String)]
-    status: Value,
-    started_at: String,
-    ended_at: Option<String>,
-    business_key: Option<String>,
-    started_by: String,
-    /// The current task of each token: `{reference, name, waits_for, since, until}`.
-    #[schema(value_type = Vec<Object>)]
-    positions: Vec<Position>,
-    /// Why it needs an operator: `{at, task, problem, token}`.
-    #[schema(value_type = Option<Object>)]
-    incident: Option<Incident>,
-    /// The instance that awaits this one.
-    #[schema(value_type = Option<String>)]
-    parent: Option<InstanceId>,
-    /// Only of ended instances, as `output` and `problem`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
-    input: Option<FlowValue>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
-    output: Option<FlowValue>,
-    #[schema(value_type = Option<Object>)]
-    problem: Option<FlowValue>,
-}
-
-/// Instances, newest first. `total` counts at most 100,000 ended instances.
-#[utoipa::path(get, path = "/api/v1/instances", params(InstanceQuery),
-    responses((status = 200, description = "Instances, newest first", body = Page<InstanceItem>)))]
-pub async fn list(State(app): State<App>, Query(query): Query<InstanceQuery>) -> Result<Json<Page<InstanceItem>>, ApiError> {
+async fn list(app: App, ListInstances { query }: ListInstances) -> Result<Page<InstanceItem>, ApiError> {
     let limit = query.limit.unwrap_or(100).min(PAGE_LEN_MAX);
     let status_filter = query.status.as_deref().unwrap_or("running");
     if !STATUSES.contains(&status_filter) {
@@ -127,13 +72,13 @@ pub async fn list(State(app): State<App>, Query(query): Query<InstanceQuery>) ->
             let newest_first = |a: &Arc<Instance>, b: &Arc<Instance>| (b.started_at, &b.id).cmp(&(a.started_at, &a.id));
             let page = first_sorted(matching, limit.saturating_add(1), newest_first);
             let page = page.iter();
-            items.extend(page.map(|instance| (instance.started_at, running_item(group.id(), instance))));
+            items.extend(page.map(|instance| (instance.started_at, running_row(group.id(), instance))));
         }
     }
     if include_finished {
         let status = (!matches!(status_filter, "finished" | "all")).then(|| status_filter.to_owned());
         let filter = InstanceFilter {
-            group: group_query.id()?,
+            group: group_id(&group_query)?,
             ended: true,
             status,
             flow_part: query.flow.clone(),
@@ -150,13 +95,13 @@ pub async fn list(State(app): State<App>, Query(query): Query<InstanceQuery>) ->
         // An instance that has just ended may still be in the state that was read above.
         let known: BTreeSet<InstanceId> = items.iter().map(|(_, item)| item.id.clone()).collect();
         let ended = stored.rows.iter().filter(|row| !known.contains(&row.id));
-        items.extend(ended.map(|row| (row.started_at, finished_item(row))));
+        items.extend(ended.map(|row| (row.started_at, finished_row(row))));
     }
     items.sort_by(|(at, item), (other_at, other)| (other_at, &other.id).cmp(&(at, &item.id)));
     has_more |= items.len() > limit;
     items.truncate(limit);
     let next = items.last().filter(|_| has_more).map(|(at, item)| format!("{},{}", at.millis(), item.id));
-    Ok(Json(Page::new(&app, items.into_iter().map(|(_, item)| item).collect(), total, next)))
+    Ok(pagination::page(&app, items.into_iter().map(|(_, item)| item).collect(), total, next))
 }
 
 /// The data of a flow can contain phone numbers and other things that a wall display must not show.
@@ -165,23 +110,17 @@ pub(crate) fn sees_data(app: &App, principal: &Principal) -> bool {
     [Verb::Start, Verb::Flows, Verb::Audit].iter().any(|verb| principal.decide(&state, *verb, &Place::Anywhere).is_ok())
 }
 
-/// One instance: status, current tasks, data and trace. `trace_cut`: the trace is longer; read the rest from `/trace`.
-#[utoipa::path(get, path = "/api/v1/instances/{id}", params(("id" = String, Path)),
-    responses((status = 200, description = "The instance", body = serde_json::Value), (status = 404, description = "No such instance")))]
-pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<Value>, ApiError> {
-    let id = InstanceId::new(&id);
+async fn show(app: App, principal: Principal, ShowInstance { id }: ShowInstance) -> Result<Read<InstanceDetails>, ApiError> {
     let internal = |error: spalla_history::HistoryError| ApiError::internal(error.to_string());
     let group = app.find_group(&GroupQuery::default(), |state| state.instances.contains_key(&id))?;
     let running = group.state().read().instances.get(&id).cloned();
     let stored = app.history.instance(id.clone()).await.map_err(internal)?;
-    let mut data = match (running, &stored) {
+    let (instance, context) = match (running, &stored) {
         (Some(instance), _) => {
-            let mut row = running_row(group.id(), &instance);
-            row["input"] = json!(instance.input);
-            row["context"] = json!(instance.context);
-            row
+            let row = InstanceItem { input: Some((&instance.input).into()), ..running_row(group.id(), &instance) };
+            (row, Some((&instance.context).into()))
         }
-        (None, Some(stored)) => finished_row(stored),
+        (None, Some(stored)) => (finished_row(stored), None),
         (None, None) => {
             return Err(ApiError::not_found(format!(
                 "instance `{id}` does not exist; list instances with `spalla instance list --status all`"
@@ -189,40 +128,22 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
         }
     };
     let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(internal)?;
-    data["trace"] = trace.rows.iter().map(entry_json).collect();
-    data["trace_cut"] = json!(trace.next.is_some());
+    let entries = trace.rows.iter().map(trace_entry).collect();
+    let mut data = InstanceDetails { instance, context, trace: Some(entries), trace_cut: trace.next.is_some() };
     if !sees_data(&app, &principal) {
-        for key in ["input", "context", "output", "trace"] {
-            data[key] = Value::Null;
+        for hidden in [&mut data.instance.input, &mut data.instance.output, &mut data.context] {
+            *hidden = Some(Value::Null);
         }
+        data.trace = None;
     }
-    Ok(with_freshness_of(&group, data))
+    Ok(Read { data, freshness: group.freshness() })
 }
 
-#[derive(Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Operation {
-    /// For `cancel`: the reason.
-    reason: Option<String>,
-    /// For `skip`: the output of the skipped task.
-    #[schema(value_type = Object)]
-    output: Option<FlowValue>,
-    /// For `set-context`: the new context.
-    #[schema(value_type = Object)]
-    context: Option<FlowValue>,
-}
-
-/// Performs an operator action: `cancel`, `suspend`, `resume`, `retry`, `skip` or `set-context`.
-#[utoipa::path(post, path = "/api/v1/instances/{id}/{action}", params(("id" = String, Path), ("action" = String, Path)), request_body = Option<Operation>,
-    responses((status = 200, description = "The action is committed", body = serde_json::Value), (status = 404, description = "No such running instance")))]
-pub async fn operate(
-    State(app): State<App>,
-    Path((id, action)): Path<(String, String)>,
-    principal: Principal,
-    body: Option<Json<Operation>>,
-) -> Result<Json<Value>, ApiError> {
+async fn operate(app: App, principal: Principal, request: OperateInstance) -> Result<Data<InstanceOperated>, ApiError> {
     let by = principal.actor.clone();
-    let Operation { reason, output, context } = body.map(|Json(body)| body).unwrap_or_default();
+    let OperateInstance { id: instance, action, body } = request;
+    let InstanceOperation { reason, output, context } = body.0.unwrap_or_default();
+    let (output, context) = (output.as_ref().map(FlowValue::from), context.as_ref().map(FlowValue::from));
     let mut action = match action.as_str() {
         "cancel" => OperatorAction::Cancel { reason: reason.unwrap_or_else(|| "cancelled by an operator".into()).into() },
         "suspend" => OperatorAction::Suspend,
@@ -236,7 +157,6 @@ pub async fn operate(
             return Err(ApiError::not_found(format!("unknown action `{other}`; use cancel, suspend, resume, retry, skip or set-context")));
         }
     };
-    let instance = InstanceId::new(&id);
     let group = app.find_group(&GroupQuery::default(), |state| state.instances.contains_key(&instance))?;
     let running = group.state().read().instances.get(&instance).cloned();
     if let (OperatorAction::SetContext { context }, Some(running)) = (&mut action, &running) {
@@ -252,29 +172,41 @@ pub async fn operate(
         _ => principal.require(&app, Verb::Flows, &group.id().site().map_or(Place::Everywhere, Place::Site))?,
     }
     let (receipt, _) = propose_to(&group, Command::Operator { instance, action, by }).await?;
-    Ok(Json(json!({ "data": { "index": receipt.index } })))
+    Ok(Data { data: InstanceOperated { index: receipt.index } })
 }
 
-pub fn running_row(group: &GroupId, instance: &Instance) -> Value {
-    json!(running_item(group, instance))
-}
-
-pub fn finished_row(row: &InstanceRow) -> Value {
-    json!(finished_item(row))
-}
-
-fn running_item(group: &GroupId, instance: &Instance) -> InstanceItem {
+pub(super) fn running_row(group: &GroupId, instance: &Instance) -> InstanceItem {
+    let status = match instance.status {
+        InstanceStatus::Running => "running",
+        InstanceStatus::Suspended => "suspended",
+        InstanceStatus::Completed => "completed",
+        InstanceStatus::Faulted => "faulted",
+        InstanceStatus::Cancelled => "cancelled",
+    };
+    let positions = instance.positions().into_iter().map(|position| InstancePosition {
+        reference: position.reference.to_string(),
+        name: position.name.to_string(),
+        waits_for: position.waits_for.to_string(),
+        since: position.since,
+        until: position.until,
+    });
+    let incident = instance.incident.as_deref().map(|incident| InstanceIncident {
+        at: incident.at,
+        task: incident.task.to_string(),
+        problem: incident.problem.clone(),
+        token: incident.token,
+    });
     InstanceItem {
         id: instance.id.clone(),
         group: group.clone(),
         flow: instance.flow.to_string(),
-        status: json!(instance.status),
-        started_at: instance.started_at.to_rfc3339(),
+        status: status.into(),
+        started_at: instance.started_at.into(),
         ended_at: None,
         business_key: instance.business_key.as_ref().map(ToString::to_string),
-        started_by: instance.started_by.to_string(),
-        positions: instance.positions(),
-        incident: instance.incident.as_deref().cloned(),
+        started_by: instance.started_by.clone(),
+        positions: positions.collect(),
+        incident,
         parent: instance.parent.as_ref().and_then(|parent| parent.instance()).cloned(),
         input: None,
         output: None,
@@ -282,23 +214,23 @@ fn running_item(group: &GroupId, instance: &Instance) -> InstanceItem {
     }
 }
 
-fn finished_item(row: &InstanceRow) -> InstanceItem {
+pub(super) fn finished_row(row: &InstanceRow) -> InstanceItem {
     InstanceItem {
         id: row.id.clone(),
         group: row.group.clone(),
         flow: format!("{}/{}:{}", row.namespace, row.name, row.version),
-        status: json!(row.status),
-        started_at: row.started_at.to_rfc3339(),
-        ended_at: row.ended_at.map(|at| at.to_rfc3339()),
+        status: row.status.clone(),
+        started_at: row.started_at.into(),
+        ended_at: row.ended_at.map(Into::into),
         business_key: row.business_key.clone(),
-        started_by: row.started_by.to_string(),
+        started_by: row.started_by.clone(),
         positions: Vec::new(),
         incident: None,
         parent: None,
-        input: Some(row.input.clone()),
+        input: Some((&row.input).into()),
         // History that was copied from another gateway has null where the own one has nothing.
-        output: row.output.clone().filter(|output| !output.is_null()),
-        problem: row.problem.clone(),
+        output: row.output.as_ref().filter(|output| !output.is_null()).map(Into::into),
+        problem: row.problem.as_ref().map(Into::into),
     }
 }
 

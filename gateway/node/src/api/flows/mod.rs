@@ -13,5 +13,13 @@ pub mod work_items;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    diagrams::routes()
+        .merge(instance_start::routes())
+        .merge(instance_trace::routes())
+        .merge(instances::routes())
+        .merge(scenarios::routes())
+        .merge(settings::routes())
+        .merge(versions::routes())
+        .merge(work_item_links::routes())
+        .merge(work_items::routes())
 }

@@ -1,12 +1,10 @@
 //! Plays scenarios of a flow that is not deployed yet, in virtual time, with the devices and people of this mesh.
 
-use crate::api::App;
-use axum::Json;
-use axum::extract::State;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use crate::api::{App, Routes};
+use spalla_api::flows::scenarios::{FailedFaultRun, FaultReport, PlayedScenario, ScenarioMismatch, TestFlow};
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::flow_test::fault_injection::{Workload, inject_faults};
+use spalla_engine::flow_test::scenario::Mismatch;
 use spalla_engine::flow_test::{World, scenario, setup};
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::{self, Resource};
@@ -24,26 +22,14 @@ const STACK_SIZE: usize = 16 * 1024 * 1024;
 /// One at a time, because a scenario may use a processor for seconds.
 static RUNNING: Semaphore = Semaphore::const_new(1);
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TestRequest {
-    /// YAML documents: the flow, and other resources that differ from the deployed ones.
-    resources: String,
-    /// YAML documents, as for `spalla flow test`. Their `given.resources` are ignored.
-    scenarios: String,
-    /// Also play the first scenario with every fault at every step, as `spalla flow test --inject-faults` does.
-    #[serde(default)]
-    faults: bool,
+pub fn routes() -> Routes {
+    Routes::default().serve(run)
 }
 
-/// Plays scenarios. Nothing is deployed, and no real device or person is involved.
-#[utoipa::path(post, path = "/api/v1/flows/test", request_body = TestRequest,
-    responses((status = 200, description = "For each scenario: {scenario, line, ok, failures, trace, faults: {runs, planned, failures: [{fault, violations, trace}], unreached} | null}", body = serde_json::Value),
-        (status = 400, description = "The flow or a scenario is invalid")))]
-pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Result<Json<Value>, ApiError> {
+async fn run(app: App, TestFlow { body: request }: TestFlow) -> Result<Data<Vec<PlayedScenario>>, ApiError> {
     let invalid = |diagnostics: Vec<spalla_shared::flow::Diagnostic>| {
         let first = diagnostics.first().map(ToString::to_string).unwrap_or_default();
-        ApiError::invalid(first).with_details(json!(diagnostics))
+        ApiError::invalid(first).with_details(diagnostics)
     };
     let drafts = resource::read(&request.resources).map_err(invalid)?;
     let scenarios = scenario::read(&request.scenarios).map_err(invalid)?;
@@ -56,7 +42,7 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
     let settings = app.group.state().read().settings.clone();
     let mut resources = with_drafts(declared(&app.group.state().read()), drafts);
     spalla_library::add_missing(&spalla_engine::State::new(GroupId::mesh()), &mut resources)?;
-    let play = move || -> Result<Value, String> {
+    let play = move || -> Result<Vec<PlayedScenario>, String> {
         let mut results = Vec::new();
         for scenario in scenarios {
             let mut resources = resources.clone();
@@ -68,16 +54,17 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
             let faults = (request.faults && results.is_empty()).then(|| Workload::of_scenario(&scenario, &world)).flatten();
             let faults = faults.map(|workload| with_faults(&workload, &world));
             let result = scenario::run(&scenario, world);
-            let failures: Vec<Value> = result
-                .mismatches
-                .iter()
-                .map(|failure| json!({ "line": failure.line, "expectation": failure.expectation, "expected": failure.expected, "actual": failure.actual }))
-                .collect();
-            results.push(json!({
-                "scenario": &*scenario.title, "line": scenario.line, "ok": failures.is_empty(), "failures": failures, "trace": result.trace, "faults": faults,
-            }));
+            let failure = |Mismatch { line, expectation, expected, actual }| ScenarioMismatch { line, expectation, expected, actual };
+            results.push(PlayedScenario {
+                scenario: scenario.title.to_string(),
+                line: scenario.line,
+                ok: result.mismatches.is_empty(),
+                failures: result.mismatches.into_iter().map(failure).collect(),
+                trace: result.trace,
+                faults,
+            });
         }
-        Ok(json!(results))
+        Ok(results)
     };
     let (result_tx, result) = tokio::sync::oneshot::channel();
     let thread = std::thread::Builder::new().name("flow-test".into()).stack_size(STACK_SIZE);
@@ -87,24 +74,22 @@ pub async fn run(State(app): State<App>, Json(request): Json<TestRequest>) -> Re
     });
     started.map_err(|error| ApiError::internal(error.to_string()))?;
     let results = result.await.map_err(|_| ApiError::internal("the scenario ended unexpectedly; see the log of the gateway"))?;
-    Ok(Json(json!({ "data": results.map_err(ApiError::invalid)? })))
+    Ok(Data { data: results.map_err(ApiError::invalid)? })
 }
 
 /// Plays the scenario with faults, as long as there is time. `runs` is then less than `planned`.
-fn with_faults(workload: &Workload, world: &World) -> Value {
+fn with_faults(workload: &Workload, world: &World) -> FaultReport {
     let started = Instant::now();
     let mut total = 0;
     let report = inject_faults(workload, world, None, |_, planned| {
         total = planned;
         started.elapsed() < FAULTS_TIME_MAX
     });
-    let failures: Vec<Value> = report
-        .failures
-        .iter()
-        .take(FAILURES_MAX)
-        .map(|failure| json!({ "fault": failure.fault.to_string(), "violations": failure.violations, "trace": failure.trace }))
-        .collect();
-    json!({ "runs": report.runs, "planned": total, "failures": failures, "unreached": report.unreached_tasks })
+    let failures = report.failures.into_iter().take(FAILURES_MAX);
+    let failures =
+        failures.map(|run| FailedFaultRun { fault: run.fault.to_string(), violations: run.violations, trace: run.trace }).collect();
+    let unreached = report.unreached_tasks.iter().map(ToString::to_string).collect();
+    FaultReport { runs: report.runs, planned: total, failures, unreached }
 }
 
 /// What a flow can refer to. Flows are left out: another version of the draft would start as well.

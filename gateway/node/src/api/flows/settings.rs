@@ -1,13 +1,13 @@
 //! The settings of a flow in a building, with everything that a form needs, and changes of single values.
 
-use crate::api::App;
-use crate::api::resources::library::ChangeResponse;
+use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::{Deserialize, Serialize};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::flows::settings::{
+    ChangeFlowSettings, FlowSettingsView, SettingChoice, SettingProblem, SettingSource, SettingView, SettingsChange, ShowFlowSettings,
+};
+use spalla_api::resources::library::ChangeResult;
+use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::declare::validation::settings::{SettingError, SettingsCheck};
 use spalla_engine::people::permission::Place;
 use spalla_library::{self as library, Kind};
@@ -18,127 +18,17 @@ use spalla_shared::resource::{FlowSettings, Resource};
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use utoipa::ToSchema;
 
 /// Choices of one setting in a response. With more, a form has a field for the name in place of a list.
 const CHOICES_MAX: usize = 2_000;
 
-#[derive(Serialize, ToSchema)]
-pub struct FlowSettingsResponse {
-    data: FlowSettingsView,
+pub fn routes() -> Routes {
+    Routes::default().serve(show).serve(change)
 }
 
-#[derive(Serialize, ToSchema)]
-pub struct FlowSettingsView {
-    /// `namespace/name`.
-    flow: String,
-    version: String,
-    title: String,
-    summary: String,
-    /// Null: the values for all buildings.
-    site: Option<String>,
-    /// False: the flow is in the library only. The first change of its settings deploys it.
-    is_deployed: bool,
-    /// An operator has disabled all its versions, so it starts nowhere.
-    is_disabled: bool,
-    /// The value of `enabled` that applies here.
-    enabled: bool,
-    /// Whether the flow starts here: it is deployed, enabled, and has its required values.
-    is_on: bool,
-    /// In the order of the form.
-    settings: Vec<SettingView>,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct SettingView {
-    name: String,
-    title: String,
-    description: String,
-    /// boolean, integer, number, string, or the format: text, time, site, device, door, area, place, role, person, pool or connection.
-    kind: &'static str,
-    is_list: bool,
-    is_required: bool,
-    /// What applies here; null: nothing.
-    #[schema(value_type = serde_json::Value)]
-    value: Value,
-    source: SettingSource,
-    /// What applies if the value is reset.
-    #[schema(value_type = serde_json::Value)]
-    inherited: Value,
-    /// The allowed values, or what exists in this building. Null: any value, or more than 2,000 choices.
-    choices: Option<Vec<SettingChoice>>,
-    /// For a role: no active person has it, so no one receives its work items.
-    is_unassigned: bool,
-}
-
-/// Where a value comes from.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum SettingSource {
-    Default,
-    AllBuildings,
-    Building,
-}
-
-#[derive(Serialize, ToSchema)]
-pub struct SettingChoice {
-    #[schema(value_type = serde_json::Value)]
-    value: Value,
-    /// Empty if it has none.
-    title: String,
-}
-
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub struct SiteQuery {
-    /// The building; default: all buildings.
-    site: Option<String>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SettingsChange {
-    /// The building; default: all buildings.
-    site: Option<String>,
-    /// Switches the flow on or off. Default: as it is, or on for a flow that is in the library only.
-    enabled: Option<bool>,
-    /// New values; all others stay. Null means no value, whatever the default is.
-    #[serde(default)]
-    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
-    values: BTreeMap<Arc<str>, Value>,
-    /// New values as people type them: numbers as digits, the items of a list with commas or line breaks between them, nothing for null.
-    #[serde(default)]
-    texts: BTreeMap<String, String>,
-    /// Settings that return to the value for all buildings, or to their default.
-    #[serde(default)]
-    reset: Vec<String>,
-    /// What the change is for, if other people must approve it.
-    #[serde(default)]
-    reason: String,
-}
-
-/// One item of `error.details` of a refused change.
-#[derive(Serialize, ToSchema)]
-pub struct SettingProblem {
-    /// Null: the change as a whole.
-    setting: Option<String>,
-    /// missing, invalid, unknown or other-building.
-    code: &'static str,
-    message: String,
-}
-
-/// The settings of a flow in a building or for all buildings, with their values and choices. Also for a flow that is in the library only.
-#[utoipa::path(get, path = "/api/v1/flows/{namespace}/{name}/settings", params(("namespace" = String, Path), ("name" = String, Path), SiteQuery),
-    responses((status = 200, description = "The settings", body = FlowSettingsResponse), (status = 404, description = "No such flow or building")))]
-pub async fn show(
-    State(app): State<App>,
-    principal: Principal,
-    Path((namespace, name)): Path<(String, String)>,
-    Query(query): Query<SiteQuery>,
-) -> Result<Json<FlowSettingsResponse>, ApiError> {
+async fn show(app: App, principal: Principal, request: ShowFlowSettings) -> Result<Data<FlowSettingsView>, ApiError> {
+    let ShowFlowSettings { namespace, name, query } = request;
     let (flow, site) = (format!("{namespace}/{name}"), query.site.map(SiteId::new));
     principal.require(&app, Verb::View, &site.clone().map_or(Place::Everywhere, Place::Site))?;
     let state = app.group.state().read();
@@ -158,21 +48,11 @@ pub async fn show(
         site: site.map(|site| site.to_string()),
         flow,
     };
-    Ok(Json(FlowSettingsResponse { data }))
+    Ok(Data { data })
 }
 
-/// Changes values, or switches a flow on or off. A flow that is in the library only is deployed, and is on for this building alone.
-#[utoipa::path(post, path = "/api/v1/flows/{namespace}/{name}/settings", request_body = SettingsChange,
-    params(("namespace" = String, Path), ("name" = String, Path)),
-    responses((status = 200, description = "What has changed", body = ChangeResponse),
-        (status = 400, description = "Nothing was changed. `error.details` has the problem of each setting", body = [SettingProblem]),
-        (status = 409, description = "Someone else has changed the same settings at the same moment")))]
-pub async fn change(
-    State(app): State<App>,
-    principal: Principal,
-    Path((namespace, name)): Path<(String, String)>,
-    Json(change): Json<SettingsChange>,
-) -> Result<Json<ChangeResponse>, ApiError> {
+async fn change(app: App, principal: Principal, request: ChangeFlowSettings) -> Result<Data<ChangeResult>, ApiError> {
+    let ChangeFlowSettings { namespace, name, body: change } = request;
     let (flow, site) = (format!("{namespace}/{name}"), change.site.as_ref().map(SiteId::new));
     principal.require(&app, Verb::Flows, &site.clone().map_or(Place::Everywhere, Place::Site))?;
     // The values that stay must be the newest ones.
@@ -198,7 +78,8 @@ pub async fn change(
         false => Err(ApiError::new(ErrorCode::Conflict, format!("another request has just changed {title}; try again"))),
     };
     let reason = Reason { text: change.reason.into(), is_emergency: false };
-    Ok(Json(change_control::declare(&app.group, resources, &principal.actor, &reason, is_unchanged).await?.into()))
+    let deployed = change_control::declare(&app.group, resources, &principal.actor, &reason, is_unchanged).await?;
+    Ok(Data { data: deployed.into() })
 }
 
 fn changed(mut settings: FlowSettings, plan: &Plan, change: &SettingsChange) -> Result<FlowSettings, ApiError> {
@@ -210,7 +91,7 @@ fn changed(mut settings: FlowSettings, plan: &Plan, change: &SettingsChange) -> 
     // The check of the values reports a name that is not a setting.
     let parse = |name: &str, text: &str| plan.settings.get(name).map_or_else(|| Value::from(text), |setting| setting.parse(text));
     settings.values.extend(change.texts.iter().map(|(name, text)| (Arc::from(&**name), parse(name, text))));
-    settings.values.extend(change.values.clone());
+    settings.values.extend(change.values.iter().map(|(name, value)| (Arc::from(&**name), Value::from(value))));
     settings.enabled = change.enabled.or(settings.enabled);
     Ok(settings)
 }
@@ -221,11 +102,11 @@ fn refuse(errors: &[SettingError]) -> Result<(), ApiError> {
     }
     let problem = |error: &SettingError| SettingProblem {
         setting: error.setting.as_deref().map(str::to_owned),
-        code: error.kind.as_str(),
+        code: error.kind.as_str().into(),
         message: error.problem.clone(),
     };
     let message = errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
-    let details = serde_json::json!(errors.iter().map(problem).collect::<Vec<_>>());
+    let details = errors.iter().map(problem).collect::<Vec<_>>();
     Err(ApiError::invalid(format!("nothing was changed: {message}")).with_details(details))
 }
 
@@ -258,12 +139,12 @@ fn view(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>, setting
         name: setting.name.to_string(),
         title: setting.title.to_string(),
         description: setting.description.to_string(),
-        kind: setting.kind.as_str(),
+        kind: setting.kind.as_str().into(),
         is_list: setting.is_list,
         is_required: setting.is_required,
-        value: value.clone(),
+        value: value.into(),
         source,
-        inherited: for_all.filter(|_| site.is_some()).unwrap_or(&setting.default).clone(),
+        inherited: for_all.filter(|_| site.is_some()).unwrap_or(&setting.default).into(),
         choices: choices(state, site, setting),
         is_unassigned: setting.names(value).any(|(reference, name)| reference == Reference::Role && !is_held(name)),
     }
@@ -272,13 +153,12 @@ fn view(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>, setting
 fn choices(state: &spalla_engine::State, site: Option<&SiteId>, setting: &Setting) -> Option<Vec<SettingChoice>> {
     if !setting.choices.is_empty() {
         return Some(
-            setting.choices.iter().map(|(value, title)| SettingChoice { value: value.clone(), title: title.to_string() }).collect(),
+            setting.choices.iter().map(|(value, title)| SettingChoice { value: value.into(), title: title.to_string() }).collect(),
         );
     }
     let SettingKind::Reference(reference) = setting.kind else { return None };
     let all = SettingsCheck { state, resources: &[] }.choices(reference).into_iter();
     let here = all.filter(|(_, choice)| site.is_none_or(|site| choice.fits(site)));
-    let choices: Vec<_> =
-        here.map(|(name, choice)| SettingChoice { value: Value::String(name), title: choice.title.to_string() }).collect();
+    let choices: Vec<_> = here.map(|(name, choice)| SettingChoice { value: (*name).into(), title: choice.title.to_string() }).collect();
     (choices.len() <= CHOICES_MAX).then_some(choices)
 }

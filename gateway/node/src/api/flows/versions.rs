@@ -1,31 +1,24 @@
 //! Flow definitions: list, validate, enable, disable, remove.
 
-use crate::api::{App, with_freshness};
+use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::change_control;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::ApiError;
+use crate::declare::deploy::Deployed;
+use spalla_api::content::Yaml;
+use spalla_api::flows::versions::{CheckFlow, FlowChanged, FlowCheck, FlowRow, ListFlows, RemoveFlow, SwitchFlow, ValidFlow};
+use spalla_api::{ApiError, Data, Page};
 use spalla_engine::command::FlowAction;
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::{diagram, flow};
 use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Deserialize)]
-pub struct ListQuery {
-    /// Only flows with this value of the tag `form`.
-    form: Option<String>,
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(check).serve(set_enabled).serve(remove)
 }
 
-/// All deployed versions of all flows. `current`: the newest enabled version, which starts by name, event and schedule. `form` is the tag
-/// by which pages find the flow for a form, for example `visit`; `input` the JSON Schema of its input.
-#[utoipa::path(get, path = "/api/v1/flows", params(("form" = Option<String>, Query, description = "Only flows with this value of the tag `form`")),
-    responses((status = 200, description = "Flow versions with hashes and the number of running instances", body = serde_json::Value)))]
-pub async fn list(State(app): State<App>, Query(query): Query<ListQuery>) -> Json<Value> {
-    let data = {
+async fn list(app: App, ListFlows { query }: ListFlows) -> Result<Page<FlowRow>, ApiError> {
+    let rows = {
         let state = app.group.state().read();
         // One pass over all instances instead of one per flow: the lock blocks `apply`.
         let mut running: BTreeMap<&FlowKey, usize> = BTreeMap::new();
@@ -37,19 +30,30 @@ pub async fn list(State(app): State<App>, Query(query): Query<ListQuery>) -> Jso
             .iter()
             .filter(|(_, flow)| query.form.as_deref().is_none_or(|form| flow.form() == Some(form)))
             .map(|(key, flow)| {
-                let running = running.get(key).copied().unwrap_or(0);
-                json!({
-                    "flow": key.to_string(), "namespace": key.namespace, "name": key.name, "version": key.version,
-                    "title": state.plans.get(key).map(|plan| plan.title.to_string()),
-                    "scope": state.plans.get(key).map(|plan| plan.scope), "sites": state.plans.get(key).map(|plan| plan.sites.clone()),
-                    "form": flow.form(), "input": flow.document.get("input").and_then(|input| input.get("schema")?.get("document")),
-                    "permission": state.plans.get(key).map(|plan| plan.permission),
-                    "hash": flow.hash, "enabled": flow.enabled, "current": state.current_flows.contains(key), "deployed_at": flow.deployed_at.to_rfc3339(), "running": running,
-                })
+                let plan = state.plans.get(key);
+                let row = FlowRow {
+                    flow: key.to_string(),
+                    namespace: key.namespace.to_string(),
+                    name: key.name.to_string(),
+                    version: key.version.to_string(),
+                    title: plan.map(|plan| plan.title.to_string()),
+                    scope: plan.map(|plan| plan.scope),
+                    sites: plan.map(|plan| plan.sites.iter().map(SiteId::new).collect()),
+                    form: flow.form().map(str::to_owned),
+                    input: flow.document.get("input").and_then(|input| input.get("schema")?.get("document")).map(Into::into),
+                    permission: plan.map(|plan| plan.permission),
+                    hash: flow.hash.to_string(),
+                    enabled: flow.enabled,
+                    current: state.current_flows.contains(key),
+                    deployed_at: flow.deployed_at.into(),
+                    running: running.get(key).copied().unwrap_or(0),
+                };
+                // A comma sorts before all characters of a name, so `door` comes before `door-alarm`.
+                (format!("{},{},{}", key.namespace, key.name, key.version), row)
             })
-            .collect::<Vec<_>>()
+            .collect()
     };
-    with_freshness(&app, json!(data))
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
 /// All versions of the flows with this value of the tag `form`.
@@ -57,21 +61,7 @@ pub(crate) fn with_form(app: &App, form: &str) -> BTreeSet<FlowKey> {
     app.group.state().read().flows_with_form(form)
 }
 
-#[derive(Deserialize)]
-pub struct CheckQuery {
-    /// Also draw the flow.
-    #[serde(default)]
-    diagram: bool,
-    /// Also return the checked document, as `GET /resources/flow/{name}` will.
-    #[serde(default)]
-    document: bool,
-}
-
-/// Validates a flow document and reports all errors and warnings.
-#[utoipa::path(post, path = "/api/v1/flows/check", request_body(content = String, content_type = "application/yaml"),
-    params(("diagram" = Option<bool>, Query, description = "Also draw the flow"), ("document" = Option<bool>, Query, description = "Also return the checked document")),
-    responses((status = 200, description = "{ok, hash, flow, document, diagnostics, svg}", body = serde_json::Value)))]
-pub async fn check(State(app): State<App>, Query(query): Query<CheckQuery>, text: String) -> Result<Json<Value>, ApiError> {
+async fn check(app: App, CheckFlow { query, body: Yaml(text) }: CheckFlow) -> Result<Data<FlowCheck>, ApiError> {
     let connections: BTreeMap<_, _> = {
         let state = app.group.state().read();
         let connections = state.connections.values();
@@ -82,23 +72,22 @@ pub async fn check(State(app): State<App>, Query(query): Query<CheckQuery>, text
         Ok(checked) => {
             let calls = flow::check_connection_calls(&checked.document, &checked.plan, &connections);
             if !calls.is_empty() {
-                let findings: Vec<_> = locate(&text, calls).into_iter().chain(checked.warnings).collect();
-                return json!({ "data": { "ok": false, "diagnostics": findings } });
+                let diagnostics = locate(&text, calls).into_iter().chain(checked.warnings).collect();
+                return FlowCheck { ok: false, diagnostics, valid: None };
             }
             let mut warnings = flow::check_caught_errors(&checked.plan, &connections);
             warnings.extend(names.check(&checked.plan));
-            let warnings: Vec<_> = locate(&text, warnings).into_iter().chain(checked.warnings).collect();
+            let diagnostics = locate(&text, warnings).into_iter().chain(checked.warnings).collect();
             let svg = query.diagram.then(|| diagram::svg(&checked.plan, None));
-            let document = query.document.then_some(&checked.document);
-            json!({ "data": {
-                "ok": true, "hash": checked.hash, "flow": checked.plan.key.to_string(), "document": document, "diagnostics": warnings, "svg": svg,
-            } })
+            let document = query.document.then(|| (&checked.document).into());
+            let valid = ValidFlow { flow: checked.plan.key.to_string(), hash: checked.hash.to_string(), document, svg };
+            FlowCheck { ok: true, diagnostics, valid: Some(valid) }
         }
-        Err(diagnostics) => json!({ "data": { "ok": false, "diagnostics": diagnostics } }),
+        Err(diagnostics) => FlowCheck { ok: false, diagnostics, valid: None },
     };
     // A large flow takes long and must not block other requests.
     let checked = tokio::task::spawn_blocking(check).await;
-    checked.map(Json).map_err(|error| ApiError::internal(error.to_string()))
+    checked.map(|data| Data { data }).map_err(|error| ApiError::internal(error.to_string()))
 }
 
 /// Adds the lines to findings about the first document of `text`.
@@ -111,15 +100,8 @@ fn locate(text: &str, findings: Vec<flow::Diagnostic>) -> Vec<flow::Diagnostic> 
     findings.into_iter().map(|finding| document.locate(finding)).collect()
 }
 
-/// Enables or disables a version. A disabled version starts no new instances; running instances continue.
-#[utoipa::path(post, path = "/api/v1/flows/{namespace}/{name}/{version}/{action}",
-    params(("namespace" = String, Path), ("name" = String, Path), ("version" = String, Path), ("action" = String, Path, description = "enable or disable")),
-    responses((status = 200, description = "{flow, changed, index}", body = serde_json::Value), (status = 404, description = "No such flow")))]
-pub async fn set_enabled(
-    State(app): State<App>,
-    Path((namespace, name, version, action)): Path<(String, String, String, String)>,
-    principal: Principal,
-) -> Result<Json<Value>, ApiError> {
+async fn set_enabled(app: App, principal: Principal, request: SwitchFlow) -> Result<Data<FlowChanged>, ApiError> {
+    let SwitchFlow { namespace, name, version, action } = request;
     let action = match action.as_str() {
         "enable" => FlowAction::Enable,
         "disable" => FlowAction::Disable,
@@ -128,15 +110,11 @@ pub async fn set_enabled(
     change_flow(&app, (namespace, name, version), action, principal.actor).await
 }
 
-/// Removes a version. Rejected while instances of it are running.
-#[utoipa::path(delete, path = "/api/v1/flows/{namespace}/{name}/{version}",
-    params(("namespace" = String, Path), ("name" = String, Path), ("version" = String, Path)),
-    responses((status = 200, description = "{flow, changed, index}", body = serde_json::Value), (status = 409, description = "Instances of this version are running")))]
-pub async fn remove(
-    State(app): State<App>,
-    Path((namespace, name, version)): Path<(String, String, String)>,
+async fn remove(
+    app: App,
     principal: Principal,
-) -> Result<Json<Value>, ApiError> {
+    RemoveFlow { namespace, name, version }: RemoveFlow,
+) -> Result<Data<FlowChanged>, ApiError> {
     change_flow(&app, (namespace, name, version), FlowAction::Remove, principal.actor).await
 }
 
@@ -145,10 +123,8 @@ async fn change_flow(
     (namespace, name, version): (String, String, String),
     action: FlowAction,
     by: Actor,
-) -> Result<Json<Value>, ApiError> {
+) -> Result<Data<FlowChanged>, ApiError> {
     let flow = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
-    let changed = change_control::change_flow(&app.group, &flow, action, &by).await?;
-    Ok(Json(json!({ "data": {
-        "flow": flow.to_string(), "changed": !changed.changed.is_empty(), "pending": changed.pending, "index": changed.index,
-    } })))
+    let Deployed { index, changed, pending } = change_control::change_flow(&app.group, &flow, action, &by).await?;
+    Ok(Data { data: FlowChanged { flow: flow.to_string(), changed: !changed.is_empty(), pending, index } })
 }

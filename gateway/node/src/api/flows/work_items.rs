@@ -1,103 +1,36 @@
 //! Work items: approvals and checklists that flows assign to people.
 
 use super::versions;
-use crate::api::access::visits::rows as visits;
-use crate::api::access::visits::rows::{VisitRow, recipient_name};
-use crate::api::access::watch_list::{self, WatchRow};
-use crate::api::group_selection::GroupQuery;
-use spalla_api::{Page, ApiError};
+use crate::api::access::visits::rows::{self as visits, recipient_name};
+use crate::api::access::watch_list;
 use crate::api::pagination::{self, TimeKey};
-use crate::api::{App, propose_to};
+use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::declare::change_control;
-use axum::Json;
-use axum::extract::{Path, Query, State};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value as JsonValue, json};
+use spalla_api::flows::GroupQuery;
+use spalla_api::flows::work_items::{
+    CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemAnswered, WorkItemCompletion, WorkItemResponse, WorkItemRow, WorkItemVote,
+};
+use spalla_api::{ApiError, Data, Page};
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::flows::work_item;
 use spalla_engine::people::permission::Place;
-use spalla_engine::state::work_item::{Vote, WorkItem, WorkItemKind};
+use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Accepted, Command, local_time};
-use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-pub struct WorkItemQuery {
-    /// `user:…` or `role:…`.
-    to: Option<String>,
-    /// Only those that are assigned to the caller or to one of their roles.
-    #[serde(default)]
-    mine: bool,
-    site: Option<String>,
-    /// `open` (not claimed by a person yet) or `claimed`.
-    state: Option<String>,
-    /// Part of the title.
-    search: Option<String>,
-    /// Only those of flows with this value of the tag `form`, for example `alarm`.
-    form: Option<String>,
-    /// `mesh` or `site:<name>`; default: all groups with a replica on this gateway.
-    group: Option<String>,
-    /// Default 100, at most 1,000.
-    limit: Option<usize>,
-    /// `next` of the previous page.
-    after: Option<String>,
-}
-
-/// A work item that is not complete.
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct WorkItemRow {
-    id: String,
-    group: String,
-    /// Where the visit, or whatever the flow handles, takes place, if that is known.
-    site: Option<String>,
-    /// Of its building: people type times in this zone.
-    time_zone: String,
-    /// `user:…` or `role:…`.
-    to: String,
-    /// The name of the person or role.
-    to_name: String,
-    /// `open` or `claimed`
-    state: &'static str,
-    claimed_by: Option<String>,
-    created_at: String,
-    instance: Option<String>,
-    /// `approval` or `task`
-    kind: &'static str,
-    title: String,
-    /// Of an approval.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    choices: Option<Vec<String>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    quorum: Option<u32>,
-    /// `{choice, by, at, comment}` of each vote.
-    #[schema(value_type = Vec<Object>)]
-    votes: Vec<Vote>,
-    /// Of a task.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    checklist: Option<Vec<String>>,
-    /// JSON Schema, or field names with their types.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    form: Option<JsonValue>,
-    data: JsonValue,
-}
-
 /// A work item with its group and site.
 type Found = (GroupId, Option<SiteId>, WorkItem);
 
-/// Work items that are not complete, oldest first. `totals`: open and claimed.
-#[utoipa::path(get, path = "/api/v1/work-items", params(WorkItemQuery),
-    responses((status = 200, description = "Work items", body = Page<WorkItemRow>)))]
-pub async fn list(
-    State(app): State<App>,
-    principal: Principal,
-    Query(query): Query<WorkItemQuery>,
-) -> Result<Json<Page<WorkItemRow>>, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(show).serve(complete)
+}
+
+async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkItems) -> Result<Page<WorkItemRow>, ApiError> {
     let is_claimed = match query.state.as_deref() {
         None => None,
         Some("open") => Some(false),
@@ -129,6 +62,7 @@ pub async fn list(
             .values()
             .filter(|item| assigned.as_ref().is_none_or(|assigned| assigned.contains(&*item.to)))
             .filter(|item| query.to.as_deref().is_none_or(|to| &*item.to == to))
+            .filter(|item| query.instance.as_deref().is_none_or(|id| item.owner.instance().is_some_and(|own| own.as_str() == id)))
             .filter(is_of_flow)
             .filter(|item| search.as_ref().is_none_or(|search| title(item).to_lowercase().contains(search)));
         for item in matching {
@@ -147,25 +81,11 @@ pub async fn list(
     let mesh = app.group.state().read();
     let rows = items.into_iter().map(|(group, site, item)| row(&mesh, &group, site, item)).collect();
     drop(mesh);
-    Ok(Json(Page { totals: Some(totals), ..Page::new(&app, rows, total, next) }))
+    let totals = totals.into_iter().map(|(state, count)| (state.to_owned(), count)).collect();
+    Ok(Page { totals: Some(totals), ..pagination::page(&app, rows, total, next) })
 }
 
-#[derive(Serialize, utoipa::ToSchema)]
-pub struct WorkItemResponse {
-    data: WorkItemRow,
-    /// The visit that the work item is about, as its host sees it.
-    visit: Option<VisitRow>,
-    /// The entries of the watch list that it asks about. Only for those who decide, and have the permission `watchlist`.
-    watch_list: Vec<WatchRow>,
-    #[schema(value_type = Object)]
-    freshness: Freshness,
-}
-
-/// One work item that is not complete. People without the permission `view` see only those that they can act on.
-#[utoipa::path(get, path = "/api/v1/work-items/{id}", params(("id" = String, Path)),
-    responses((status = 200, description = "The work item", body = WorkItemResponse), (status = 404, description = "No such open work item")))]
-pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<String>) -> Result<Json<WorkItemResponse>, ApiError> {
-    let id = WorkItemId::new(id);
+async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem) -> Result<WorkItemResponse, ApiError> {
     let found = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
         let item = state.work_items.get(&id)?.clone();
@@ -184,7 +104,7 @@ pub async fn show(State(app): State<App>, principal: Principal, Path(id): Path<S
     let data = row(&mesh, &group, site, item);
     drop(mesh);
     let visit = instance.and_then(|instance| visits::for_question(&app, &instance));
-    Ok(Json(WorkItemResponse { data, visit, watch_list, freshness: app.group.freshness() }))
+    Ok(WorkItemResponse { data, visit, watch_list, freshness: app.group.freshness() })
 }
 
 fn title(item: &WorkItem) -> &Arc<str> {
@@ -213,69 +133,64 @@ pub(crate) fn row(mesh: &spalla_engine::State, group: &GroupId, site: Option<Sit
     let texts = |texts: &[Arc<str>]| Some(texts.iter().map(ToString::to_string).collect());
     let (kind, choices, quorum, checklist, form) = match &item.kind {
         WorkItemKind::Approval { choices, quorum, .. } => ("approval", texts(choices), Some(*quorum), None, None),
-        WorkItemKind::Task { checklist, form, .. } => ("task", None, None, texts(checklist), Some(json!(form))),
+        WorkItemKind::Task { checklist, form, .. } => ("task", None, None, texts(checklist), Some(form.into())),
     };
     let zone = site.as_ref().map_or_else(|| local_time::of_flow(mesh, None), |site| local_time::of_site(mesh, site));
+    let votes = item.votes.iter().map(|vote| WorkItemVote {
+        by: vote.by.clone(),
+        choice: vote.choice.to_string(),
+        comment: vote.comment.as_deref().map(str::to_owned),
+        at: vote.at,
+    });
     WorkItemRow {
         time_zone: zone.name.to_string(),
-        id: item.id.to_string(),
-        group: group.to_string(),
-        site: site.as_ref().map(ToString::to_string),
+        id: item.id.clone(),
+        group: group.clone(),
+        site,
         to: item.to.to_string(),
         to_name: recipient_name(mesh, &item.to),
-        state: state_of(&item),
+        state: state_of(&item).into(),
         claimed_by: item.claimed_by.as_ref().map(ToString::to_string),
-        created_at: item.created_at.to_rfc3339(),
-        instance: item.owner.instance().map(ToString::to_string),
-        kind,
+        created_at: item.created_at.into(),
+        instance: item.owner.instance().cloned(),
+        kind: kind.into(),
         title: title(&item).to_string(),
         choices,
         quorum,
         checklist,
         form,
-        data: json!(item.data),
-        votes: item.votes,
+        data: (&item.data).into(),
+        votes: votes.collect(),
     }
 }
 
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Completion {
-    /// For an approval: one of its choices.
-    choice: Option<String>,
-    /// For other work items: the values of the form.
-    #[schema(value_type = Object)]
-    answers: Option<Value>,
-    comment: Option<String>,
-    /// Idempotency key: a request with a repeated key has no effect.
-    key: Option<String>,
-}
-
-/// Completes a work item or votes on an approval. `duplicate`: the same request was committed before.
-#[utoipa::path(post, path = "/api/v1/work-items/{id}/complete", params(("id" = String, Path)), request_body = Completion,
-    responses((status = 200, description = "The completion or vote is committed", body = serde_json::Value), (status = 404, description = "No such open work item")))]
-pub async fn complete(
-    State(app): State<App>,
-    Path(id): Path<String>,
+async fn complete(
+    app: App,
     principal: Principal,
-    Json(completion): Json<Completion>,
-) -> Result<Json<JsonValue>, ApiError> {
+    CompleteWorkItem { id, body }: CompleteWorkItem,
+) -> Result<Data<WorkItemAnswered>, ApiError> {
     principal.require_person()?;
-    answer(&app, WorkItemId::new(id), principal.actor, completion).await
+    answer(&app, id, principal.actor, body).await
 }
 
 /// Commits the answer of `by`, who was authenticated.
-pub(crate) async fn answer(app: &App, id: WorkItemId, by: Actor, completion: Completion) -> Result<Json<JsonValue>, ApiError> {
+pub(crate) async fn answer(
+    app: &App,
+    id: WorkItemId,
+    by: Actor,
+    completion: WorkItemCompletion,
+) -> Result<Data<WorkItemAnswered>, ApiError> {
     let comment: Option<Arc<str>> = completion.comment.map(Arc::from);
     let is_change = app.group.state().read().change_of(&id).is_some();
     if let (true, Some(choice)) = (is_change, &completion.choice) {
         let key = format!("{id}/{by}/{}", completion.key.unwrap_or_default()).into();
         let voted = change_control::vote(&app.group, &id, &choice.as_str().into(), comment, &by, &key).await?;
-        return Ok(Json(json!({ "data": { "index": voted.index, "duplicate": false, "changed": voted.changed } })));
+        let changed = voted.changed.iter().map(ToString::to_string).collect();
+        return Ok(Data { data: WorkItemAnswered { index: voted.index, duplicate: false, changed: Some(changed) } });
     }
     // Another choice is another answer, not a repetition.
     let key = completion.key.or_else(|| completion.choice.clone()).unwrap_or_default();
-    let action = match (completion.choice, completion.answers) {
+    let action = match (completion.choice, completion.answers.as_ref().map(Value::from)) {
         (Some(choice), None) => WorkItemAction::Choose { choice: choice.into(), comment },
         (None, answers) => WorkItemAction::Complete { answers: answers.unwrap_or_else(Value::empty_object), comment },
         (Some(_), Some(_)) => return Err(ApiError::invalid("use either `choice` (for an approval) or `answers` (for a form), not both")),
@@ -283,5 +198,5 @@ pub(crate) async fn answer(app: &App, id: WorkItemId, by: Actor, completion: Com
     let key = format!("{id}/{by}/{key}");
     let group = app.find_group(&GroupQuery::default(), |state| state.work_items.contains_key(&id))?;
     let (receipt, accepted) = propose_to(&group, Command::WorkItem { id, action, by, key: key.into() }).await?;
-    Ok(Json(json!({ "data": { "index": receipt.index, "duplicate": accepted == Accepted::Duplicate } })))
+    Ok(Data { data: WorkItemAnswered { index: receipt.index, duplicate: accepted == Accepted::Duplicate, changed: None } })
 }

@@ -23,7 +23,11 @@ async fn login_code(app: App, principal: Principal, CreateLoginCode { person }: 
     Ok(Data { data: create(&app, principal, &person).await? })
 }
 
-async fn login_mail(app: App, principal: Principal, SendLoginMail { person, body: request }: SendLoginMail) -> Result<Data<Delivery>, ApiError> {
+async fn login_mail(
+    app: App,
+    principal: Principal,
+    SendLoginMail { person, body: request }: SendLoginMail,
+) -> Result<Data<Delivery>, ApiError> {
     let language = request.language.as_deref().unwrap_or("en");
     let mailer = mail::mailer(&app)?;
     let (to, organisation) = {

@@ -6,7 +6,9 @@ use crate::auth::{Principal, PrincipalKind};
 use axum::Extension;
 use axum::http::{HeaderMap, header};
 use serde_json::Value;
-use spalla_api::people::passkeys::{AddPasskey, ListPasskeys, LogInWithPasskey, PasskeyRow, RemovePasskey, StartPasskeyLogin, StartPasskeyRegistration};
+use spalla_api::people::passkeys::{
+    AddPasskey, ListPasskeys, LogInWithPasskey, PasskeyRow, RemovePasskey, StartPasskeyLogin, StartPasskeyRegistration,
+};
 use spalla_api::people::sessions::{IdentityChanged, StartedSession};
 use spalla_api::{ApiError, Data};
 use std::net::SocketAddr;
@@ -31,7 +33,11 @@ async fn registration_options(app: App, principal: Principal, _: StartPasskeyReg
     Ok(Data { data: app.authenticator.start_passkey_registration(session)? })
 }
 
-async fn add(app: App, (principal, headers): (Principal, HeaderMap), AddPasskey { body: new }: AddPasskey) -> Result<Data<IdentityChanged>, ApiError> {
+async fn add(
+    app: App,
+    (principal, headers): (Principal, HeaderMap),
+    AddPasskey { body: new }: AddPasskey,
+) -> Result<Data<IdentityChanged>, ApiError> {
     app.authenticator.add_passkey(principal.require_person()?, &new.name, &new.credential, &origins(&headers)).await?;
     Ok(Data { data: IdentityChanged {} })
 }
@@ -45,7 +51,11 @@ async fn login_options(app: App, _: StartPasskeyLogin) -> Result<Data<Value>, Ap
     Ok(Data { data: app.authenticator.start_passkey_login()? })
 }
 
-async fn log_in(app: App, (Extension(from), headers): (Extension<SocketAddr>, HeaderMap), LogInWithPasskey { body: login }: LogInWithPasskey) -> Result<Data<StartedSession>, ApiError> {
+async fn log_in(
+    app: App,
+    (Extension(from), headers): (Extension<SocketAddr>, HeaderMap),
+    LogInWithPasskey { body: login }: LogInWithPasskey,
+) -> Result<Data<StartedSession>, ApiError> {
     Ok(started(&app.authenticator.log_in_with_passkey(&login.credential, &origins(&headers), from.ip())?))
 }
 

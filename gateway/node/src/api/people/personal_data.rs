@@ -7,7 +7,10 @@ use crate::api::resources::apply::declared_person;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use serde_json::json;
-use spalla_api::people::personal_data::{ErasePerson, ErasedPerson, ExportPersonalData, PersonalData, PersonalHistory, PersonalInstance, PersonalLastPassage, PersonalLogin, PersonalTraceLine, PersonalVisit};
+use spalla_api::people::personal_data::{
+    ErasePerson, ErasedPerson, ExportPersonalData, PersonalData, PersonalHistory, PersonalInstance, PersonalLastPassage, PersonalLogin,
+    PersonalTraceLine, PersonalVisit,
+};
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
@@ -33,7 +36,11 @@ pub fn routes() -> Routes {
     Routes::default().serve(export).serve(erase)
 }
 
-async fn export(app: App, principal: Principal, ExportPersonalData { person, query: also }: ExportPersonalData) -> Result<Data<PersonalData>, ApiError> {
+async fn export(
+    app: App,
+    principal: Principal,
+    ExportPersonalData { person, query: also }: ExportPersonalData,
+) -> Result<Data<PersonalData>, ApiError> {
     principal.require(&app, Verb::Export, &Place::Everywhere)?;
     record_export(&app, &principal, &AuditFilter { person: Some(person.clone()), ..AuditFilter::default() }).await?;
     let identity = identify(&app, &person, &also.also)?;

@@ -6,7 +6,10 @@ use crate::api::{App, Routes, pagination, propose};
 use crate::auth::{Login, LoginError, Principal, PrincipalKind};
 use axum::Extension;
 use serde_json::json;
-use spalla_api::people::sessions::{Caller, ChangePassword, EndSessions, ExplainPermission, IdentityChanged, KnownSite, ListRoles, LogIn, LogOut, OpenAlarmCount, PermissionDecision, RemoveLogin, RoleRow, RunningLockdown, StartedSession, WhoAmI};
+use spalla_api::people::sessions::{
+    Caller, ChangePassword, EndSessions, ExplainPermission, IdentityChanged, KnownSite, ListRoles, LogIn, LogOut, OpenAlarmCount,
+    PermissionDecision, RemoveLogin, RoleRow, RunningLockdown, StartedSession, WhoAmI,
+};
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
@@ -22,7 +25,15 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(login).serve(change_password).serve(logout).serve(whoami).serve(explain).serve(roles).serve(remove_login).serve(end_sessions)
+    Routes::default()
+        .serve(login)
+        .serve(change_password)
+        .serve(logout)
+        .serve(whoami)
+        .serve(explain)
+        .serve(roles)
+        .serve(remove_login)
+        .serve(end_sessions)
 }
 
 async fn login(app: App, Extension(from): Extension<SocketAddr>, LogIn { body: request }: LogIn) -> Result<Data<StartedSession>, ApiError> {
@@ -34,7 +45,11 @@ async fn login(app: App, Extension(from): Extension<SocketAddr>, LogIn { body: r
     Ok(started(&login))
 }
 
-async fn change_password(app: App, (principal, Extension(from)): (Principal, Extension<SocketAddr>), ChangePassword { body: request }: ChangePassword) -> Result<Data<StartedSession>, ApiError> {
+async fn change_password(
+    app: App,
+    (principal, Extension(from)): (Principal, Extension<SocketAddr>),
+    ChangePassword { body: request }: ChangePassword,
+) -> Result<Data<StartedSession>, ApiError> {
     let person = principal.require_person()?;
     let login = app.authenticator.change_password(person, &request.old, &request.new, from.ip()).await?;
     Ok(started(&login))
@@ -97,7 +112,12 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>) -> Vec<KnownSit
             title: declared.map(|site| site.title.to_string()),
             time_zone: declared.map(|site| site.time_zone.to_string()),
             is_local: local.contains(&SiteId::new(name)),
-            gateway: state.nodes.values().filter(|node| node.site.as_str() == *name).find_map(|node| node.api.as_deref()).map(str::to_owned),
+            gateway: state
+                .nodes
+                .values()
+                .filter(|node| node.site.as_str() == *name)
+                .find_map(|node| node.api.as_deref())
+                .map(str::to_owned),
         }
     };
     names.iter().map(site).collect()
@@ -143,7 +163,11 @@ pub(crate) fn lockdowns(app: &App) -> Vec<RunningLockdown> {
     found
 }
 
-async fn explain(app: App, principal: Principal, ExplainPermission { query }: ExplainPermission) -> Result<Data<PermissionDecision>, ApiError> {
+async fn explain(
+    app: App,
+    principal: Principal,
+    ExplainPermission { query }: ExplainPermission,
+) -> Result<Data<PermissionDecision>, ApiError> {
     let verb = Verb::parse(&query.verb).ok_or_else(|| {
         let known: Vec<&str> = Verb::ALL.into_iter().map(Verb::as_str).collect();
         ApiError::invalid(format!("there is no permission `{}`; use one of {}", query.verb, known.join(", ")))

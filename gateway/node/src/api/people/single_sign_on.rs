@@ -23,6 +23,10 @@ async fn start(app: App, _: StartSignOn) -> Result<Data<SignOn>, ApiError> {
     Ok(Data { data: SignOn { url, state, secret, returns_to: app.config.public_url() } })
 }
 
-async fn finish(app: App, Extension(from): Extension<SocketAddr>, FinishSignOn { body: answer }: FinishSignOn) -> Result<Data<StartedSession>, ApiError> {
+async fn finish(
+    app: App,
+    Extension(from): Extension<SocketAddr>,
+    FinishSignOn { body: answer }: FinishSignOn,
+) -> Result<Data<StartedSession>, ApiError> {
     Ok(started(&app.authenticator.finish_single_sign_on(&answer.code, &answer.secret, from.ip()).await?))
 }

@@ -1,13 +1,13 @@
 //! The history of this gateway: how much there is, what has expired, and which part of the audit trail is in safe keeping.
 
-use super::audit::record_access;
-use crate::api::{App, with_freshness};
+use super::audit::{audit_checkpoint, record_access};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::Json;
-use axum::extract::State;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::records::history::{
+    ArchiveConfirmed, ArchivedTrail, ConfirmArchive, HistoryDisk, HistoryOfGroup, HistoryOfKind, HistoryPruned, HistoryUsage, PruneHistory,
+    ShowHistory,
+};
+use spalla_api::{ApiError, ErrorCode, Read};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::people::permission::Place;
 use spalla_history::disk::disk_space;
@@ -20,31 +20,36 @@ use std::time::Duration;
 /// Below the timeout of clients.
 const PRUNE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Size, age and limits of each kind of history at this gateway, where its audit trails begin, and free disk space in bytes.
-#[utoipa::path(get, path = "/api/v1/history",
-    responses((status = 200, description = "{file_size, unused_size, kinds, groups, disk}", body = serde_json::Value)))]
-pub async fn status(State(app): State<App>) -> Result<Json<Value>, ApiError> {
+pub fn routes() -> Routes {
+    Routes::default().serve(status).serve(prune).serve(archived)
+}
+
+async fn status(app: App, _: ShowHistory) -> Result<Read<HistoryUsage>, ApiError> {
     let status = app.history.status(app.config.history.clone()).await.map_err(internal)?;
-    let mut data = json!(status);
-    data["disk"] = disk_space(&app.config.data).map_or(Value::Null, |disk| json!({ "free": disk.free, "size": disk.size }));
-    Ok(with_freshness(&app, data))
+    let kinds = status.kinds.into_iter().map(|stored| HistoryOfKind {
+        kind: stored.kind.as_str().into(),
+        size: stored.size,
+        size_max: stored.size_max,
+        days: stored.days,
+        oldest_at: stored.oldest_at,
+        needs_export: stored.needs_export,
+    });
+    let groups = status.groups.into_iter().map(|trail| HistoryOfGroup {
+        group: trail.group,
+        last_seq: trail.last_seq,
+        exported_to: trail.exported_to,
+        checkpoint: trail.checkpoint.map(audit_checkpoint),
+    });
+    Ok(app.read(HistoryUsage {
+        file_size: status.file_size,
+        unused_size: status.unused_size,
+        kinds: kinds.collect(),
+        groups: groups.collect(),
+        disk: disk_space(&app.config.data).map(|disk| HistoryDisk { free: disk.free, size: disk.size }),
+    }))
 }
 
-/// Without fields: deletes what has expired now, instead of within the next minutes.
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PruneRequest {
-    /// `traces`, `instances` or `audit`. Needs `before`.
-    kind: Option<String>,
-    /// Also deletes what has not expired: everything of this kind before this time, RFC 3339. Audit records must have been exported, unless the
-    /// configuration allows to delete others.
-    before: Option<String>,
-}
-
-/// Deletes history of this gateway. Recorded in the audit trail if it has not expired.
-#[utoipa::path(post, path = "/api/v1/history/prune", request_body = PruneRequest,
-    responses((status = 200, description = "{deleted, complete}: the number of rows, and whether these were all; if not, repeat the request", body = serde_json::Value)))]
-pub async fn prune(State(app): State<App>, principal: Principal, Json(request): Json<PruneRequest>) -> Result<Json<Value>, ApiError> {
+async fn prune(app: App, principal: Principal, PruneHistory { body: request }: PruneHistory) -> Result<Read<HistoryPruned>, ApiError> {
     let order = match (&request.kind, &request.before) {
         (None, None) => None,
         (Some(kind), Some(before)) => {
@@ -63,26 +68,12 @@ pub async fn prune(State(app): State<App>, principal: Principal, Json(request): 
     let history = app.history_file.clone();
     let pruned = tokio::task::spawn_blocking(move || history.prune(order, PRUNE_TIME_MAX)).await;
     let (deleted, is_complete) = pruned.map_err(|error| ApiError::internal(error.to_string()))?.map_err(internal)?;
-    Ok(with_freshness(&app, json!({ "deleted": deleted, "complete": is_complete })))
+    Ok(app.read(HistoryPruned { deleted, complete: is_complete }))
 }
 
-/// The end of an exported audit trail.
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Archived {
-    /// `mesh` or `site:<name>`.
-    group: String,
-    /// Number of the newest exported record, and its hash.
-    seq: u64,
-    hash: String,
-}
-
-/// Confirms that an exported audit trail is in safe keeping. All gateways may then delete these records when they have expired.
-#[utoipa::path(post, path = "/api/v1/history/archived", request_body = Archived,
-    responses((status = 200, description = "Confirmed", body = serde_json::Value), (status = 409, description = "The record has another hash here")))]
-pub async fn archived(State(app): State<App>, principal: Principal, Json(archived): Json<Archived>) -> Result<Json<Value>, ApiError> {
+async fn archived(app: App, principal: Principal, ConfirmArchive { body }: ConfirmArchive) -> Result<Read<ArchiveConfirmed>, ApiError> {
     principal.require(&app, Verb::Audit, &Place::Everywhere)?;
-    let Archived { group, seq, hash } = archived;
+    let ArchivedTrail { group, seq, hash } = body;
     let filter =
         AuditFilter { group: Some(GroupId::new(&*group)), before_seq: Some(seq.saturating_add(1)), limit: 1, ..AuditFilter::default() };
     let found = app.history.audit(filter).await.map_err(internal)?.rows.into_iter().next();
@@ -92,7 +83,7 @@ pub async fn archived(State(app): State<App>, principal: Principal, Json(archive
         return Err(ApiError::new(ErrorCode::Conflict, message));
     }
     record_access(&app, &principal, ClientAuditAction::AuditArchived, export_text(&group, seq, &hash)).await?;
-    Ok(with_freshness(&app, json!({ "group": group, "archived_to": seq })))
+    Ok(app.read(ArchiveConfirmed { group, archived_to: seq }))
 }
 
 fn internal(error: HistoryError) -> ApiError {

@@ -7,5 +7,5 @@ pub mod history;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    Routes::default()
+    audit::routes().merge(history::routes())
 }

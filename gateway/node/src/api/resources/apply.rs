@@ -9,7 +9,10 @@ use crate::declare::change_control::{self, Reason};
 use crate::devices::mqtt::home_assistant_templates;
 use axum::http::HeaderMap;
 use spalla_api::content::Yaml;
-use spalla_api::resources::apply::{AppliedResources, ApplyResources, DeclaredPerson, DeclaredPool, DeclaredProfile, DeclaredResources, DeclaredSite, LeasedUnit, ListResources};
+use spalla_api::resources::apply::{
+    AppliedResources, ApplyResources, DeclaredPerson, DeclaredPool, DeclaredProfile, DeclaredResources, DeclaredSite, LeasedUnit,
+    ListResources,
+};
 use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::missing_names::DeclaredNames;
@@ -33,7 +36,11 @@ pub fn routes() -> Routes {
     Routes::default().serve(apply).serve(list)
 }
 
-async fn apply(app: App, (principal, headers): (Principal, HeaderMap), ApplyResources { query, body: Yaml(text) }: ApplyResources) -> Result<Data<AppliedResources>, ApiError> {
+async fn apply(
+    app: App,
+    (principal, headers): (Principal, HeaderMap),
+    ApplyResources { query, body: Yaml(text) }: ApplyResources,
+) -> Result<Data<AppliedResources>, ApiError> {
     let (by, precondition) = (principal.actor.clone(), Precondition::of(&headers)?);
     let check = |state: &spalla_engine::State, resources: &[Resource]| {
         precondition.as_ref().map_or(Ok(()), |required| required.check(state, resources))

@@ -19,7 +19,11 @@ pub fn routes() -> Routes {
     Routes::default().serve(delete)
 }
 
-async fn delete(app: App, (principal, headers): (Principal, HeaderMap), DeleteResource { kind, name, query }: DeleteResource) -> Result<Data<DeletedResource>, ApiError> {
+async fn delete(
+    app: App,
+    (principal, headers): (Principal, HeaderMap),
+    DeleteResource { kind, name, query }: DeleteResource,
+) -> Result<Data<DeletedResource>, ApiError> {
     if kind == "flow" {
         return delete_flow(&app, &principal, &name).await;
     }

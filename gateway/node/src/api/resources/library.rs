@@ -5,7 +5,9 @@ use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
 use crate::declare::deploy::Deployed;
-use spalla_api::resources::library::{ChangeResult, DeployLibraryItem, DifferenceLine, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem};
+use spalla_api::resources::library::{
+    ChangeResult, DeployLibraryItem, DifferenceLine, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem,
+};
 use spalla_api::{ApiError, Data};
 use spalla_library::{self as library, Item, Kind};
 use spalla_shared::diff;
@@ -48,7 +50,11 @@ async fn show(app: App, ShowLibraryItem { name }: ShowLibraryItem) -> Result<Dat
     Ok(Data { data: LibraryDetails { item: described, text: item.text(), differences } })
 }
 
-async fn deploy(app: App, principal: Principal, DeployLibraryItem { name, body }: DeployLibraryItem) -> Result<Data<ChangeResult>, ApiError> {
+async fn deploy(
+    app: App,
+    principal: Principal,
+    DeployLibraryItem { name, body }: DeployLibraryItem,
+) -> Result<Data<ChangeResult>, ApiError> {
     let (item, resource) = find(&name)?;
     let mut resources = vec![resource.clone()];
     {

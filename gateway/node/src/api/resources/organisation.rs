@@ -5,7 +5,9 @@ use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy;
 use spalla_api::content::{File, Raw};
-use spalla_api::resources::organisation::{Brand, ChangeOrganisation, OrganisationSettings, RemoveLogo, SetLogo, ShowBrand, ShowLogo, ShowOrganisation};
+use spalla_api::resources::organisation::{
+    Brand, ChangeOrganisation, OrganisationSettings, RemoveLogo, SetLogo, ShowBrand, ShowLogo, ShowOrganisation,
+};
 use spalla_api::{ApiError, Data, Read};
 use spalla_shared::resource::{Organisation, Picture, Resource};
 
@@ -22,7 +24,11 @@ async fn show(app: App, _: ShowOrganisation) -> Result<Read<OrganisationSettings
     Ok(app.read(settings(&app)))
 }
 
-async fn change(app: App, principal: Principal, ChangeOrganisation { body: change }: ChangeOrganisation) -> Result<Data<OrganisationSettings>, ApiError> {
+async fn change(
+    app: App,
+    principal: Principal,
+    ChangeOrganisation { body: change }: ChangeOrganisation,
+) -> Result<Data<OrganisationSettings>, ApiError> {
     update(&app, &principal, |organisation| {
         if let Some(title) = change.title.as_deref().map(str::trim) {
             organisation.title = (!title.is_empty()).then(|| title.into());

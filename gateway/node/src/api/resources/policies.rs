@@ -4,7 +4,9 @@ use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use serde_json::json;
 use spalla_api::content::Yaml;
-use spalla_api::resources::policies::{ListPolicies, PolicyDecision, PolicyDenial, PolicyDetails, PolicyRow, PolicyTest, PolicyTestResult, ShowPolicy, TestPolicies};
+use spalla_api::resources::policies::{
+    ListPolicies, PolicyDecision, PolicyDenial, PolicyDetails, PolicyRow, PolicyTest, PolicyTestResult, ShowPolicy, TestPolicies,
+};
 use spalla_api::{ApiError, Page, Read};
 use spalla_engine::declare::policy_impact;
 use spalla_engine::flows::policy::replay::{DeniedAction, ReplayResult};
@@ -64,7 +66,12 @@ async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -
                 ..Default::default()
             };
             let rows = app.history.audit(filter).await.map_err(internal)?.rows;
-            decisions.extend(rows.into_iter().map(|row| PolicyDecision { at: row.at.into(), by: row.actor, decision: row.action, data: json!(row.data) }));
+            decisions.extend(rows.into_iter().map(|row| PolicyDecision {
+                at: row.at.into(),
+                by: row.actor,
+                decision: row.action,
+                data: json!(row.data),
+            }));
         }
         decisions.sort_by_key(|decision| std::cmp::Reverse(decision.at));
         decisions.truncate(DECISIONS_MAX as usize);

@@ -8,8 +8,5 @@ pub mod webhooks;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    connections::routes()
-        .merge(mail::routes())
-        .merge(service_clients::routes())
-        .merge(webhooks::routes())
+    connections::routes().merge(mail::routes()).merge(service_clients::routes()).merge(webhooks::routes())
 }

@@ -6,7 +6,10 @@ use crate::api::access::credentials;
 use crate::api::group_selection::GroupQuery;
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
-use spalla_api::access::visits::actions::{CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, OpenVisitEarly, ReadVisitPass, RecordVisitorLeft, RemindVisitor, SignForVisitor};
+use spalla_api::access::visits::actions::{
+    CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, OpenVisitEarly, ReadVisitPass, RecordVisitorLeft, RemindVisitor,
+    SignForVisitor,
+};
 use spalla_api::access::visits::guests::GuestResponse;
 use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};

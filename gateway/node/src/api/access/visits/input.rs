@@ -157,7 +157,12 @@ pub fn check_period(
 }
 
 /// Start and end of the visits after the first one, at the same local times.
-pub fn repeats(from: Timestamp, until: Timestamp, repeat: &VisitRepeat, rules: &TimeZoneRules) -> Result<Vec<(Timestamp, Timestamp)>, ApiError> {
+pub fn repeats(
+    from: Timestamp,
+    until: Timestamp,
+    repeat: &VisitRepeat,
+    rules: &TimeZoneRules,
+) -> Result<Vec<(Timestamp, Timestamp)>, ApiError> {
     let (_, end) = day("last_day", &repeat.last_day, rules, from)?;
     let step = DAY_MS
         * match repeat.every {

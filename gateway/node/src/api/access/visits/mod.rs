@@ -15,6 +15,7 @@ pub mod rows;
 use crate::api::Routes;
 
 pub fn routes() -> Routes {
-    let all = [actions::routes(), booking::routes(), buildings::routes(), export::routes(), guests::routes(), kiosk::routes(), list::routes()];
+    let all =
+        [actions::routes(), booking::routes(), buildings::routes(), export::routes(), guests::routes(), kiosk::routes(), list::routes()];
     all.into_iter().fold(Routes::default(), Routes::merge)
 }

@@ -1,0 +1,134 @@
+//! Flow definitions: list, validate, enable, disable, remove.
+
+use crate::Access::{Needs, NeedsEither};
+use crate::content::Yaml;
+use crate::{Data, Page, Scope, Time, endpoints};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use spalla_shared::flow::{Diagnostic, plan};
+use spalla_shared::id::{SiteId, WorkItemId};
+use spalla_shared::verb::Verb;
+use utoipa::{IntoParams, ToSchema};
+
+endpoints! {
+    /// All deployed versions of all flows, with their hashes and the number of running instances.
+    ListFlows {
+        route: GET "/api/v1/flows",
+        query: FlowQuery,
+        response: Page<FlowRow>,
+        // Whoever starts flows must find them.
+        access: NeedsEither(Verb::View, Verb::Start, Scope::Any),
+    }
+
+    /// Validates a flow document and reports all errors and warnings.
+    CheckFlow {
+        route: POST "/api/v1/flows/check",
+        query: FlowCheckQuery,
+        body: Yaml,
+        response: Data<FlowCheck>,
+        access: Needs(Verb::View, Scope::Any),
+    }
+
+    /// Enables or disables a version. A disabled version starts no new instances; running instances continue.
+    SwitchFlow {
+        route: POST "/api/v1/flows/{namespace}/{name}/{version}/{action}",
+        path: {
+            namespace: String,
+            name: String,
+            version: String,
+            /// `enable` or `disable`.
+            action: String,
+        },
+        response: Data<FlowChanged>,
+        errors: { 404: "No such flow" },
+        access: Needs(Verb::Flows, Scope::Mesh),
+    }
+
+    /// Removes a version. Rejected while instances of it are running.
+    RemoveFlow {
+        route: DELETE "/api/v1/flows/{namespace}/{name}/{version}",
+        path: { namespace: String, name: String, version: String },
+        response: Data<FlowChanged>,
+        errors: { 409: "Instances of this version are running" },
+        access: Needs(Verb::Flows, Scope::Mesh),
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+pub struct FlowQuery {
+    /// Only flows with this value of the tag `form`.
+    pub form: Option<String>,
+    /// Rows of a page, at most 1,000. Without it, the list is returned whole.
+    pub limit: Option<usize>,
+    /// `next` of the previous page.
+    pub after: Option<String>,
+}
+
+/// One version of a flow.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FlowRow {
+    /// `namespace/name:version`
+    pub flow: String,
+    pub namespace: String,
+    pub name: String,
+    pub version: String,
+    pub title: Option<String>,
+    /// `mesh` or `site`.
+    #[schema(value_type = Option<String>)]
+    pub scope: Option<plan::Scope>,
+    pub sites: Option<Vec<SiteId>>,
+    /// The tag by which pages find the flow for a form, for example `visit`.
+    pub form: Option<String>,
+    /// The JSON Schema of its input.
+    pub input: Option<Value>,
+    /// What is needed to start it.
+    pub permission: Option<Verb>,
+    pub hash: String,
+    pub enabled: bool,
+    /// It is the newest enabled version, which starts by name, event and schedule.
+    pub current: bool,
+    pub deployed_at: Time,
+    /// Number of instances.
+    pub running: usize,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+pub struct FlowCheckQuery {
+    /// Also draw the flow.
+    #[serde(default)]
+    pub diagram: bool,
+    /// Also return the checked document, as `GET /resources/flow/{name}` will.
+    #[serde(default)]
+    pub document: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FlowCheck {
+    pub ok: bool,
+    /// Errors and warnings: `{code, severity, line, column, pointer, message, suggestion}`.
+    #[schema(value_type = Vec<Object>)]
+    pub diagnostics: Vec<Diagnostic>,
+    /// Only if the flow is valid.
+    #[serde(flatten)]
+    pub valid: Option<ValidFlow>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ValidFlow {
+    /// `namespace/name:version`
+    pub flow: String,
+    pub hash: String,
+    /// Null unless the request asks for it, as `svg`.
+    pub document: Option<Value>,
+    pub svg: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FlowChanged {
+    /// `namespace/name:version`
+    pub flow: String,
+    pub changed: bool,
+    /// Nothing has changed yet: the change waits for the votes on these work items.
+    pub pending: Vec<WorkItemId>,
+    pub index: u64,
+}

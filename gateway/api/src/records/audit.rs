@@ -1,0 +1,134 @@
+//! The audit trail as stored on one gateway: search, verification and export.
+
+use crate::Access::Needs;
+use crate::content::Raw;
+use crate::flows::GroupQuery;
+use crate::{Page, Read, Scope, endpoints};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+use utoipa::{IntoParams, ToSchema};
+
+endpoints! {
+    /// Records of the audit trail. `total` counts at most 100,000.
+    SearchAudit {
+        route: GET "/api/v1/audit",
+        query: AuditQuery,
+        response: Page<AuditRecord>,
+        access: Needs(Verb::Audit, Scope::Mesh),
+    }
+
+    /// All matching records as a file, oldest first. It contains the head of the hash chain at the time of the export: its sequence number and hash
+    /// are the same at every gateway, and prove that nothing was changed. Recorded in the audit trail itself.
+    ExportAudit {
+        route: GET "/api/v1/audit/export",
+        query: AuditQuery,
+        response: Raw,
+        media_types: ["application/octet-stream"],
+        errors: { 400: "Too many records for a spreadsheet" },
+        // Also needs `audit`.
+        access: Needs(Verb::Export, Scope::Mesh),
+    }
+
+    /// Verifies the hash chain of the audit trail on this gateway's disk.
+    VerifyAudit {
+        route: GET "/api/v1/audit/verify",
+        query: GroupQuery,
+        response: Read<AuditVerification>,
+        access: Needs(Verb::Audit, Scope::Mesh),
+    }
+}
+
+/// Selects records. All given conditions must hold.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+pub struct AuditQuery {
+    /// Action or its first part: `access.granted`, or `access` for all access decisions.
+    pub action: Option<String>,
+    /// Exact object of the action.
+    pub subject: Option<String>,
+    /// Who did it: `user:anna`, `device:hq/reader-1`, `node:2`.
+    pub actor: Option<String>,
+    /// Id of a person who did it or whom it concerns.
+    pub person: Option<String>,
+    /// A device that reported it or that it concerns, `site/name`.
+    pub device: Option<String>,
+    /// Where it happened: records about the devices of this site.
+    pub site: Option<String>,
+    /// RFC 3339.
+    pub from: Option<String>,
+    /// RFC 3339; exclusive.
+    pub until: Option<String>,
+    /// Text in any part of the record.
+    pub search: Option<String>,
+    /// For searches in other words than those of the records: JSON with a list for each word, such as `[["anna","anna@example.com"],["opened",
+    /// "access.granted"]]`. Of each list, one text must occur in the record.
+    pub terms: Option<String>,
+    /// `mesh` (default) or `site:<name>`, each of which has its own trail.
+    pub group: Option<String>,
+    /// `newest`: newest first, and each page goes further back. Default: the newest records in the order in which they were written; with
+    /// `after`, the records after it.
+    pub order: Option<String>,
+    /// Default 50, at most 1,000.
+    pub limit: Option<u32>,
+    /// `next` of the previous page, or a sequence number. An export contains only the records after it.
+    pub after: Option<u64>,
+    /// Only for an export: `csv` (default), `json` or `xlsx`.
+    pub format: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AuditRecord {
+    pub group: GroupId,
+    pub seq: u64,
+    /// Index of the log entry.
+    pub index: u64,
+    /// Unix milliseconds.
+    #[schema(value_type = i64)]
+    pub at: Timestamp,
+    pub actor: Actor,
+    pub action: String,
+    pub subject: String,
+    #[schema(value_type = Object)]
+    pub data: Value,
+    /// The hash of the record before it.
+    pub previous: String,
+    pub hash: String,
+}
+
+/// One gateway cannot detect that records are missing at the end: compare `count` and `head` with those of another one.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(tag = "result", rename_all = "lowercase")]
+pub enum AuditVerification {
+    /// `count` records up to number `last`.
+    Verified {
+        count: u64,
+        last: u64,
+        /// The hash of the newest record, or 64 zeros if there is none.
+        head: String,
+        /// Only if older records were deleted.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        checkpoint: Option<AuditCheckpoint>,
+        /// Whether a gateway of this mesh has signed the checkpoint.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        signed: Option<bool>,
+    },
+    /// The first record that is missing or was changed.
+    Broken { seq: u64, reason: String },
+}
+
+/// The last deleted audit record: the next one contains its hash.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AuditCheckpoint {
+    pub seq: u64,
+    pub hash: String,
+    /// When the record was written, Unix milliseconds.
+    #[schema(value_type = i64)]
+    pub at: Timestamp,
+    /// The newest record that was deleted before it was exported; 0 if all were exported.
+    pub unexported_to: u64,
+    /// COSE_Sign1, hex.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
+}

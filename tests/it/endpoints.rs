@@ -1,0 +1,77 @@
+//! What follows from the declarations of the endpoints: the OpenAPI document, paging, and what a control plane may send.
+
+use crate::PROGRAM;
+use serde_json::Value;
+use spalla_api::{FromCloud, from_cloud, gateway_endpoints};
+use spalla_tests::Mesh;
+
+fn document() -> Value {
+    spalla_node::api::openapi().unwrap()
+}
+
+fn operations(document: &Value) -> impl Iterator<Item = (&str, &str, &Value)> {
+    let paths = document["paths"].as_object().unwrap().iter();
+    paths.flat_map(|(path, methods)| methods.as_object().unwrap().iter().map(move |(method, operation)| (&**method, &**path, operation)))
+}
+
+/// `WRITE_DOCS=1` writes it.
+#[test]
+fn the_checked_in_document_is_current() {
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../gateway/docs/openapi.json");
+    let current = serde_json::to_string_pretty(&document()).unwrap() + "\n";
+    if std::env::var_os("WRITE_DOCS").is_some() {
+        std::fs::write(file, &current).unwrap();
+    }
+    assert!(std::fs::read_to_string(file).unwrap() == current, "run this test with WRITE_DOCS=1, and review the difference");
+}
+
+#[test]
+fn every_reference_parameter_and_response_is_described() {
+    let document = document();
+    for reference in document.to_string().split(r##""$ref":"#"##).skip(1).map(|rest| rest.split('"').next().unwrap()) {
+        assert!(document.pointer(reference).is_some(), "{reference} is not defined");
+    }
+    for (method, path, operation) in operations(&document) {
+        let in_route: Vec<&str> = path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}')).collect();
+        let parameters = operation["parameters"].as_array().unwrap().iter().filter(|parameter| parameter["in"] == "path");
+        assert_eq!(parameters.map(|parameter| parameter["name"].as_str().unwrap()).collect::<Vec<_>>(), in_route, "{method} {path}");
+        assert!(!operation["responses"]["200"]["content"].as_object().unwrap().is_empty(), "{method} {path} has no media type");
+    }
+}
+
+#[test]
+fn only_flows_work_items_and_invitations_need_no_signature_from_the_cloud() {
+    for endpoint in gateway_endpoints().filter(|endpoint| !endpoint.method.is_safe()) {
+        let Some(path) = endpoint.path.strip_prefix("/api/v1") else { continue };
+        let is_operation = ["/instances", "/work-items"].iter().any(|start| path.starts_with(start))
+            || ["/visits", "/visits/{id}/change", "/visits/{id}/cancel"].contains(&path);
+        let target = path.replace(['{', '}'], "") + "?site=hq";
+        assert_eq!(from_cloud(&endpoint.method, &target) == FromCloud::Operation, is_operation, "{} {path}", endpoint.method);
+    }
+    for unknown in ["/instances/7/cancel/more", "/instances/../apply", "/work-items-of-the-future"] {
+        assert_eq!(from_cloud(&reqwest::Method::POST, unknown), FromCloud::Signed, "{unknown}");
+    }
+}
+
+#[tokio::test]
+async fn every_list_pages_in_the_same_way() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let (node, document) = (&mesh.nodes[0], document());
+    let lists = operations(&document).filter(|(method, path, operation)| {
+        let schema = &operation["responses"]["200"]["content"]["application/json"]["schema"];
+        *method == "get" && !path.contains('{') && schema["properties"]["next"].is_object()
+    });
+    let mut paged = 0;
+    for (_, path, _) in lists {
+        let path = path.strip_prefix("/api/v1").unwrap();
+        let first = node.api.get(&format!("{path}?limit=1")).await;
+        // Some lists are of the caller's own things, which the token of a gateway does not have.
+        if first.status == 403 {
+            continue;
+        }
+        assert!(first.body["data"].as_array().is_some_and(|rows| rows.len() <= 1), "{path}: {}", first.text);
+        assert_eq!(first.body["next"].is_string(), first.body["total"].as_u64().unwrap() > 1, "{path}: {}", first.text);
+        paged += usize::from(first.body["next"].is_string());
+    }
+    assert!(paged > 0, "no list has a second page");
+}
