@@ -257,6 +257,8 @@ async fn strangers_see_nothing(cloud: &Api) {
     // Without data of an organisation, or called above in another way.
     let others = [
         "/login",
+        "/login/single-sign-on",
+        "/login/single-sign-on/finish",
         "/logout",
         "/whoami",
         "/changes",
@@ -264,18 +266,10 @@ async fn strangers_see_nothing(cloud: &Api) {
         "/password",
         "/operators",
         "/search",
-        "login",
-        "/finish",
-        "/single-sign-on",
-        "{*path}",
-        "/open/{organisation}/{mesh}",
     ];
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../gateway/cloud/src/api");
-    for file in folder.read_dir().expect("a folder") {
-        let source = std::fs::read_to_string(file.expect("a file").path()).expect("a text");
-        for route in source.split(".route(\"").skip(1).filter_map(|rest| rest.split('"').next()) {
-            let is_known = calls.iter().any(|(_, _, known, ..)| *known == route) || others.iter().any(|other| route.ends_with(other));
-            assert!(is_known, "{route}: call this route here as well");
-        }
+    for endpoint in spalla_cloud::endpoints() {
+        let route = endpoint.path.strip_prefix("/api/v1").expect("a path of the API");
+        let is_known = calls.iter().any(|(_, _, known, ..)| *known == route) || others.contains(&route);
+        assert!(is_known, "{route}: call this route here as well");
     }
 }

@@ -2,8 +2,9 @@
 
 use crate::PROGRAM;
 use serde_json::Value;
-use spalla_api::{FromCloud, from_cloud, gateway_endpoints};
+use spalla_api::{Access, FromCloud, from_cloud, gateway_endpoints};
 use spalla_tests::Mesh;
+use spalla_tests::control_plane::ControlPlane;
 
 fn document() -> Value {
     spalla_node::api::openapi().unwrap()
@@ -14,24 +15,37 @@ fn operations(document: &Value) -> impl Iterator<Item = (&str, &str, &Value)> {
     paths.flat_map(|(path, methods)| methods.as_object().unwrap().iter().map(move |(method, operation)| (&**method, &**path, operation)))
 }
 
-/// `WRITE_DOCS=1` writes it.
+/// Those of the gateway and of the control plane, each with its file in `gateway/docs`.
+fn documents() -> [(&'static str, Value); 2] {
+    [("openapi.json", document()), ("cloud.openapi.json", spalla_cloud::openapi().unwrap())]
+}
+
+/// `WRITE_DOCS=1` writes them.
 #[test]
 fn the_checked_in_document_is_current() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../gateway/docs/openapi.json");
-    let current = serde_json::to_string_pretty(&document()).unwrap() + "\n";
-    if std::env::var_os("WRITE_DOCS").is_some() {
-        std::fs::write(file, &current).unwrap();
+    for (name, document) in documents() {
+        let file = format!("{}/../gateway/docs/{name}", env!("CARGO_MANIFEST_DIR"));
+        let current = serde_json::to_string_pretty(&document).unwrap() + "\n";
+        if std::env::var_os("WRITE_DOCS").is_some() {
+            std::fs::write(&file, &current).unwrap();
+        }
+        let is_current = std::fs::read_to_string(&file).is_ok_and(|checked_in| checked_in == current);
+        assert!(is_current, "{name}: run this test with WRITE_DOCS=1, and review the difference");
     }
-    assert!(std::fs::read_to_string(file).unwrap() == current, "run this test with WRITE_DOCS=1, and review the difference");
 }
 
 #[test]
 fn every_reference_parameter_and_response_is_described() {
-    let document = document();
+    for (_, document) in documents() {
+        assert_described(&document);
+    }
+}
+
+fn assert_described(document: &Value) {
     for reference in document.to_string().split(r##""$ref":"#"##).skip(1).map(|rest| rest.split('"').next().unwrap()) {
         assert!(document.pointer(reference).is_some(), "{reference} is not defined");
     }
-    for (method, path, operation) in operations(&document) {
+    for (method, path, operation) in operations(document) {
         let in_route: Vec<&str> = path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}')).collect();
         let parameters = operation["parameters"].as_array().unwrap().iter().filter(|parameter| parameter["in"] == "path");
         assert_eq!(parameters.map(|parameter| parameter["name"].as_str().unwrap()).collect::<Vec<_>>(), in_route, "{method} {path}");
@@ -74,4 +88,19 @@ async fn every_list_pages_in_the_same_way() {
         paged += usize::from(first.body["next"].is_string());
     }
     assert!(paged > 0, "no list has a second page");
+}
+
+#[tokio::test]
+async fn the_control_plane_serves_every_endpoint_and_only_public_ones_without_a_session() {
+    let folder = tempfile::tempdir().unwrap();
+    let control_plane = ControlPlane::start(PROGRAM, folder.path()).await;
+    let api = &control_plane.api;
+    for endpoint in spalla_cloud::endpoints() {
+        let request = api.anonymous(endpoint.method.as_str(), &endpoint.path.replace(['{', '}'], ""));
+        let response = api.send(request).await.unwrap();
+        assert!(![404, 405].contains(&response.status), "{} has no handler", endpoint.name);
+        assert_eq!(response.status == 401, endpoint.access != Access::Public, "{}: {} {}", endpoint.name, response.status, response.text);
+    }
+    let served = api.send(api.anonymous("GET", "/api/v1/openapi.json")).await.unwrap();
+    assert!(served.body == spalla_cloud::openapi().unwrap(), "{} {}", served.status, served.text);
 }

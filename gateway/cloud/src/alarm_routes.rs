@@ -1,11 +1,9 @@
 //! Sends alarms that no operator has acknowledged to other systems: a chat, a pager, or the next person.
 
-use super::api::{Answer, App, Session, data};
+use crate::api::{Answer, App, Routes, Session, data, rows};
+use crate::endpoints::Done;
+use crate::endpoints::alarm_routes::{AddAlarmRoute, AlarmRouteRow, ListAlarmRoutes, NewAlarmRoute, RemoveAlarmRoute};
 use crate::store::{AlarmRoute, Notice, Role, Store};
-use axum::extract::{Path, State};
-use axum::routing::{delete, get, put};
-use axum::{Json, Router};
-use serde::Deserialize;
 use serde_json::json;
 use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
@@ -22,34 +20,20 @@ const INTERVAL: Duration = Duration::from_secs(5);
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
 /// A week.
 const MINUTES_MAX: i64 = 7 * 24 * 60;
-const LABELS_MAX: usize = 20;
 
-pub fn routes() -> Router<App> {
-    Router::new()
-        .route("/alarm-routes", get(list).post(add))
-        .route("/alarm-routes/{id}", delete(remove))
-        .route("/buildings/{id}/labels", put(set_labels))
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(add).serve(remove)
 }
 
-async fn list(State(app): State<App>, session: Session) -> Answer {
+async fn list(app: App, session: Session, _: ListAlarmRoutes) -> Answer<Vec<AlarmRouteRow>> {
     // The addresses are often secrets.
     let mut routes = app.control_plane.store.alarm_routes(&session.operator.name).await?;
     routes.retain(|route| session.operator.has_role(Role::Administrator, &route.organisation));
-    data(routes)
+    data(rows(routes))
 }
 
-#[derive(Deserialize)]
-struct NewRoute {
-    organisation: String,
-    #[serde(default)]
-    label: String,
-    #[serde(default)]
-    after_minutes: i64,
-    url: String,
-}
-
-async fn add(State(app): State<App>, session: Session, Json(new): Json<NewRoute>) -> Answer {
-    let NewRoute { organisation, label, after_minutes, url } = new;
+async fn add(app: App, session: Session, AddAlarmRoute { body }: AddAlarmRoute) -> Answer<Done> {
+    let NewAlarmRoute { organisation, label, after_minutes, url } = body;
     session.require(Role::Administrator, &organisation)?;
     if !is_name(&organisation) || !(label.is_empty() || is_name(&label)) {
         return Err(ApiError::invalid(format!("invalid organisation or label; {NAME_RULE}")));
@@ -62,32 +46,23 @@ async fn add(State(app): State<App>, session: Session, Json(new): Json<NewRoute>
     }
     let route = AlarmRoute { id: 0, organisation, label, after_minutes, url };
     app.control_plane.store.add_alarm_route(route, wall_now()).await?;
-    data(json!({}))
+    data(Done {})
 }
 
-async fn remove(State(app): State<App>, session: Session, Path(id): Path<i64>) -> Answer {
+async fn remove(app: App, session: Session, RemoveAlarmRoute { id }: RemoveAlarmRoute) -> Answer<Done> {
     let store = &app.control_plane.store;
     let routes = store.alarm_routes(&session.operator.name).await?;
     let route = routes.iter().find(|route| route.id == id).ok_or_else(|| ApiError::not_found("there is no such route"))?;
     session.require(Role::Administrator, &route.organisation)?;
     store.remove_alarm_route(id).await?;
-    data(json!({}))
+    data(Done {})
 }
 
-#[derive(Deserialize)]
-struct Labels {
-    labels: Vec<String>,
-}
-
-/// Replaces the labels of a building.
-async fn set_labels(State(app): State<App>, session: Session, Path(id): Path<i64>, Json(Labels { labels }): Json<Labels>) -> Answer {
-    if labels.len() > LABELS_MAX || !labels.iter().all(|label| is_name(label)) {
-        return Err(ApiError::invalid(format!("a building can have {LABELS_MAX} labels; {NAME_RULE}")));
+impl From<AlarmRoute> for AlarmRouteRow {
+    fn from(stored: AlarmRoute) -> Self {
+        let AlarmRoute { id, organisation, label, after_minutes, url } = stored;
+        Self { id, organisation, label, after_minutes, url }
     }
-    if !app.control_plane.store.set_labels(id, &session.operator.name, &labels).await? {
-        return Err(ApiError::not_found(format!("there is no building {id} that you administer")));
-    }
-    data(json!({}))
 }
 
 /// Runs until the control plane ends.

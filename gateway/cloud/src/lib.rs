@@ -10,6 +10,7 @@
 mod alarm_routes;
 mod api;
 mod control_plane;
+pub mod endpoints;
 mod fleet;
 mod ingest;
 mod lockdown;
@@ -21,6 +22,7 @@ pub mod store;
 mod test_cloud;
 
 pub use control_plane::{ControlPlane, broker_limits};
+pub use endpoints::{endpoints, openapi};
 pub use fleet::{Building, Connection, Fleet};
 pub use ingest::broker_hooks::{Access, digest, username};
 pub use ingest::report::{EventClass, GroupName};

@@ -4,11 +4,11 @@
 //! gateways -> broker -> store <- api <- pages <- browser
 //! ```
 
-use crate::api::{self, event_file, lockdowns, meshes, operators, reports, rollouts, search};
+use crate::api::{self, meshes, operators};
+use crate::endpoints::enrolment::ClaimRequest;
 use crate::store::Store;
 use crate::{Access, ControlPlane, alarm_routes, broker_limits};
 use anyhow::{Context, Result, bail};
-use axum::Router;
 use figment::Figment;
 use figment::providers::{Format, Toml};
 use serde_json::Value;
@@ -117,7 +117,7 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
         public_url: public_url.into(),
     };
     let mesh_pages = meshes::MeshPages::new(app.clone());
-    let api = router(app);
+    let api = api::router(app);
     let routes = limit_bodies(mesh_pages.add_to(api.clone().merge(crate::pages::router(api, tls.is_some()))));
     let server = serve_routes(args.listen, tls.as_ref(), routes, &tasks).await?;
     let scheme = if tls.is_some() { "https" } else { "http" };
@@ -156,20 +156,6 @@ impl StoreArgs {
     }
 }
 
-fn router(app: api::App) -> Router {
-    let parts = [
-        alarm_routes::routes(),
-        event_file::routes(),
-        lockdowns::routes(),
-        operators::routes(),
-        reports::routes(),
-        rollouts::routes(),
-        search::routes(),
-    ];
-    let routes = parts.into_iter().fold(api::routes(), Router::merge);
-    Router::new().nest("/api/v1", routes).merge(meshes::routes()).with_state(app)
-}
-
 fn read_single_sign_on(file: &Path, public_url: &str) -> Result<SingleSignOn> {
     let settings =
         Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--single-sign-on {}", file.display()))?;
@@ -192,7 +178,7 @@ pub async fn claim(code: &str, organisation: &str, mesh: &str, http: &reqwest::C
     let Some((base, code)) = code.trim().rsplit_once("/claim/").filter(|(base, _)| base.starts_with("http")) else {
         bail!("`{code}` is not a code of a control plane; copy the whole address from its page Meshes");
     };
-    let body = serde_json::json!({ "code": code, "organisation": organisation, "mesh": mesh });
+    let body = ClaimRequest { code: code.into(), organisation: organisation.into(), mesh: mesh.into() };
     let answer = http.post(format!("{base}/api/v1/claim")).json(&body).send().await;
     let answer = answer
         .with_context(|| format!("cannot reach the control plane {base}; if its certificate is not publicly trusted, add --api-ca FILE"))?;

@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::path::Path;
 
 pub type Facts = BTreeSet<String>;
 
@@ -141,20 +140,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// Methods and paths of the control plane's API, from its source code: it has no OpenAPI document.
-pub fn control_plane_routes(source_folder: &Path) -> Facts {
-    let mut facts = Facts::new();
-    for file in source_folder.read_dir().expect("a folder") {
-        let source = std::fs::read_to_string(file.expect("a file").path()).expect("a text");
-        for route in source.split(".route(\"").skip(1) {
-            let (path, handlers) = route.lines().next().and_then(|line| line.split_once('"')).expect("a path");
-            // Pages, and what is forwarded to a mesh.
-            if path.starts_with("/open/") || path.contains("/api/v1") {
-                continue;
-            }
-            let methods = ["get", "post", "put", "delete"].into_iter().filter(|method| handlers.contains(&format!("{method}(")));
-            facts.extend(methods.map(|method| format!("{} /api/v1{path}", method.to_uppercase())));
-        }
-    }
-    facts
+/// Methods and paths of the control plane's API.
+pub fn control_plane_routes() -> Facts {
+    spalla_cloud::endpoints().map(|endpoint| format!("{} {}", endpoint.method, endpoint.path)).collect()
 }

@@ -66,6 +66,6 @@ async fn write_interfaces(program: &Path, root: &Path, folder: &Path) -> Result<
     std::fs::copy(root.join("gateway/docs/cloud.asyncapi.json"), folder.join("cloud.asyncapi.json"))?;
     let lines = |facts: Facts| facts.into_iter().map(|fact| fact + "\n").collect::<String>();
     std::fs::write(folder.join("commands.txt"), lines(interfaces::commands()))?;
-    std::fs::write(folder.join("control-plane.txt"), lines(interfaces::control_plane_routes(&root.join("gateway/cloud/src/api"))))?;
+    std::fs::write(folder.join("control-plane.txt"), lines(interfaces::control_plane_routes()))?;
     Ok(())
 }

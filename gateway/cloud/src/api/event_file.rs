@@ -1,17 +1,14 @@
 //! Events of a period as a file, for auditors. CSV and JSON are written while they are read, so that millions of events need little memory.
 
 use super::period::Period;
-use super::{App, Session};
+use super::{App, Routes, Session};
+use crate::endpoints::events::{EventRow, ExportEvents};
 use crate::store::{EventPeriod, Store, StoredEvent};
-use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::extract::{Query, State};
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
-use axum::routing::get;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
+use spalla_api::content::Raw;
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::io;
 
@@ -20,28 +17,11 @@ const PAGE_LEN: usize = 1_000;
 const XLSX_ROWS_MAX: usize = 50_000;
 const COLUMNS: [&str; 9] = ["at", "organisation", "mesh", "building", "class", "type", "subject", "actor", "data"];
 
-pub fn routes() -> Router<App> {
-    Router::new().route("/events/export", get(export))
+pub fn routes() -> Routes {
+    Routes::default().serve(export)
 }
 
-#[derive(Deserialize)]
-struct ExportQuery {
-    /// First and last day, as `2026-12-24`.
-    from: String,
-    until: String,
-    /// Time zone of the days, such as `Europe/Berlin`.
-    #[serde(default)]
-    zone: String,
-    building: Option<i64>,
-    /// Only records of the audit trails.
-    #[serde(default)]
-    audit: bool,
-    /// `csv`, `json` or `xlsx`.
-    format: String,
-}
-
-/// Events that happened on these days in all buildings that the operator may see, the oldest first.
-async fn export(State(app): State<App>, Session { operator, .. }: Session, Query(query): Query<ExportQuery>) -> Result<Response, ApiError> {
+async fn export(app: App, Session { operator, .. }: Session, ExportEvents { query }: ExportEvents) -> Result<Raw, ApiError> {
     let format = &query.format;
     let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
     let days = Period::parse(&query.from, &query.until, &query.zone)?;
@@ -57,7 +37,7 @@ async fn export(State(app): State<App>, Session { operator, .. }: Session, Query
         })),
     };
     let disposition = format!("attachment; filename=\"events-{}-{}.{}\"", days.from, days.until, format.extension());
-    Ok(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)], body).into_response())
+    Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)], body)))
 }
 
 struct Export {
@@ -83,9 +63,9 @@ impl Export {
             events.iter().for_each(|event| push_csv(&mut out, &cells(event)));
         } else {
             out.push_str(if is_first { "{\"data\":[" } else { "" });
-            for (number, event) in events.iter().enumerate() {
+            for (number, event) in events.into_iter().enumerate() {
                 out.push_str(if is_first && number == 0 { "\n" } else { ",\n" });
-                out.push_str(&json!(event).to_string());
+                out.push_str(&json!(EventRow::from(event)).to_string());
             }
             out.push_str(if self.is_complete { "\n]}\n" } else { "" });
         }

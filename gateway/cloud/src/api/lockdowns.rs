@@ -1,12 +1,8 @@
 //! Lockdowns of many buildings, each with an end time.
 
-use super::{Answer, App, Session, data};
-use crate::store::{NewLockdown, Role};
-use axum::extract::{Path, Query, State};
-use axum::routing::{get, post};
-use axum::{Json, Router};
-use serde::Deserialize;
-use serde_json::json;
+use super::{Answer, App, Routes, Session, data, rows};
+use crate::endpoints::lockdowns::{ChangedLockdown, EndLockdown, EndRequest, ListLockdowns, LockdownBuilding, LockdownRequest, LockdownRow, StartLockdown};
+use crate::store::{Lockdown, LockedBuilding, NewLockdown, Role};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
 use spalla_shared::time::Timestamp;
@@ -15,36 +11,16 @@ use spalla_shared::time::Timestamp;
 const MINUTES_MAX: u64 = 7 * 24 * 60;
 const REASON_LEN_MAX: usize = 500;
 
-pub fn routes() -> Router<App> {
-    Router::new().route("/lockdowns", get(list).post(start)).route("/lockdowns/{id}/end", post(end))
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(start).serve(end)
 }
 
-#[derive(Deserialize)]
-struct ListQuery {
-    /// Only those that are in force.
-    #[serde(default)]
-    active: bool,
+async fn list(app: App, session: Session, ListLockdowns { query }: ListLockdowns) -> Answer<Vec<LockdownRow>> {
+    data(rows(app.control_plane.store.lockdowns(&session.operator.name, query.active.then(wall_now)).await?))
 }
 
-async fn list(State(app): State<App>, session: Session, Query(ListQuery { active }): Query<ListQuery>) -> Answer {
-    data(app.control_plane.store.lockdowns(&session.operator.name, active.then(wall_now)).await?)
-}
-
-#[derive(Deserialize)]
-struct LockdownRequest {
-    organisation: String,
-    /// Only buildings with this label.
-    #[serde(default)]
-    label: String,
-    /// Only this building.
-    building: Option<i64>,
-    reason: String,
-    /// When the lockdown ends by itself.
-    minutes: u64,
-}
-
-async fn start(State(app): State<App>, session: Session, Json(request): Json<LockdownRequest>) -> Answer {
-    let LockdownRequest { organisation, label, building, reason, minutes } = request;
+async fn start(app: App, session: Session, StartLockdown { body }: StartLockdown) -> Answer<ChangedLockdown> {
+    let LockdownRequest { organisation, label, building, reason, minutes } = body;
     session.require(Role::Responder, &organisation)?;
     let reason = reason.trim().to_owned();
     if reason.is_empty() || reason.chars().count() > REASON_LEN_MAX {
@@ -58,18 +34,10 @@ async fn start(State(app): State<App>, session: Session, Json(request): Json<Loc
         ApiError::not_found(format!("no building of the organisation `{organisation}` matches; check `label` and `building`"))
     })?;
     tracing::info!(lockdown = id, organisation, by = session.operator.name, "lockdown started");
-    data(json!({ "id": id }))
+    data(ChangedLockdown { id })
 }
 
-#[derive(Deserialize)]
-struct EndRequest {
-    /// 0: now.
-    #[serde(default)]
-    minutes: u64,
-}
-
-/// Ends a lockdown at once, or changes when it ends.
-async fn end(State(app): State<App>, session: Session, Path(id): Path<i64>, Json(EndRequest { minutes }): Json<EndRequest>) -> Answer {
+async fn end(app: App, session: Session, EndLockdown { id, body: EndRequest { minutes } }: EndLockdown) -> Answer<ChangedLockdown> {
     let (store, now) = (&app.control_plane.store, wall_now());
     let lockdowns = store.lockdowns(&session.operator.name, None).await?;
     let lockdown =
@@ -80,7 +48,7 @@ async fn end(State(app): State<App>, session: Session, Path(id): Path<i64>, Json
         return Err(ApiError::new(ErrorCode::Conflict, format!("lockdown {id} has ended already")));
     }
     tracing::info!(lockdown = id, minutes, by = session.operator.name, "end of a lockdown changed");
-    data(json!({ "id": id }))
+    data(ChangedLockdown { id })
 }
 
 fn end_after(minutes: u64, now: Timestamp) -> Result<Timestamp, ApiError> {
@@ -88,4 +56,18 @@ fn end_after(minutes: u64, now: Timestamp) -> Result<Timestamp, ApiError> {
         return Err(ApiError::invalid(format!("`minutes` must be 1 to {MINUTES_MAX}")));
     }
     Ok(now.plus(minutes * 60_000))
+}
+
+impl From<Lockdown> for LockdownRow {
+    fn from(stored: Lockdown) -> Self {
+        let Lockdown { id, organisation, reason, created_at, created_by, until, ended_at, changed_by, buildings } = stored;
+        Self { id, organisation, reason, created_at: created_at.0, created_by, until: until.0, ended_at: ended_at.map(|at| at.0), changed_by, buildings: rows(buildings) }
+    }
+}
+
+impl From<LockedBuilding> for LockdownBuilding {
+    fn from(stored: LockedBuilding) -> Self {
+        let LockedBuilding { mesh, site, state, detail } = stored;
+        Self { mesh, site, state, detail }
+    }
 }

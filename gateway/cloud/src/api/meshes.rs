@@ -5,7 +5,8 @@
 //! browser -> /doors -> pages of the gateways, over this API --------------+-> forward -> uplink -> API of the mesh
 //! ```
 
-use super::{App, Session, log_in};
+use super::login::log_in_at_mesh;
+use super::{App, Session};
 use crate::store::Role;
 use crate::{GroupName, RequestError};
 use axum::body::{Bytes, to_bytes};
@@ -30,7 +31,7 @@ use tower::ServiceExt;
 pub fn routes() -> Router<App> {
     Router::new()
         // The command line logs in at the address that it uses.
-        .route("/meshes/{organisation}/{mesh}/api/v1/login", post(log_in))
+        .route("/meshes/{organisation}/{mesh}/api/v1/login", post(log_in_at_mesh))
         .route("/meshes/{organisation}/{mesh}/api/v1/{*path}", any(forward))
 }
 

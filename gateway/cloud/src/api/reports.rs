@@ -1,18 +1,14 @@
 //! How buildings were used in a period, for people, spreadsheets and other systems.
 
 use super::period::Period;
-use super::{App, Session};
+use super::{App, Routes, Session};
+use crate::endpoints::reports::{Grouping, Report, ReportLine, ReportQuery, ShowReport};
 use crate::store::{HOUR_MS, Usage};
-use axum::extract::{Query, State};
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
-use axum::routing::get;
-use axum::{Json, Router};
 use jiff::Timestamp;
 use jiff::civil::Date;
-use serde::{Deserialize, Serialize};
-use serde_json::json;
-use spalla_api::ApiError;
+use spalla_api::content::Raw;
+use spalla_api::{ApiError, Data};
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::collections::BTreeMap;
 
@@ -28,61 +24,21 @@ const COLUMNS: [&str; 9] = [
     "most_people_inside",
 ];
 
-pub fn routes() -> Router<App> {
-    Router::new().route("/report", get(report))
+pub fn routes() -> Routes {
+    Routes::default().serve(report)
 }
 
-#[derive(Deserialize)]
-struct ReportQuery {
-    /// First and last day, as `2026-12-24`.
-    from: String,
-    until: String,
-    /// Time zone of the days, such as `Europe/Berlin`.
-    #[serde(default)]
-    zone: String,
-    /// `building` or `day`.
-    #[serde(default)]
-    by: Grouping,
-    /// Only this one, for `by=day`.
-    building: Option<i64>,
-    /// `json`, `csv` or `xlsx`.
-    #[serde(default)]
-    format: String,
-}
-
-#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum Grouping {
-    #[default]
-    Building,
-    Day,
-}
-
-#[derive(Serialize)]
-struct Line {
-    /// `organisation/mesh`; empty for a day.
-    mesh: String,
-    /// The building or the day. Empty for what happened in no certain building.
-    name: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    building: Option<i64>,
-    #[serde(flatten)]
-    usage: Usage,
-    /// Mean time until a person acknowledged an alarm.
-    answer_minutes: Option<f64>,
-}
-
-async fn report(State(app): State<App>, Session { operator, .. }: Session, Query(query): Query<ReportQuery>) -> Result<Response, ApiError> {
+async fn report(app: App, Session { operator, .. }: Session, ShowReport { query }: ShowReport) -> Result<Report, ApiError> {
     let ReportQuery { from, until, zone, by, building, format } = query;
     let period = Period::parse(&from, &until, &zone)?;
     let (from_hour, until_hour) = (period.start()?.0.div_euclid(HOUR_MS), period.end()?.0.div_euclid(HOUR_MS));
     let store = &app.control_plane.store;
-    let lines: Vec<Line> = match by {
+    let lines: Vec<ReportLine> = match by {
         Grouping::Building => {
             let buildings = store.usage_by_building(&operator.name, from_hour, until_hour).await?;
             let line = |found: crate::store::BuildingUsage| {
                 let building = found.site.is_some().then_some(found.building);
-                Line::new(format!("{}/{}", found.organisation, found.mesh), found.site.unwrap_or_default(), building, found.usage)
+                ReportLine::new(format!("{}/{}", found.organisation, found.mesh), found.site.unwrap_or_default(), building, found.usage)
             };
             buildings.into_iter().map(line).collect()
         }
@@ -94,21 +50,22 @@ async fn report(State(app): State<App>, Session { operator, .. }: Session, Query
                 // In zones with half hours, the first hour of a day begins on the day before.
                 days.entry(start.to_zoned(period.zone.clone()).date().max(period.from)).or_default().add(&usage);
             }
-            days.into_iter().map(|(day, usage)| Line::new(String::new(), day.to_string(), None, usage)).collect()
+            days.into_iter().map(|(day, usage)| ReportLine::new(String::new(), day.to_string(), None, usage)).collect()
         }
     };
     let name = format!("usage-{}-{}", period.from, period.until);
     file(&name, &format, lines).await
 }
 
-impl Line {
+impl ReportLine {
     fn new(mesh: String, name: String, building: Option<i64>, usage: Usage) -> Self {
         let answer_minutes = (usage.answers > 0).then(|| (usage.answer_ms as f64 / usage.answers as f64 / 6_000.0).round() / 10.0);
-        Self { mesh, name, building, usage, answer_minutes }
+        let Usage { visits, entries, refusals, alarms, answers, answer_ms, people } = usage;
+        Self { mesh, name, building, visits, entries, refusals, alarms, answers, answer_ms, people, answer_minutes }
     }
 
     fn cells(&self) -> [String; 9] {
-        let Usage { visits, entries, refusals, alarms, answers, people, .. } = self.usage;
+        let Self { visits, entries, refusals, alarms, answers, people, .. } = *self;
         let minutes = self.answer_minutes.map(|minutes| minutes.to_string()).unwrap_or_default();
         let [visits, entries, refusals, alarms, answers, people] =
             [visits, entries, refusals, alarms, answers, people].map(|count| count.to_string());
@@ -116,14 +73,14 @@ impl Line {
     }
 }
 
-async fn file(name: &str, format: &str, lines: Vec<Line>) -> Result<Response, ApiError> {
+async fn file(name: &str, format: &str, lines: Vec<ReportLine>) -> Result<Report, ApiError> {
     let format = match format {
         "" => Format::Json,
         format => Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?,
     };
-    let rows: Vec<[String; 9]> = lines.iter().map(Line::cells).collect();
+    let rows: Vec<[String; 9]> = lines.iter().map(ReportLine::cells).collect();
     let body = match format {
-        Format::Json => return Ok(Json(json!({ "data": lines })).into_response()),
+        Format::Json => return Ok(Report::Lines(Data { data: lines })),
         Format::Csv => {
             let mut out = String::new();
             push_csv(&mut out, &COLUMNS);
@@ -136,5 +93,6 @@ async fn file(name: &str, format: &str, lines: Vec<Line>) -> Result<Response, Ap
         }
     };
     let disposition = format!("attachment; filename=\"{name}.{}\"", format.extension());
-    Ok(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)], body).into_response())
+    let headers = [(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)];
+    Ok(Report::File(Raw::new((headers, body))))
 }

@@ -1,12 +1,9 @@
 //! Changes of the configuration for all meshes of an organisation.
 
-use super::{Answer, App, Session, data};
-use crate::rollout::RolloutState;
+use super::{Answer, App, Routes, Session, data, rows};
+use crate::endpoints::rollouts::{ChangedRollout, ListRollouts, OperateRollout, RolloutDetails, RolloutRequest, RolloutRow, RolloutTarget, ShowRollout, StartRollout};
+use crate::rollout::{RolloutState, Target};
 use crate::store::{NewRollout, Role, Rollout};
-use axum::extract::{Path, State};
-use axum::routing::{get, post};
-use axum::{Json, Router};
-use serde::Deserialize;
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
@@ -16,42 +13,16 @@ use spalla_shared::resource;
 const DOCUMENTS_LEN_MAX: usize = 700 * 1024;
 const SOAK_MINUTES_MAX: u64 = 7 * 24 * 60;
 
-pub fn routes() -> Router<App> {
-    Router::new()
-        .route("/rollouts", get(list).post(start))
-        .route("/rollouts/{id}", get(show))
-        .route("/rollouts/{id}/{action}", post(operate))
+pub fn routes() -> Routes {
+    Routes::default().serve(list).serve(start).serve(show).serve(operate)
 }
 
-async fn list(State(app): State<App>, session: Session) -> Answer {
-    data(app.control_plane.store.rollouts(&session.operator.name).await?)
+async fn list(app: App, session: Session, _: ListRollouts) -> Answer<Vec<RolloutRow>> {
+    data(rows(app.control_plane.store.rollouts(&session.operator.name).await?))
 }
 
-#[derive(Deserialize)]
-struct RolloutRequest {
-    organisation: String,
-    /// Only meshes with a building that has this label.
-    #[serde(default)]
-    label: String,
-    /// YAML documents, as for `spalla apply`.
-    documents: String,
-    /// What the change is for.
-    #[serde(default)]
-    reason: String,
-    /// Of the organisation, if its meshes accept only signed changes.
-    #[serde(default)]
-    signature: String,
-    /// How long to wait for new problems after each wave.
-    #[serde(default = "soak_minutes")]
-    soak_minutes: u64,
-}
-
-fn soak_minutes() -> u64 {
-    10
-}
-
-async fn start(State(app): State<App>, session: Session, Json(request): Json<RolloutRequest>) -> Answer {
-    let RolloutRequest { organisation, label, documents, reason, signature, soak_minutes } = request;
+async fn start(app: App, session: Session, StartRollout { body }: StartRollout) -> Answer<ChangedRollout> {
+    let RolloutRequest { organisation, label, documents, reason, signature, soak_minutes } = body;
     session.require(Role::Administrator, &organisation)?;
     if documents.len() > DOCUMENTS_LEN_MAX {
         return Err(ApiError::invalid(format!("the documents have {} bytes; at most {DOCUMENTS_LEN_MAX} are allowed", documents.len())));
@@ -70,28 +41,26 @@ async fn start(State(app): State<App>, session: Session, Json(request): Json<Rol
     begin(&app, &session, new).await
 }
 
-async fn begin(app: &App, session: &Session, new: NewRollout) -> Answer {
+async fn begin(app: &App, session: &Session, new: NewRollout) -> Answer<ChangedRollout> {
     let organisation = new.organisation.clone();
     let id = app.control_plane.store.start_rollout(new, &session.operator.name, wall_now()).await?;
     let id = id.ok_or_else(|| {
         ApiError::not_found(format!("the organisation `{organisation}` has no such meshes; connect one on the page Meshes"))
     })?;
     tracing::info!(rollout = id, organisation, by = session.operator.name, "rollout started");
-    data(json!({ "id": id }))
+    data(ChangedRollout { id })
 }
 
-async fn show(State(app): State<App>, session: Session, Path(id): Path<i64>) -> Answer {
+async fn show(app: App, session: Session, ShowRollout { id }: ShowRollout) -> Answer<RolloutDetails> {
     let rollout = find(&app, &session, id, Role::Viewer).await?;
     let store = &app.control_plane.store;
     let (targets, documents) = (store.rollout_targets(id).await?, store.rollout_documents(id).await?);
     // They can contain data of people.
     let documents = documents.filter(|_| session.operator.has_role(Role::Administrator, &rollout.organisation));
-    data(json!({ "rollout": rollout, "targets": targets, "documents": documents.map(|(documents, _)| documents) }))
+    data(RolloutDetails { rollout: rollout.into(), targets: rows(targets), documents: documents.map(|(documents, _)| documents) })
 }
 
-/// `continue` after a halt, `cancel`, `restore` the meshes that were changed since, or `repeat`: start it again, for example to return to an
-/// earlier configuration.
-async fn operate(State(app): State<App>, session: Session, Path((id, action)): Path<(i64, String)>) -> Answer {
+async fn operate(app: App, session: Session, OperateRollout { id, action }: OperateRollout) -> Answer<ChangedRollout> {
     let rollout = find(&app, &session, id, Role::Administrator).await?;
     let store = &app.control_plane.store;
     let state = match &*action {
@@ -103,7 +72,7 @@ async fn operate(State(app): State<App>, session: Session, Path((id, action)): P
                 return Err(ApiError::new(ErrorCode::Conflict, message));
             }
             tracing::info!(rollout = id, by = session.operator.name, "meshes restored");
-            return data(json!({ "id": id }));
+            return data(ChangedRollout { id });
         }
         "repeat" => {
             let (documents, signature) = store.rollout_documents(id).await?.unwrap_or_default();
@@ -120,7 +89,7 @@ async fn operate(State(app): State<App>, session: Session, Path((id, action)): P
         ));
     }
     tracing::info!(rollout = id, action, by = session.operator.name, "rollout changed");
-    data(json!({ "id": id }))
+    data(ChangedRollout { id })
 }
 
 async fn find(app: &App, session: &Session, id: i64, role: Role) -> Result<Rollout, ApiError> {
@@ -129,4 +98,18 @@ async fn find(app: &App, session: &Session, id: i64, role: Role) -> Result<Rollo
     let rollout = visible.ok_or_else(|| ApiError::not_found(format!("there is no rollout {id}")))?;
     session.require(role, &rollout.organisation)?;
     Ok(rollout)
+}
+
+impl From<Rollout> for RolloutRow {
+    fn from(stored: Rollout) -> Self {
+        let Rollout { id, organisation, label, reason, created_at, created_by, state, detail, wave, meshes, applied, progress: _ } = stored;
+        Self { id, organisation, label, reason, created_at: created_at.0, created_by, state, detail, wave, meshes, applied }
+    }
+}
+
+impl From<Target> for RolloutTarget {
+    fn from(stored: Target) -> Self {
+        let Target { mesh, wave, state, detail, away_at, changed_at, problems, differs } = stored;
+        Self { mesh, wave, state, detail, away_at: away_at.map(|at| at.0), changed_at: changed_at.0, problems, differs }
+    }
 }

@@ -1,14 +1,11 @@
 //! Searches devices and people in all buildings. The control plane has no list of them: it asks the meshes, which decide whether it may.
 
-use super::{Answer, App, Session, data};
+use super::{Answer, App, Routes, Session, data};
 use crate::GroupName;
+use crate::endpoints::search::{FoundInMesh, SearchMeshes, SearchQuery, SearchResults};
 use crate::store::{Member, Role};
-use axum::Router;
-use axum::extract::{Query, State};
-use axum::routing::get;
 use futures::StreamExt;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use spalla_api::ApiError;
 use spalla_shared::cloud_messages::CloudRequest;
 
@@ -20,26 +17,11 @@ const MESHES_MAX: usize = 2_000;
 const RESULTS_MAX: usize = 200;
 const FORBIDDEN: u16 = 403;
 
-pub fn routes() -> Router<App> {
-    Router::new().route("/search", get(search))
+pub fn routes() -> Routes {
+    Routes::default().serve(search)
 }
 
-#[derive(Deserialize)]
-struct SearchQuery {
-    /// Part of a name, at least 2 characters.
-    text: String,
-}
-
-#[derive(Default)]
-struct Found {
-    devices: Vec<Value>,
-    people: Vec<Value>,
-    /// Meshes that do not answer, and those that do not allow it.
-    unreachable: Vec<String>,
-    refused: Vec<String>,
-}
-
-async fn search(State(app): State<App>, session: Session, Query(SearchQuery { text }): Query<SearchQuery>) -> Answer {
+async fn search(app: App, session: Session, SearchMeshes { query: SearchQuery { text } }: SearchMeshes) -> Answer<SearchResults> {
     if text.trim().chars().count() < 2 {
         return Err(ApiError::invalid("`text` needs at least 2 characters"));
     }
@@ -66,7 +48,7 @@ async fn search(State(app): State<App>, session: Session, Query(SearchQuery { te
         }
     };
     let mut answers = futures::stream::iter(meshes.into_iter().map(ask)).buffer_unordered(CONCURRENT_MAX);
-    let mut found = Found::default();
+    let mut found = SearchResults::default();
     while let Some((GroupName { organisation, mesh, .. }, answer)) = answers.next().await {
         let name = format!("{organisation}/{mesh}");
         let answer = match answer {
@@ -81,18 +63,17 @@ async fn search(State(app): State<App>, session: Session, Query(SearchQuery { te
             }
         };
         for (kind, results) in [("devices", &mut found.devices), ("people", &mut found.people)] {
-            for result in answer["data"][kind].as_array().into_iter().flatten().filter(|result| result.is_object()) {
+            for result in answer["data"][kind].as_array().into_iter().flatten().filter_map(Value::as_object) {
                 if results.len() < RESULTS_MAX {
-                    let mut result = result.clone();
-                    (result["organisation"], result["mesh"]) = (json!(organisation), json!(mesh));
-                    results.push(result);
+                    // A mesh does not decide where its results are from.
+                    let fields = result.clone().into_iter().filter(|(name, _)| name != "organisation" && name != "mesh").collect();
+                    results.push(FoundInMesh { organisation: organisation.clone(), mesh: mesh.clone(), fields });
                 }
             }
         }
     }
-    let Found { devices, people, mut unreachable, mut refused } = found;
-    unreachable.sort();
-    refused.sort();
-    let is_cut = is_cut || devices.len().max(people.len()) >= RESULTS_MAX;
-    data(json!({ "devices": devices, "people": people, "unreachable": unreachable, "refused": refused, "is_cut": is_cut }))
+    found.unreachable.sort();
+    found.refused.sort();
+    found.is_cut = is_cut || found.devices.len().max(found.people.len()) >= RESULTS_MAX;
+    data(found)
 }

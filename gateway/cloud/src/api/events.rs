@@ -1,0 +1,41 @@
+//! Events and alarms of all buildings.
+
+use super::{Answer, App, PAGE_LEN_DEFAULT, Routes, Session, data, page_len, rows};
+use crate::endpoints::Done;
+use crate::endpoints::events::{AcknowledgeAlarm, EventList, EventRow, ListAlarms, ListEvents};
+use crate::store::{EventFilter, StoredEvent};
+use spalla_api::ApiError;
+use spalla_broker::clock::wall_now;
+
+pub fn routes() -> Routes {
+    Routes::default().serve(alarms).serve(acknowledge).serve(events)
+}
+
+async fn alarms(app: App, Session { operator, .. }: Session, _: ListAlarms) -> Result<EventList, ApiError> {
+    let filter = EventFilter { alarms_only: true, limit: PAGE_LEN_DEFAULT, ..EventFilter::default() };
+    let page = app.control_plane.store.events(&operator.name, filter).await?;
+    Ok(EventList { data: rows(page.events), next: page.next })
+}
+
+async fn acknowledge(app: App, Session { operator, .. }: Session, AcknowledgeAlarm { id }: AcknowledgeAlarm) -> Answer<Done> {
+    if !app.control_plane.store.acknowledge_alarm(id, &operator.name, wall_now()).await? {
+        let message = format!("there is no open alarm {id} that you may acknowledge; another operator may have done it");
+        return Err(ApiError::not_found(message));
+    }
+    data(Done {})
+}
+
+async fn events(app: App, Session { operator, .. }: Session, ListEvents { query }: ListEvents) -> Result<EventList, ApiError> {
+    let limit = page_len(query.limit);
+    let (text, building, before) = (query.search.trim().to_owned(), query.building, query.before);
+    let filter = EventFilter { text, building, before, limit, alarms_only: false };
+    let page = app.control_plane.store.events(&operator.name, filter).await?;
+    Ok(EventList { data: rows(page.events), next: page.next })
+}
+
+impl From<StoredEvent> for EventRow {
+    fn from(stored: StoredEvent) -> Self {
+        let StoredEvent { id, organisation, mesh, site, at, class, kind, subject, event, acknowledged_at, acknowledged_by } = stored;
+        Self { id, organisation, mesh, site, at: at.0, class, kind, subject, event, acknowledged_at: acknowledged_at.map(|at| at.0), acknowledged_by }
+    }
+}
