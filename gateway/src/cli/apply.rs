@@ -1,11 +1,14 @@
 //! `spalla apply -f PATH…`: applies all files in one request, all or none.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::device::print_findings;
 use super::error::{CliError, usage_error};
 use super::input::{list_files, read_text};
 use super::output::{self, cell, outln};
 use anyhow::{Result, bail};
+use spalla_api::ErrorCode;
+use spalla_api::content::Yaml;
+use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -46,39 +49,35 @@ pub fn read_documents(paths: &[PathBuf]) -> Result<String> {
         }
     }
     if !errors.is_empty() {
-        bail!(CliError::new("invalid", format!("nothing was applied\n{}", errors.join("\n"))));
+        bail!(CliError::new(ErrorCode::Invalid, format!("nothing was applied\n{}", errors.join("\n"))));
     }
     Ok(documents.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join("\n---\n"))
 }
 
 pub async fn run(client: &Client, ApplyArgs { file: paths, dry_run, reason, emergency }: ApplyArgs, json: bool) -> Result<ExitCode> {
     let combined = read_documents(&paths)?;
-    let emergency = emergency.map(|reason| format!("&override={}", encoded(&reason))).unwrap_or_default();
-    let path = format!("/apply?dry_run={dry_run}&reason={}{emergency}", encoded(&reason));
-    let body = client.post_text(&path, combined).await?;
+    let body = client.call(ApplyResources { query: ApplyQuery { dry_run, reason, emergency }, body: Yaml(combined) }).await?;
     if json {
-        output::json(&body["data"]);
+        output::json(&body.data);
         return Ok(ExitCode::SUCCESS);
     }
-    let changed: Vec<&str> = body["data"]["changed"].as_array().into_iter().flatten().filter_map(|name| name.as_str()).collect();
-    let declared = match body["data"]["declared"].as_array().map_or(0, Vec::len) {
+    let changed = &body.data.changed;
+    let declared = match body.data.declared.len() {
         1 => "1 resource".to_owned(),
         count => format!("{count} resources"),
     };
     if dry_run {
         outln!("valid: {declared}; nothing was applied (--dry-run), {} would change", changed.len());
         changed.iter().for_each(|name| outln!("  {name}"));
-    } else if let Some(items) = body["data"]["pending"].as_array().filter(|items| !items.is_empty()) {
+    } else if let Some(items) = body.data.pending.as_ref().filter(|items| !items.is_empty()) {
         outln!("nothing was applied yet: other people must approve this change; `spalla change list` shows it");
         items.iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
     } else {
         outln!("{declared} applied, {} changed", changed.len());
         changed.iter().for_each(|name| outln!("  {name}"));
     }
-    print_findings(&body["data"]);
-    for line in
-        ["schedules", "secrets", "policies"].iter().flat_map(|key| body["data"][key].as_array()).flatten().filter_map(|line| line.as_str())
-    {
+    print_findings(&body.data.findings);
+    for line in body.data.schedules.iter().flatten().chain(&body.data.secrets).chain(&body.data.policies) {
         outln!("{line}");
     }
     Ok(ExitCode::SUCCESS)

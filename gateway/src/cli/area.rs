@@ -1,10 +1,12 @@
 //! `spalla area list|show|forgive`: areas and their anti-passback state.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::{Value, json};
-use spalla_api::access::areas::{ForgiveInArea, ForgiveRequest};
+use serde_json::json;
+use spalla_api::PageQuery;
+use spalla_api::access::areas::{AreaDetails, AreaRow, ForgiveInArea, ForgiveRequest, ListAreas, ShowArea};
+use spalla_shared::resource::AntiPassback;
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -39,30 +41,30 @@ pub struct ForgiveTarget {
 pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<ExitCode> {
     match command {
         AreaCommand::List => {
-            let columns: [Column; 5] = [
-                ("AREA", |area| cell(&area["name"])),
-                ("DOORS", |area| area["doors"].as_array().map_or(0, Vec::len).to_string()),
-                ("ANTI-PASSBACK", |area| format_rule(&area["anti_passback"])),
-                ("INSIDE", |area| cell(&area["inside"])),
+            let columns: [Column<AreaRow>; 5] = [
+                ("AREA", |area| cell(&area.name)),
+                ("DOORS", |area| area.doors.len().to_string()),
+                ("ANTI-PASSBACK", |area| format_rule(area.anti_passback.as_ref())),
+                ("INSIDE", |area| cell(&area.inside)),
                 ("UNREACHABLE SITES", |area| {
-                    area["unreachable_sites"].as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", ")
+                    area.unreachable_sites.iter().flatten().map(cell).collect::<Vec<_>>().join(", ")
                 }),
             ];
-            output::list(&client.get("/areas").await?, json, &columns, "no areas");
+            output::list(&client.call(ListAreas { query: PageQuery::default() }).await?, json, &columns, "no areas");
         }
         AreaCommand::Show { name } => {
-            let body = client.get(&format!("/areas/{}", encoded(&name))).await?;
-            output::warn_if_stale(&body);
+            let body = client.call(ShowArea { name }).await?;
+            output::warn_if_stale(&body.freshness);
             if json {
                 output::json(&body);
             } else {
-                show(&body["data"]);
+                show(&body.data);
             }
         }
         AreaCommand::Forgive { name, target: ForgiveTarget { person, all } } => {
             let done = client.call(ForgiveInArea { name, body: ForgiveRequest { person, all } }).await?.data;
             match done.forgiven {
-                _ if json => output::json(&json!(done)),
+                _ if json => output::json(&done),
                 0 => outln!("no position was recorded; nothing changed"),
                 people => outln!("{people} people forgiven; their next passage is allowed"),
             }
@@ -71,7 +73,8 @@ pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<Ex
     Ok(ExitCode::SUCCESS)
 }
 
-fn format_rule(rule: &Value) -> String {
+fn format_rule(rule: Option<&AntiPassback>) -> String {
+    let rule = json!(rule);
     match rule["rule"].as_str() {
         None => "-".into(),
         Some("hard") => format!("hard, when unreachable: {}", cell(&rule["when_unreachable"])),
@@ -79,19 +82,19 @@ fn format_rule(rule: &Value) -> String {
     }
 }
 
-fn show(area: &Value) {
-    outln!("area           {}", cell(&area["name"]));
-    for door in area["doors"].as_array().into_iter().flatten() {
+fn show(AreaDetails { area, people }: &AreaDetails) {
+    outln!("area           {}", cell(&area.name));
+    for door in &area.doors {
         outln!("door           {}", cell(door));
     }
-    outln!("anti-passback  {}", format_rule(&area["anti_passback"]));
-    for site in area["unreachable_sites"].as_array().into_iter().flatten() {
+    outln!("anti-passback  {}", format_rule(area.anti_passback.as_ref()));
+    for site in area.unreachable_sites.iter().flatten() {
         outln!("unreachable    {}: passages at this site are not known", cell(site));
     }
-    if area["inside"].is_u64() {
-        outln!("inside         {}", cell(&area["inside"]));
+    if area.inside.is_some() {
+        outln!("inside         {}", cell(&area.inside));
     }
-    for person in area["people"].as_array().into_iter().flatten() {
-        outln!("               {}, since {}", cell(&person["person"]), cell(&person["since"]));
+    for person in people {
+        outln!("               {}, since {}", cell(&person.person), cell(&person.since));
     }
 }

@@ -1,11 +1,14 @@
 //! `spalla audit tail|export|verify`: the audit trail of a gateway or of a history file.
 
-use super::client::{Connection, encoded, with_group};
+use super::client::Connection;
 use super::error::usage_error;
 use super::output::{self, Column, cell, format_time, outln};
 use super::with_gateway;
 use anyhow::{Result, bail};
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::Data;
+use spalla_api::flows::GroupQuery;
+use spalla_api::records::audit::{AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, ExportAudit, SearchAudit, VerifyAudit};
 use spalla_history::{AuditFilter, read_audit, verify_audit, verify_export};
 use spalla_shared::id::GroupId;
 use std::path::{Path, PathBuf};
@@ -65,27 +68,23 @@ pub struct ExportArgs {
 }
 
 impl ExportArgs {
-    fn path(&self) -> Result<String> {
+    fn request(&self) -> Result<ExportAudit> {
         let format = self.file.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
         if !["csv", "json", "xlsx"].contains(&format) {
             bail!(usage_error(format!("the name of {} must end with .csv, .json or .xlsx", self.file.display())));
         }
-        let mut path = format!("/audit/export?format={format}");
-        let filters = [
-            ("person", &self.person),
-            ("device", &self.device),
-            ("site", &self.site),
-            ("from", &self.from),
-            ("until", &self.until),
-            ("search", &self.search),
-            ("group", &self.group),
-        ];
-        for (name, value) in filters {
-            if let Some(value) = value {
-                path.push_str(&format!("&{name}={}", encoded(value)));
-            }
-        }
-        Ok(path)
+        let query = AuditQuery {
+            format: Some(format.into()),
+            person: self.person.clone(),
+            device: self.device.clone(),
+            site: self.site.clone(),
+            from: self.from.clone(),
+            until: self.until.clone(),
+            search: self.search.clone(),
+            group: self.group.clone(),
+            ..AuditQuery::default()
+        };
+        Ok(ExportAudit { query })
     }
 }
 
@@ -113,17 +112,17 @@ pub struct FilterArgs {
 }
 
 impl FilterArgs {
-    fn path(&self) -> String {
-        let mut path = format!("/audit?limit={}", self.limit);
-        if let Some(after) = self.after {
-            path.push_str(&format!("&after={after}"));
-        }
-        for (key, value) in [("action", &self.action), ("subject", &self.subject), ("actor", &self.by)] {
-            if let Some(value) = value {
-                path.push_str(&format!("&{key}={}", encoded(value)));
-            }
-        }
-        with_group(&path, self.group.as_deref())
+    fn request(&self) -> SearchAudit {
+        let query = AuditQuery {
+            limit: Some(self.limit),
+            after: self.after,
+            action: self.action.clone(),
+            subject: self.subject.clone(),
+            actor: self.by.clone(),
+            group: self.group.clone(),
+            ..AuditQuery::default()
+        };
+        SearchAudit { query }
     }
 
     fn to_filter(&self) -> AuditFilter {
@@ -143,10 +142,10 @@ pub fn run(connection: &Connection, command: AuditCommand, json: bool) -> Result
     match command {
         AuditCommand::Tail(TailArgs { file: Some(file), filter }) => tail_file(&file, &filter, json),
         AuditCommand::Tail(TailArgs { file: None, filter }) => {
-            with_gateway(connection, async |client| show(&client.get(&filter.path()).await?, json))
+            with_gateway(connection, async |client| show(&client.call(filter.request()).await?, json))
         }
         AuditCommand::Export(args) => with_gateway(connection, async |client| {
-            client.download(&args.path()?, &args.file).await?;
+            client.download(args.request()?, &args.file).await?;
             if json {
                 output::json(&json!({ "file": args.file }));
             } else {
@@ -169,11 +168,11 @@ pub fn run(connection: &Connection, command: AuditCommand, json: bool) -> Result
         }
         AuditCommand::Verify { file: Some(file), group } => {
             let group = group.as_deref().map_or_else(GroupId::mesh, GroupId::new);
-            print_verification(&serde_json::to_value(verify_audit(&file, &group)?)?, json)
+            print_verification(&serde_json::from_value(json!(verify_audit(&file, &group)?))?, json)
         }
         AuditCommand::Verify { file: None, group } => with_gateway(connection, async |client| {
-            let body = client.get(&with_group("/audit/verify", group.as_deref())).await?;
-            print_verification(&body["data"], json)
+            let body = client.call(VerifyAudit { query: GroupQuery { group, site: None } }).await?;
+            print_verification(&body.data, json)
         }),
     }
 }
@@ -185,55 +184,53 @@ fn tail_file(file: &Path, args: &FilterArgs, json: bool) -> Result<ExitCode> {
     if filter.after_seq.is_none() {
         records.reverse();
     }
-    show(&json!({ "data": records }), json)
+    show(&Data::<Vec<AuditRecord>> { data: serde_json::from_value(json!(records))? }, json)
 }
 
-fn show(body: &Value, json: bool) -> Result<ExitCode> {
-    let columns: [Column; 6] = [
-        ("SEQ", |record| cell(&record["seq"])),
-        ("AT", |record| format_time(&record["at"])),
-        ("ACTOR", |record| cell(&record["actor"])),
-        ("ACTION", |record| cell(&record["action"])),
-        ("SUBJECT", |record| cell(&record["subject"])),
-        ("DATA", |record| record["data"].to_string()),
+fn show(body: &impl output::List<Row = AuditRecord>, json: bool) -> Result<ExitCode> {
+    let columns: [Column<AuditRecord>; 6] = [
+        ("SEQ", |record| cell(&record.seq)),
+        ("AT", |record| format_time(&record.at)),
+        ("ACTOR", |record| cell(&record.actor)),
+        ("ACTION", |record| cell(&record.action)),
+        ("SUBJECT", |record| cell(&record.subject)),
+        ("DATA", |record| record.data.to_string()),
     ];
     output::list(body, json, &columns, "no matching audit records");
     Ok(ExitCode::SUCCESS)
 }
 
-/// From where the trail was verified. `None` if it is complete.
-fn checkpoint_text(data: &Value) -> Option<String> {
-    let checkpoint = data.get("checkpoint")?;
-    let seq = checkpoint["seq"].as_u64()?;
+/// From where the trail was verified.
+fn checkpoint_text(checkpoint: &AuditCheckpoint, signed: Option<bool>) -> String {
+    let seq = checkpoint.seq;
     let mut text = format!(
         "verified from record {}: the records up to {seq} ({}) were deleted because of their age or size; record {seq} had the hash {}",
         seq + 1,
-        format_time(&checkpoint["at"]),
-        cell(&checkpoint["hash"])
+        format_time(&checkpoint.at),
+        cell(&checkpoint.hash)
     );
-    text.push_str(match data["signed"].as_bool() {
+    text.push_str(match signed {
         Some(true) => ", signed by a gateway of this mesh",
         Some(false) => ", but NOT signed by a gateway of this mesh: compare it with another gateway or with the exported file",
         None => "; compare it with the exported file",
     });
-    if let Some(unexported) = checkpoint["unexported_to"].as_u64().filter(|seq| *seq > 0) {
-        text.push_str(&format!("\nrecords up to {unexported} were deleted without an export"));
+    if checkpoint.unexported_to > 0 {
+        text.push_str(&format!("\nrecords up to {} were deleted without an export", checkpoint.unexported_to));
     }
-    Some(text)
+    text
 }
 
 /// Exit code 1 if the verification fails.
-fn print_verification(data: &Value, json: bool) -> Result<ExitCode> {
-    let valid = data["result"] == "verified";
-    if json {
-        output::json(data);
-    } else if valid {
-        outln!("audit trail verified: {} records, head {}", data["count"], cell(&data["head"]));
-        if let Some(text) = checkpoint_text(data) {
-            outln!("{text}");
+fn print_verification(data: &AuditVerification, json: bool) -> Result<ExitCode> {
+    match data {
+        _ if json => output::json(data),
+        AuditVerification::Verified { count, head, checkpoint, signed, .. } => {
+            outln!("audit trail verified: {count} records, head {}", cell(head));
+            if let Some(checkpoint) = checkpoint {
+                outln!("{}", checkpoint_text(checkpoint, *signed));
+            }
         }
-    } else {
-        outln!("audit trail INVALID at record {}: {}", data["seq"], cell(&data["reason"]));
+        AuditVerification::Broken { seq, reason } => outln!("audit trail INVALID at record {seq}: {}", cell(reason)),
     }
-    Ok(if valid { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    Ok(if matches!(data, AuditVerification::Verified { .. }) { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

@@ -5,6 +5,7 @@ use super::error::usage_error;
 use super::output::{self, outln};
 use anyhow::{Context, Result, bail};
 use serde_json::json;
+use spalla_api::mesh::backup::DownloadBackup;
 use spalla_node::backup::{self, BackupFile, RecoveryRequest};
 use spalla_node::config::Config;
 use spalla_shared::id::{Actor, GroupId};
@@ -54,7 +55,7 @@ pub async fn backup(client: &Client, args: &BackupArgs, json: bool) -> Result<Ex
     part.push(".part");
     let part = PathBuf::from(part);
     let done = async {
-        client.download("/backup", &part).await?;
+        client.download(DownloadBackup {}, &part).await?;
         // The gateway has verified an encrypted backup.
         let verified = if backup::is_encrypted(&part) {
             None

@@ -4,7 +4,9 @@ use super::client::Client;
 use super::error::CliError;
 use super::output::{self, Column, cell, outln};
 use anyhow::{Result, bail};
-use serde_json::Value;
+use serde_json::json;
+use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow};
+use spalla_api::{ErrorCode, PageQuery};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -19,22 +21,22 @@ pub enum ChangeCommand {
 }
 
 pub async fn run(client: &Client, command: ChangeCommand, json: bool) -> Result<ExitCode> {
-    let body = client.get("/pending-changes").await?;
+    let body = client.call(ListPendingChanges { query: PageQuery::default() }).await?;
     match command {
         ChangeCommand::List => {
-            let columns: [Column; 6] = [
-                ("CHANGE", |change| cell(&change["id"])),
-                ("WAITS FOR", |change| if change["in_effect"] == true { "review".into() } else { "approval".into() }),
-                ("WORK ITEMS", |change| change["work_items"].as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", ")),
-                ("BY", |change| cell(&change["by"])),
-                ("CHANGES", |change| cell(&change["title"])),
-                ("REASON", |change| cell(&change["reason"])),
+            let columns: [Column<PendingChangeRow>; 6] = [
+                ("CHANGE", |change| cell(&change.id)),
+                ("WAITS FOR", |change| if change.in_effect { "review".into() } else { "approval".into() }),
+                ("WORK ITEMS", |change| change.work_items.iter().map(cell).collect::<Vec<_>>().join(", ")),
+                ("BY", |change| cell(&change.by)),
+                ("CHANGES", |change| cell(&change.title)),
+                ("REASON", |change| cell(&change.reason)),
             ];
             output::list(&body, json, &columns, "no change waits for anyone");
         }
         ChangeCommand::Show { id } => {
-            let Some(change) = body["data"].as_array().into_iter().flatten().find(|change| change["id"] == *id) else {
-                bail!(CliError::new("not-found", format!("no change `{id}` waits for anyone; `spalla change list` shows all")));
+            let Some(change) = body.data.iter().find(|change| change.id == id) else {
+                bail!(CliError::new(ErrorCode::NotFound, format!("no change `{id}` waits for anyone; `spalla change list` shows all")));
             };
             if json {
                 output::json(change);
@@ -46,14 +48,14 @@ pub async fn run(client: &Client, command: ChangeCommand, json: bool) -> Result<
     Ok(ExitCode::SUCCESS)
 }
 
-fn show(change: &Value) {
-    outln!("{} by {} at {}", cell(&change["title"]), cell(&change["by"]), cell(&change["at"]));
-    outln!("reason: {}", cell(&change["reason"]));
-    for resource in change["resources"].as_array().into_iter().flatten() {
-        outln!("{} {}", cell(&resource["kind"]), cell(&resource["name"]));
-        for (sign, side) in [("-", "before"), ("+", "after")] {
-            let other = if side == "before" { &resource["after"] } else { &resource["before"] };
-            for (key, value) in resource[side].as_object().into_iter().flatten().filter(|(key, value)| other[key.as_str()] != **value) {
+fn show(change: &PendingChangeRow) {
+    outln!("{} by {} at {}", cell(&change.title), cell(&change.by), cell(&change.at));
+    outln!("reason: {}", cell(&change.reason));
+    for resource in &change.resources {
+        outln!("{} {}", cell(&resource.kind), cell(&resource.name));
+        let (before, after) = (json!(resource.before), json!(resource.after));
+        for (sign, side, other) in [("-", &before, &after), ("+", &after, &before)] {
+            for (key, value) in side.as_object().into_iter().flatten().filter(|(key, value)| other[key.as_str()] != **value) {
                 outln!("  {sign} {key}: {value}");
             }
         }

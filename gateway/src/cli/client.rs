@@ -7,12 +7,10 @@ use axum::body::Bytes;
 use futures::TryStreamExt;
 use reqwest::Method;
 use serde_json::Value;
-use spalla_api::content::{File, JSON, Raw, RequestBody, Yaml};
-use spalla_api::{ApiError, Endpoint, Outgoing};
+use spalla_api::content::{JSON, Raw, Reply};
+use spalla_api::{ApiError, Endpoint, ErrorCode, Outgoing, PAGE_LEN_MAX, Page};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
-
-pub use spalla_api::segment as encoded;
 
 /// Maximum duration of a stream.
 const STREAM_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(7 * 86_400);
@@ -125,60 +123,37 @@ impl Client {
         self.api.call(request).await.map_err(refusal)
     }
 
+    /// All pages of a list, as one. `page` makes the request from its `limit` and `after`.
+    pub async fn all<T, E: Endpoint<Response = Page<T>>>(&self, page: impl Fn(Option<usize>, Option<String>) -> E) -> Result<Page<T>> {
+        self.api.all(|after| page(Some(PAGE_LEN_MAX), after)).await.map_err(refusal)
+    }
+
+    /// The response as it was sent, where its declared type would lose a part of it.
+    pub async fn call_as<T: Reply>(&self, request: impl Endpoint) -> Result<T> {
+        T::read(self.api.send(request.into_outgoing()).await.map_err(refusal)?).await.map_err(refusal)
+    }
+
+    /// For a response that is not JSON.
+    pub async fn text(&self, request: impl Endpoint<Response = Raw>) -> Result<String> {
+        self.call(request).await?.text().await.map_err(refusal)
+    }
+
+    /// Without types. `path` follows `/api/v1`.
     pub async fn get(&self, path: &str) -> Result<Value> {
         self.send(Method::GET, path, None).await
     }
 
-    /// All pages of a list, as one.
-    pub async fn get_all(&self, path: &str) -> Result<Value> {
-        let separator = if path.contains('?') { '&' } else { '?' };
-        let path = format!("{path}{separator}limit={}", spalla_api::PAGE_LEN_MAX);
-        let mut all = self.get(&path).await?;
-        while let Some(next) = all["next"].as_str().map(encoded) {
-            let mut page = self.get(&format!("{path}&after={next}")).await?;
-            if let (Value::Array(rows), Value::Array(more)) = (&mut all["data"], page["data"].take()) {
-                rows.extend(more);
-            }
-            all["next"] = page["next"].take();
-        }
-        Ok(all)
-    }
-
+    /// Without types. `path` follows `/api/v1`.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value> {
         self.send(Method::POST, path, Some((JSON, body.to_string().into()))).await
     }
 
-    pub async fn post_text(&self, path: &str, body: String) -> Result<Value> {
-        self.send(Method::POST, path, Yaml(body).encode()).await
-    }
-
-    pub async fn put(&self, path: &str, body: &Value) -> Result<Value> {
-        self.send(Method::PUT, path, Some((JSON, body.to_string().into()))).await
-    }
-
-    pub async fn put_file(&self, path: &str, file: Vec<u8>) -> Result<Value> {
-        self.send(Method::PUT, path, File(file.into()).encode()).await
-    }
-
-    pub async fn delete(&self, path: &str) -> Result<Value> {
-        self.send(Method::DELETE, path, None).await
-    }
-
-    /// GET for a response that is not JSON.
-    pub async fn get_text(&self, path: &str) -> Result<String> {
-        execute(&self.api, Method::GET, path, None).await?.text().await.map_err(refusal)
-    }
-
-    pub async fn metrics(&self) -> Result<String> {
-        let response = self.api.send(Outgoing { method: Method::GET, target: "/metrics".into(), body: None }).await.map_err(refusal)?;
-        Raw(response).text().await.map_err(refusal)
-    }
-
     /// Writes the response to a file that only its owner can read.
-    pub async fn download(&self, path: &str, to: &std::path::Path) -> Result<()> {
+    pub async fn download(&self, request: impl Endpoint, to: &std::path::Path) -> Result<()> {
         use std::io::Write as _;
         use std::os::unix::fs::OpenOptionsExt;
-        let mut chunks = execute(&self.api.clone().with_timeout(DOWNLOAD_TIME_MAX), Method::GET, path, None).await?.chunks();
+        let response = self.api.clone().with_timeout(DOWNLOAD_TIME_MAX).send(request.into_outgoing()).await.map_err(refusal)?;
+        let mut chunks = Raw(response).chunks();
         let file = std::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(to);
         let mut file = file.with_context(|| to.display().to_string())?;
         while let Some(chunk) = chunks.try_next().await? {
@@ -188,13 +163,17 @@ impl Client {
     }
 
     /// Calls `on_event` with name and data of each server-sent event, until it breaks (`Some`) or the gateway ends the stream (`None`).
-    pub async fn stream<T>(&self, path: &str, mut on_event: impl FnMut(&str, &Value) -> ControlFlow<T>) -> Result<Option<T>> {
-        let mut chunks = execute(&self.api.clone().with_timeout(STREAM_TIME_MAX), Method::GET, path, None).await?.chunks();
+    pub async fn stream<T>(
+        &self,
+        request: impl Endpoint<Response = Raw>,
+        mut on_event: impl FnMut(&str, &Value) -> ControlFlow<T>,
+    ) -> Result<Option<T>> {
+        let mut chunks = self.api.clone().with_timeout(STREAM_TIME_MAX).call(request).await.map_err(refusal)?.chunks();
         let mut buffer = Vec::new();
         while let Some(chunk) = chunks.try_next().await? {
             buffer.extend_from_slice(&chunk);
             if buffer.len() > STREAM_EVENT_SIZE_MAX {
-                bail!(CliError::new("failed", format!("{}: received an event larger than {STREAM_EVENT_SIZE_MAX} bytes", self.base)));
+                bail!(CliError::new(ErrorCode::Failed, format!("{}: received an event larger than {STREAM_EVENT_SIZE_MAX} bytes", self.base)));
             }
             while let Some(end) = buffer.windows(2).position(|pair| pair == b"\n\n") {
                 let block: Vec<u8> = buffer.drain(..end + 2).collect();
@@ -211,31 +190,24 @@ impl Client {
     }
 
     async fn send(&self, method: Method, path: &str, body: Option<(&'static str, Bytes)>) -> Result<Value> {
-        let text = execute(&self.api, method, path, body).await?.text().await.map_err(refusal)?;
+        let response = self.api.send(Outgoing { method, target: format!("/api/v1{path}"), body }).await.map_err(refusal)?;
+        let text = Raw(response).text().await.map_err(refusal)?;
         Ok(serde_json::from_str(&text).unwrap_or(Value::String(text)))
     }
-}
-
-async fn execute(api: &spalla_api::Client, method: Method, path: &str, body: Option<(&'static str, Bytes)>) -> Result<Raw> {
-    api.send(Outgoing { method, target: format!("/api/v1{path}"), body }).await.map(Raw).map_err(refusal)
 }
 
 /// A [`CliError`] with the code and the message, and with the further findings in a document.
 fn refusal(ApiError { code, message, details, .. }: ApiError) -> anyhow::Error {
     let line = |one: &Value| format!("\n  line {}, column {}: {}", one["line"], one["column"], one["message"].as_str().unwrap_or_default());
     let findings: String = details.as_array().into_iter().flatten().skip(1).map(line).collect();
-    CliError::new(code.name(), message + &findings).into()
-}
-
-/// Adds `group=…` to the query of a path, if a group is given.
-pub fn with_group(path: &str, group: Option<&str>) -> String {
-    let separator = if path.contains('?') { '&' } else { '?' };
-    group.map_or_else(|| path.to_owned(), |group| format!("{path}{separator}group={}", encoded(group)))
+    CliError::new(code, message + &findings).into()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use spalla_api::mesh::members::{MemberRemovalQuery, RemoveMember};
+    use spalla_shared::id::NodeId;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
 
@@ -250,7 +222,7 @@ mod tests {
             let _ = socket.write_all(response).await;
         });
         let client = Client { api: spalla_api::Client::http(reqwest::Client::new(), &base), base };
-        let error = client.delete("/mesh/members/3").await.expect_err("no response");
+        let error = client.call(RemoveMember { node: NodeId(3), query: MemberRemovalQuery::default() }).await.expect_err("no response");
         served.await.expect("served");
         assert!(error.downcast_ref::<CliError>().is_some_and(CliError::is_unreachable), "{error}");
         error.to_string()

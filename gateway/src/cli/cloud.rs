@@ -5,7 +5,8 @@ use super::output::{self, cell, outln};
 use super::rollout::{self, RolloutArgs};
 use super::runtime;
 use anyhow::{Context, Result, bail};
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::mesh::members::{ShareCloudLogin, SharedCloudLogin};
 use spalla_cloud::run as control_plane;
 use spalla_cloud::run::{CloudArgs, StoreArgs};
 use spalla_node::config::Config;
@@ -103,19 +104,19 @@ async fn claim(connection: &Connection, code: &str) -> Result<Vec<PathBuf>> {
 }
 
 /// Shows which gateways have the login now. `connection` leads to the gateway that has it.
-async fn share(connection: &Connection) -> Result<Value> {
+async fn share(connection: &Connection) -> Result<Vec<SharedCloudLogin>> {
     // `api_ca` belongs to the control plane.
     let client = Client::new(&Connection { api_ca: None, ..connection.clone() })?;
-    Ok(client.post("/mesh/cloud-login", &json!({})).await?["data"].take())
+    Ok(client.call(ShareCloudLogin {}).await?.data)
 }
 
-fn print_shared(others: &Value) {
-    for other in others.as_array().into_iter().flatten() {
-        let result = match (other["error"].as_str(), other["is_new"] == true) {
+fn print_shared(others: &[SharedCloudLogin]) {
+    for other in others {
+        let result = match (other.error.as_deref(), other.is_new) {
             (Some(error), _) => error,
             (None, true) => "has the login now",
             (None, false) => "has the login already",
         };
-        outln!("gateway {} at {}: {result}", other["node"], cell(&other["site"]));
+        outln!("gateway {} at {}: {result}", other.node, cell(&other.site));
     }
 }

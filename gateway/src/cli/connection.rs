@@ -1,11 +1,16 @@
 //! `spalla connection …`: connections to other systems, their feeds, and whether each gateway can use them.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::connector::{pairs, unknown};
 use super::error::CliError;
 use super::output::{self, Column, cell, format_time, outln};
 use anyhow::{Result, bail};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
+use spalla_api::content::Yaml;
+use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
+use spalla_api::resources::declarations::ShowResource;
+use spalla_api::systems::connections::{CheckConnection, ConfirmFeedDeletions, ConnectionCheck, ConnectionDetails, ConnectionProblem, ConnectionRow, FeedProblem, FeedReceipt, FeedRunQuery, FeedStatus, ListConnections, RunFeed, ShowConnection};
+use spalla_api::{Data, ErrorCode, PageQuery};
 use spalla_shared::connector::{Authentication, Connector};
 use std::process::ExitCode;
 
@@ -73,84 +78,79 @@ pub struct AddArgs {
 pub async fn run(client: &Client, command: ConnectionCommand, json: bool) -> Result<ExitCode> {
     match command {
         ConnectionCommand::List => {
-            let columns: [Column; 6] = [
-                ("CONNECTION", |connection| cell(&connection["name"])),
-                ("CONNECTOR", |connection| format!("{} {}", cell(&connection["connector"]), cell(&connection["version"]))),
-                ("OPEN CALLS", |connection| cell(&connection["open_calls"])),
-                ("LAST RESPONSE", |connection| format_time(&connection["last_response_at"])),
-                ("FEEDS", |connection| connection["feeds"].as_array().into_iter().flatten().map(feed_state).collect::<Vec<_>>().join(", ")),
-                ("PROBLEM", |connection| cell(&connection["problem"]["problem"])),
+            let columns: [Column<ConnectionRow>; 6] = [
+                ("CONNECTION", |connection| cell(&connection.name)),
+                ("CONNECTOR", |connection| format!("{} {}", cell(&connection.connector), cell(&connection.version))),
+                ("OPEN CALLS", |connection| cell(&connection.open_calls)),
+                ("LAST RESPONSE", |connection| format_time(&connection.last_response_at)),
+                ("FEEDS", |connection| connection.feeds.iter().map(feed_state).collect::<Vec<_>>().join(", ")),
+                ("PROBLEM", |connection| cell(&connection.problem.as_ref().map(|problem| &problem.problem))),
             ];
-            output::list(&client.get("/connections").await?, json, &columns, "no connections; add one with `spalla connection add`");
+            output::list(&client.call(ListConnections { query: PageQuery::default() }).await?, json, &columns, "no connections; add one with `spalla connection add`");
         }
         ConnectionCommand::Show { name } => {
-            let body = client.get(&format!("/connections/{}", encoded(&name))).await?;
-            output::warn_if_stale(&body);
+            let body = client.call(ShowConnection { name }).await?;
+            output::warn_if_stale(&body.freshness);
             if json {
                 output::json(&body);
             } else {
-                show(&body["data"]);
+                show(&body.data);
             }
         }
         ConnectionCommand::Add(args) => return add(client, &args, json).await,
         ConnectionCommand::Check { name } => return check(client, &name, json).await,
         ConnectionCommand::Sync { name, feed, full } => {
-            let path = format!("/connections/{}/feeds/{}/run?full={full}", encoded(&name), encoded(&feed));
-            report(
-                &client.post(&path, &json!({})).await?,
-                json,
-                &format!("{name}/{feed} is being read; `spalla connection show {name}` shows the result"),
-            );
+            let text = format!("{name}/{feed} is being read; `spalla connection show {name}` shows the result");
+            report(&client.call(RunFeed { name, feed, query: FeedRunQuery { full } }).await?, json, &text);
         }
         ConnectionCommand::ConfirmDeletions { name, feed } => {
-            let path = format!("/connections/{}/feeds/{}/confirm", encoded(&name), encoded(&feed));
-            report(&client.post(&path, &json!({})).await?, json, "confirmed: the missing records are removed");
+            report(&client.call(ConfirmFeedDeletions { name, feed }).await?, json, "confirmed: the missing records are removed");
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn report(body: &Value, json: bool, text: &str) {
-    if json { output::json(&body["data"]) } else { outln!("{text}") }
+fn report(body: &Data<FeedReceipt>, json: bool, text: &str) {
+    if json { output::json(&body.data) } else { outln!("{text}") }
 }
 
 /// `people (1,204 records)`, or what is wrong with it.
-fn feed_state(feed: &Value) -> String {
-    let state = if feed["needs_confirmation"] == json!(true) {
-        format!("{} deletions need confirmation", feed["missing_count"])
-    } else if let Some(problem) = feed["problem"]["problem"].as_str() {
+fn feed_state(feed: &FeedStatus) -> String {
+    let state = if feed.needs_confirmation {
+        format!("{} deletions need confirmation", feed.missing_count)
+    } else if let Some(FeedProblem { problem, .. }) = &feed.problem {
         format!("failed: {problem}")
     } else {
-        format!("{} records", feed["records"])
+        format!("{} records", feed.records)
     };
-    format!("{} ({state})", cell(&feed["name"]))
+    format!("{} ({state})", cell(&feed.name))
 }
 
-fn show(connection: &Value) {
-    outln!("connection      {}", cell(&connection["name"]));
-    outln!("connector       {} {}, {}", cell(&connection["connector"]), connection["version"], cell(&connection["product"]));
-    for (name, value) in connection["parameters"].as_object().into_iter().flatten() {
+fn show(ConnectionDetails { connection, operations, parameters, .. }: &ConnectionDetails) {
+    outln!("connection      {}", cell(&connection.name));
+    outln!("connector       {} {}, {}", cell(&connection.connector), json!(connection.version), cell(&connection.product));
+    for (name, value) in parameters {
         outln!("{name:<15} {}", cell(value));
     }
-    outln!("last response   {}", format_time(&connection["last_response_at"]));
-    if let Some(problem) = connection["problem"]["problem"].as_str() {
+    outln!("last response   {}", format_time(&connection.last_response_at));
+    if let Some(ConnectionProblem { problem, .. }) = &connection.problem {
         outln!("problem         {problem}");
     }
-    for feed in connection["feeds"].as_array().into_iter().flatten() {
+    for feed in &connection.feeds {
         outln!(
             "feed            {}, every {}, last complete {}",
             feed_state(feed),
-            cell(&feed["every"]),
-            format_time(&feed["completed_at"])
+            cell(&feed.every),
+            format_time(&feed.completed_at)
         );
-        feed["missing"].as_array().into_iter().flatten().for_each(|id| outln!("                missing: {}", cell(id)));
+        feed.missing.iter().for_each(|id| outln!("                missing: {}", cell(id)));
     }
-    for operation in connection["operations"].as_array().into_iter().flatten() {
-        let required: Vec<String> = operation["with"]["required"].as_array().into_iter().flatten().map(cell).collect();
-        let all = operation["with"]["properties"].as_object().into_iter().flatten().map(|(name, _)| name);
+    for operation in operations {
+        let required: Vec<String> = operation.with["required"].as_array().into_iter().flatten().map(cell).collect();
+        let all = operation.with["properties"].as_object().into_iter().flatten().map(|(name, _)| name);
         let arguments: Vec<String> = all.map(|name| if required.contains(name) { format!("{name}*") } else { name.clone() }).collect();
-        outln!("\ncall: {}\n    {}\n    arguments: {}", cell(&operation["function"]), cell(&operation["title"]), arguments.join(", "));
-        let errors: Vec<String> = operation["errors"].as_array().into_iter().flatten().map(cell).collect();
+        outln!("\ncall: {}\n    {}\n    arguments: {}", cell(&operation.function), cell(&operation.title), arguments.join(", "));
+        let errors: Vec<String> = operation.errors.iter().map(cell).collect();
         if !errors.is_empty() {
             outln!("    errors: {}", errors.join(", "));
         }
@@ -159,7 +159,7 @@ fn show(connection: &Value) {
 
 /// A connector that somebody has written and applied.
 async fn declared_connector(client: &Client, name: &str) -> Option<Connector> {
-    let mut document = client.get(&format!("/resources/connector/{}", encoded(name))).await.ok()?["data"].take();
+    let mut document = client.call(ShowResource { kind: "connector".into(), name: name.into() }).await.ok()?.document.data;
     document.as_object_mut()?.remove("kind");
     serde_json::from_value(document).ok()
 }
@@ -177,7 +177,7 @@ async fn add(client: &Client, args: &AddArgs, json: bool) -> Result<ExitCode> {
     if let Some(slot) = connector.authentication.as_ref().map(Authentication::slot) {
         let Some(secret) = &args.secret else {
             bail!(CliError::new(
-                "invalid",
+                ErrorCode::Invalid,
                 format!(
                     "`{}` needs a login: write it into a file in the folder `secrets` of each gateway, and add --secret FILE",
                     args.connector
@@ -186,9 +186,9 @@ async fn add(client: &Client, args: &AddArgs, json: bool) -> Result<ExitCode> {
         };
         connection["secrets"] = json!({ &**slot: secret });
     }
-    let body = client.post_text("/apply?reason=", format!("{connection}\n")).await?;
+    let body = client.call(ApplyResources { query: ApplyQuery::default(), body: Yaml(format!("{connection}\n")) }).await?;
     if json {
-        output::json(&body["data"]);
+        output::json(&body.data);
         return Ok(ExitCode::SUCCESS);
     }
     outln!("connection {} declared; now each gateway tries it", args.name);
@@ -197,13 +197,13 @@ async fn add(client: &Client, args: &AddArgs, json: bool) -> Result<ExitCode> {
 
 /// Exit code 1 if a gateway cannot use the connection.
 async fn check(client: &Client, name: &str, json: bool) -> Result<ExitCode> {
-    let body = client.post(&format!("/connections/{}/check", encoded(name)), &json!({})).await?;
-    let columns: [Column; 3] = [
-        ("GATEWAY", |result| cell(&result["node"])),
-        ("SITE", |result| cell(&result["site"])),
-        ("RESULT", |result| if result["ok"] == json!(true) { "ok".into() } else { cell(&result["problem"]) }),
+    let body = client.call(CheckConnection { name: name.into() }).await?;
+    let columns: [Column<ConnectionCheck>; 3] = [
+        ("GATEWAY", |result| cell(&result.node)),
+        ("SITE", |result| cell(&result.site)),
+        ("RESULT", |result| if result.ok { "ok".into() } else { cell(&result.problem) }),
     ];
     output::list(&body, json, &columns, "no gateway uses this connection");
-    let failed = body["data"].as_array().into_iter().flatten().any(|result| result["ok"] != json!(true));
+    let failed = body.data.iter().any(|result| !result.ok);
     Ok(if failed { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }

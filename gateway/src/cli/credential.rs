@@ -1,9 +1,9 @@
 //! `spalla credential token`.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::Result;
-use serde_json::json;
+use spalla_api::access::credentials::ReadCredentialToken;
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -17,11 +17,11 @@ pub enum CredentialCommand {
 
 pub async fn run(client: &Client, command: CredentialCommand, json: bool) -> Result<ExitCode> {
     let CredentialCommand::Token { id } = command;
-    let body = client.post(&format!("/credentials/{}/token", encoded(&id)), &json!({})).await?;
+    let body = client.call(ReadCredentialToken { id }).await?;
     if json {
-        output::json(&body["data"]);
+        output::json(&body.data);
     } else {
-        outln!("{}", cell(&body["data"]["token"]));
+        outln!("{}", cell(&body.data.token));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -1,8 +1,9 @@
 //! `spalla delete KIND NAME`: the opposite of `spalla apply`.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::Result;
+use spalla_api::resources::deletions::{DeleteResource, DeleteResourceQuery};
 use std::process::ExitCode;
 
 #[derive(clap::Args)]
@@ -21,17 +22,15 @@ pub struct DeleteArgs {
 
 pub async fn run(client: &Client, args: DeleteArgs, json: bool) -> Result<ExitCode> {
     let DeleteArgs { kind, name, reason, emergency } = args;
-    let emergency = emergency.map(|reason| format!("&override={}", encoded(&reason))).unwrap_or_default();
-    let path = format!("/resources/{}/{}?reason={}{emergency}", encoded(&kind), encoded(&name), encoded(&reason));
-    let body = client.delete(&path).await?;
-    let data = &body["data"];
+    let body = client.call(DeleteResource { kind, name, query: DeleteResourceQuery { reason, emergency } }).await?;
+    let data = &body.data;
     if json {
         output::json(data);
-    } else if let Some(items) = data["pending"].as_array().filter(|items| !items.is_empty()) {
+    } else if !data.pending.is_empty() {
         outln!("nothing was deleted yet: other people must approve this; `spalla change list` shows it");
-        items.iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
+        data.pending.iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
     } else {
-        outln!("{} deleted", cell(&data["deleted"]));
+        outln!("{} deleted", cell(&data.deleted));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -1,10 +1,18 @@
 //! `spalla device …`.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::error::usage_error;
+use super::input::variant;
 use super::output::{self, Column, cell, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
+use spalla_api::devices::commissioning::{CheckDevice, DeviceChecks, DoorTestResult, RecordDoorTest};
+use spalla_api::devices::declared::{AddDevice, ChangeDeviceLogin, ChangedDeviceLogin, DeviceDetails, NewDevice, ShowDevice};
+use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
+use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, DeviceProposal, ListDeviceProposals};
+use spalla_api::devices::watch::{DeviceWatchQuery, WatchDevices};
+use spalla_api::{Page, PageQuery, Read};
+use spalla_shared::id::DeviceId;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
@@ -111,66 +119,82 @@ pub async fn run(client: &Client, command: DeviceCommand, json: bool) -> Result<
     match command {
         DeviceCommand::List => list(client, json).await,
         DeviceCommand::Add { id, profile, title, groups, zone, opens, parameters, bridge, egress } => {
-            let body = json!({ "id": id, "profile": profile, "title": title, "groups": groups, "zone": zone, "opens": opens,
-                "parameters": parse_parameters(parameters)?, "bridge": bridge, "egress": egress });
-            print_login(&client.post("/devices", &body).await?, json)
+            let (parameters, egress) = (parse_parameters(parameters)?, egress.as_deref().map(variant).transpose()?);
+            let body = NewDevice { id, profile, title, groups, zone, opens, parameters, bridge, egress, password: None, direction: None };
+            let added = client.call(AddDevice { body }).await?.data;
+            if json {
+                output::json(&added);
+            } else {
+                print_login(&added.id, added.bridge.as_ref(), added.username.as_deref(), added.password.as_deref());
+                print_findings(&added.findings);
+            }
+            Ok(ExitCode::SUCCESS)
         }
         DeviceCommand::Check { id, egress } => {
-            let path = device_path(&id, "/check")?;
+            let (site, name) = parse_device_id(&id)?;
             if let Some(egress) = egress {
-                client.post(&path, &json!({ "egress": egress })).await?;
+                let body = DoorTestResult { egress: variant(&egress)? };
+                client.call(RecordDoorTest { site: site.clone(), name: name.clone(), body }).await?;
             }
-            print_checks(&client.get(&path).await?, json)
+            print_checks(&client.call(CheckDevice { site, name }).await?, json)
         }
-        DeviceCommand::Show { id } => show(&client.get(&device_path(&id, "")?).await?, json),
-        DeviceCommand::Rotate { id } => print_login(&client.post(&device_path(&id, "/rotate")?, &json!({})).await?, json),
-        DeviceCommand::Revoke { id } => {
-            let body = client.post(&device_path(&id, "/revoke")?, &json!({})).await?;
+        DeviceCommand::Show { id } => {
+            let (site, name) = parse_device_id(&id)?;
+            show(&client.call(ShowDevice { site, name }).await?, json)
+        }
+        DeviceCommand::Rotate { id } => {
+            let changed = change_login(client, &id, "rotate").await?;
             if json {
-                output::json(&body["data"]);
+                output::json(&changed);
+            } else {
+                print_login(&changed.id, None, changed.username.as_deref(), changed.password.as_deref());
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        DeviceCommand::Revoke { id } => {
+            let changed = change_login(client, &id, "revoke").await?;
+            if json {
+                output::json(&changed);
             } else {
                 outln!("password of {id} removed; its sessions end within a second");
             }
             Ok(ExitCode::SUCCESS)
         }
         DeviceCommand::Watch { id } => watch(client, id.as_deref(), json).await,
-        DeviceCommand::Proposals => print_proposals(&client.get("/devices/proposals").await?, json),
+        DeviceCommand::Proposals => print_proposals(&client.call(ListDeviceProposals { query: PageQuery::default() }).await?, json),
         DeviceCommand::Admit { id, with_id, profile, title, groups, zone, opens, fail_mode, pulse_ms } => {
             let (site, name) = parse_device_id(&id)?;
-            let body = json!({ "id": with_id, "profile": profile, "title": title, "groups": groups, "zone": zone, "opens": opens,
-                "fail_mode": fail_mode, "pulse_ms": pulse_ms });
-            let path = format!("/devices/proposals/{}/{}/admit", encoded(site), encoded(name));
-            let response = client.post(&path, &body).await?;
-            let data = &response["data"];
-            if data["password"].is_string() {
-                return print_login(&response, json);
-            }
+            let body = AdmitRequest { id: with_id, profile, title, groups, zone, opens, fail_mode, pulse_ms };
+            let data = client.call(AdmitDevice { site, name, body }).await?.data;
             if json {
-                output::json(data);
+                output::json(&data);
+            } else if data.password.is_some() {
+                print_login(&data.id, data.bridge.as_ref(), data.username.as_deref(), data.password.as_deref());
+                print_findings(&data.findings);
             } else {
                 outln!(
                     "{} declared with profile {}, connected through {}",
-                    cell(&data["id"]),
-                    cell(&data["profile"]),
-                    cell(&data["bridge"])
+                    cell(&data.id),
+                    cell(&data.profile),
+                    cell(&data.bridge)
                 );
-                print_findings(data);
+                print_findings(&data.findings);
             }
             Ok(ExitCode::SUCCESS)
         }
     }
 }
 
-fn parse_device_id(id: &str) -> Result<(&str, &str)> {
+fn parse_device_id(id: &str) -> Result<(String, String)> {
     match id.split_once('/') {
-        Some((site, name)) if !site.is_empty() && !name.is_empty() => Ok((site, name)),
+        Some((site, name)) if !site.is_empty() && !name.is_empty() => Ok((site.into(), name.into())),
         _ => bail!(usage_error(format!("invalid device id `{id}`; use SITE/NAME, e.g. hq/reader-1"))),
     }
 }
 
-fn device_path(id: &str, action: &str) -> Result<String> {
+async fn change_login(client: &Client, id: &str, action: &str) -> Result<ChangedDeviceLogin> {
     let (site, name) = parse_device_id(id)?;
-    Ok(format!("/devices/{}/{}{action}", encoded(site), encoded(name)))
+    Ok(client.call(ChangeDeviceLogin { site, name, action: action.into() }).await?.data)
 }
 
 fn parse_parameters(parameters: Option<Vec<String>>) -> Result<Option<BTreeMap<String, String>>> {
@@ -185,67 +209,68 @@ fn parse_parameters(parameters: Option<Vec<String>>) -> Result<Option<BTreeMap<S
     Ok(Some(out))
 }
 
-fn show(body: &Value, json: bool) -> Result<ExitCode> {
-    output::warn_if_stale(body);
+fn show(body: &Read<DeviceDetails>, json: bool) -> Result<ExitCode> {
+    output::warn_if_stale(&body.freshness);
     if json {
         output::json(body);
         return Ok(ExitCode::SUCCESS);
     }
-    let data = &body["data"];
-    for (title, key) in
-        [("device", "id"), ("profile", "profile"), ("title", "title"), ("opens", "opens"), ("bridge", "bridge"), ("login", "login")]
-    {
-        outln!("{title:<10}{}", cell(&data[key]));
-    }
-    if let Some(at) = data["attached"].as_object() {
-        outln!("connected at gateway {} since {}", cell(&at["node"]), cell(&at["since"]));
+    let data = &body.data;
+    outln!("device    {}", cell(&data.id));
+    outln!("profile   {}", cell(&data.profile));
+    outln!("title     {}", cell(&data.title));
+    outln!("opens     {}", cell(&data.opens));
+    outln!("bridge    {}", cell(&data.bridge));
+    outln!("login     {}", cell(&data.login));
+    if let Some(at) = &data.attached {
+        outln!("connected at gateway {} since {}", cell(&at.node), cell(&at.since));
     } else {
         outln!("not connected");
     }
-    for (name, value) in data["parameters"].as_object().into_iter().flatten() {
+    for (name, value) in &data.parameters {
         outln!("parameter {name} = {}", cell(value));
     }
-    for (title, key) in [("publishes", "publishes"), ("subscribes", "subscribes")] {
-        for topic in data[key].as_array().into_iter().flatten() {
+    for (title, topics) in [("publishes", &data.publishes), ("subscribes", &data.subscribes)] {
+        for topic in topics {
             outln!("{title:<11}{}", cell(topic));
         }
     }
-    if data["reported_by"].is_null() {
+    if data.reported_by.is_none() {
         outln!("the gateway to which the device is connected does not answer; the telemetry may be outdated");
     }
-    for (name, reading) in data["telemetry"]["properties"].as_object().into_iter().flatten() {
-        outln!("{name} = {} ({})", reading["value"], cell(&reading["quality"]));
+    for (name, reading) in data.telemetry.iter().flat_map(|telemetry| &telemetry.properties) {
+        outln!("{name} = {} ({})", json!(reading.value), cell(&reading.quality));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_checks(body: &Value, json: bool) -> Result<ExitCode> {
-    output::warn_if_stale(body);
-    let checks = body["data"]["checks"].as_array().into_iter().flatten();
-    let is_complete = checks.clone().all(|check| check["ok"] == true);
+fn print_checks(body: &Read<DeviceChecks>, json: bool) -> Result<ExitCode> {
+    output::warn_if_stale(&body.freshness);
+    let checks = body.data.checks.iter();
+    let is_complete = checks.clone().all(|check| check.ok);
     if json {
         output::json(body);
     } else {
         for check in checks {
-            outln!("{:<8}{:<12}{}", if check["ok"] == true { "ok" } else { "missing" }, cell(&check["name"]), cell(&check["text"]));
+            outln!("{:<8}{:<12}{}", if check.ok { "ok" } else { "missing" }, cell(&check.name), cell(&check.text));
         }
     }
     Ok(if is_complete { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn print_proposals(body: &Value, json: bool) -> Result<ExitCode> {
+fn print_proposals(body: &Page<DeviceProposal>, json: bool) -> Result<ExitCode> {
     if !json {
-        for node in body["unreachable"].as_array().into_iter().flatten() {
+        for node in body.unreachable.iter().flatten() {
             outln!("gateway {node} did not answer; its proposals are missing");
         }
     }
-    let columns: [Column; 5] = [
-        ("DEVICE", |proposal| cell(&proposal["id"])),
-        ("PROFILE", |proposal| cell(&proposal["profile"])),
-        ("BRIDGE", |proposal| cell(&proposal["bridge"])),
-        ("TITLE", |proposal| cell(&proposal["title"])),
+    let columns: [Column<DeviceProposal>; 5] = [
+        ("DEVICE", |proposal| cell(&proposal.id)),
+        ("PROFILE", |proposal| cell(&proposal.profile)),
+        ("BRIDGE", |proposal| cell(&proposal.bridge)),
+        ("TITLE", |proposal| cell(&proposal.title)),
         ("PARAMETERS", |proposal| {
-            let parameters = proposal["parameters"].as_object().into_iter().flatten();
+            let parameters = proposal.parameters.iter();
             parameters.map(|(name, value)| format!("{name}={}", cell(value))).collect::<Vec<_>>().join(" ")
         }),
     ];
@@ -255,9 +280,8 @@ fn print_proposals(body: &Value, json: bool) -> Result<ExitCode> {
 
 /// Prints live messages until the command is interrupted or the gateway stops.
 async fn watch(client: &Client, id: Option<&str>, json: bool) -> Result<ExitCode> {
-    let path = id.map_or_else(|| "/devices/watch".to_owned(), |id| format!("/devices/watch?device={}", encoded(id)));
     client
-        .stream(&path, |kind, data| {
+        .stream(WatchDevices { query: DeviceWatchQuery { device: id.map(str::to_owned) } }, |kind, data| {
             if json {
                 let line = json!({ "event": kind, "data": data });
                 outln!("{line}");
@@ -295,38 +319,32 @@ fn print_message(data: &Value) {
 }
 
 async fn list(client: &Client, json: bool) -> Result<ExitCode> {
-    let columns: [Column; 5] = [
-        ("DEVICE", |device| cell(&device["id"])),
-        ("PROFILE", |device| cell(&device["profile"])),
-        ("CONNECTED", |device| if device["online"] == true { format!("at gateway {}", cell(&device["node"])) } else { "offline".into() }),
-        ("SINCE", |device| cell(&device["since"])),
-        ("OPENS", |device| cell(&device["opens"])),
+    let columns: [Column<DeviceRow>; 5] = [
+        ("DEVICE", |device| cell(&device.id)),
+        ("PROFILE", |device| cell(&device.profile)),
+        ("CONNECTED", |device| if device.online { format!("at gateway {}", cell(&device.node)) } else { "offline".into() }),
+        ("SINCE", |device| cell(&device.since)),
+        ("OPENS", |device| cell(&device.opens)),
     ];
-    output::list(&client.get_all("/devices").await?, json, &columns, "no devices; add one with `spalla device add`");
+    let devices = client.all(|limit, after| ListDevices { query: DeviceQuery { limit, after, ..DeviceQuery::default() } }).await?;
+    output::list(&devices, json, &columns, "no devices; add one with `spalla device add`");
     Ok(ExitCode::SUCCESS)
 }
 
 /// Prints user name and password of a device after `add`, `rotate` or `admit`.
-fn print_login(body: &Value, json: bool) -> Result<ExitCode> {
-    let data = &body["data"];
-    if json {
-        output::json(data);
-        return Ok(ExitCode::SUCCESS);
-    }
-    outln!("device    {}", cell(&data["id"]));
-    if let Some(bridge) = data["bridge"].as_str() {
+fn print_login(id: &DeviceId, bridge: Option<&DeviceId>, username: Option<&str>, password: Option<&str>) {
+    outln!("device    {}", cell(id));
+    if let Some(bridge) = bridge {
         outln!("connected through {bridge}; the device has no login of its own");
     } else {
-        outln!("user name {}", cell(&data["username"]));
-        outln!("password  {}   (not shown again; earlier passwords are no longer valid)", cell(&data["password"]));
+        outln!("user name {}", cell(&username));
+        outln!("password  {}   (not shown again; earlier passwords are no longer valid)", cell(&password));
     }
-    print_findings(data);
-    Ok(ExitCode::SUCCESS)
 }
 
 /// Prints what is missing before people can use the declared doors.
-pub fn print_findings(data: &Value) {
-    for finding in data["findings"].as_array().into_iter().flatten() {
+pub fn print_findings(findings: &[String]) {
+    for finding in findings {
         outln!("missing: {}", cell(finding));
     }
 }

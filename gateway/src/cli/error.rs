@@ -1,6 +1,7 @@
 //! Errors of the command line: `{error: {code, message}}` with the error codes of the API, and the exit code.
 
 use serde_json::{Value, json};
+use spalla_api::ErrorCode;
 
 /// Exit code for wrong usage and invalid definitions.
 pub const EXIT_USAGE: u8 = 2;
@@ -10,25 +11,24 @@ const EXIT_FAILURE: u8 = 1;
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct CliError {
-    /// `usage`, `invalid`, `no-gateway`, or the error code of the API.
-    code: String,
+    code: ErrorCode,
     message: String,
 }
 
 impl CliError {
-    pub fn new(code: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { code: code.into(), message: message.into() }
+    pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
+        Self { code, message: message.into() }
     }
-    pub fn code(&self) -> &str {
-        &self.code
+    pub fn code(&self) -> ErrorCode {
+        self.code
     }
     /// Whether the gateway could not be reached or closed the connection.
     pub fn is_unreachable(&self) -> bool {
-        self.code == "no-gateway"
+        self.code == ErrorCode::NoGateway
     }
     /// Whether the same request can succeed in a moment.
     pub fn is_temporary(&self) -> bool {
-        self.is_unreachable() || matches!(&*self.code, "busy" | "no-quorum" | "stopping" | "unknown-outcome")
+        self.is_unreachable() || matches!(self.code, ErrorCode::Busy | ErrorCode::NoQuorum | ErrorCode::Stopping | ErrorCode::UnknownOutcome)
     }
     pub fn to_json(&self) -> Value {
         json!({ "error": { "code": self.code, "message": self.message } })
@@ -36,13 +36,13 @@ impl CliError {
 }
 
 pub fn usage_error(message: impl Into<String>) -> CliError {
-    CliError::new("usage", message)
+    CliError::new(ErrorCode::Usage, message)
 }
 
 /// The error as JSON, and the exit code.
 pub fn report(error: &anyhow::Error) -> (Value, u8) {
-    let code = error.downcast_ref::<CliError>().map_or("failed", |error| &error.code);
-    let exit = if matches!(code, "usage" | "invalid") { EXIT_USAGE } else { EXIT_FAILURE };
+    let code = error.downcast_ref::<CliError>().map_or(ErrorCode::Failed, CliError::code);
+    let exit = if matches!(code, ErrorCode::Usage | ErrorCode::Invalid) { EXIT_USAGE } else { EXIT_FAILURE };
     (CliError::new(code, format!("{error:#}")).to_json(), exit)
 }
 
@@ -53,9 +53,9 @@ mod tests {
 
     #[test]
     fn error_code_survives_added_context() {
-        let no_quorum = anyhow::Error::from(CliError::new("no-quorum", "no quorum"));
+        let no_quorum = anyhow::Error::from(CliError::new(ErrorCode::NoQuorum, "no quorum"));
         assert_eq!(report(&no_quorum), (json!({ "error": { "code": "no-quorum", "message": "no quorum" } }), EXIT_FAILURE));
-        let invalid = Err::<(), _>(CliError::new("invalid", "line 3")).context("apply").expect_err("fails");
+        let invalid = Err::<(), _>(CliError::new(ErrorCode::Invalid, "line 3")).context("apply").expect_err("fails");
         assert_eq!(report(&invalid), (json!({ "error": { "code": "invalid", "message": "apply: line 3" } }), EXIT_USAGE));
         assert_eq!(report(&anyhow::anyhow!("x")).1, EXIT_FAILURE);
     }

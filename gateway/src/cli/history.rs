@@ -1,10 +1,12 @@
 //! `spalla history status|prune|export`.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::error::usage_error;
 use super::output::{self, cell, outln};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
+use spalla_api::records::audit::{AuditQuery, ExportAudit};
+use spalla_api::records::history::{ArchivedTrail, ConfirmArchive, PruneHistory, PruneRequest, ShowHistory};
 use spalla_history::disk::format_size;
 use spalla_history::verify_export;
 use std::path::{Path, PathBuf};
@@ -34,49 +36,48 @@ pub enum HistoryCommand {
 pub async fn run(client: &Client, command: HistoryCommand, json: bool) -> Result<ExitCode> {
     match command {
         HistoryCommand::Status => status(client, json).await,
-        HistoryCommand::Prune { kind, before } => prune(client, &json!({ "kind": kind, "before": before }), json).await,
+        HistoryCommand::Prune { kind, before } => prune(client, &PruneRequest { kind, before }, json).await,
         HistoryCommand::Export { folder } => export(client, &folder, json).await,
     }
 }
 
 async fn status(client: &Client, json: bool) -> Result<ExitCode> {
-    let body = client.get("/history").await?;
+    let body = client.call(ShowHistory {}).await?;
     if json {
         output::json(&body);
         return Ok(ExitCode::SUCCESS);
     }
-    let data = &body["data"];
-    let size = |value: &Value| value.as_u64().map_or("-".into(), format_size);
+    let data = &body.data;
     outln!(
         "history.db: {}, of which {} are unused; disk: {} of {} free",
-        size(&data["file_size"]),
-        size(&data["unused_size"]),
-        size(&data["disk"]["free"]),
-        size(&data["disk"]["size"])
+        format_size(data.file_size),
+        format_size(data.unused_size),
+        data.disk.as_ref().map_or("-".into(), |disk| format_size(disk.free)),
+        data.disk.as_ref().map_or("-".into(), |disk| format_size(disk.size))
     );
     outln!("");
-    let rows = data["kinds"].as_array().into_iter().flatten().map(|kind| {
-        let oldest = kind["oldest_at"].as_str().and_then(|at| at.get(..10)).unwrap_or("-").to_owned();
-        let note = if kind["needs_export"] == true { "waits for `spalla history export`" } else { "" };
-        vec![cell(&kind["kind"]), size(&kind["size"]), size(&kind["size_max"]), format!("{} days", kind["days"]), oldest, note.to_owned()]
+    let rows = data.kinds.iter().map(|kind| {
+        let oldest = kind.oldest_at.as_ref().and_then(|at| at.get(..10)).unwrap_or("-").to_owned();
+        let note = if kind.needs_export { "waits for `spalla history export`" } else { "" };
+        vec![cell(&kind.kind), format_size(kind.size), format_size(kind.size_max), format!("{} days", kind.days), oldest, note.to_owned()]
     });
     output::table(&["KIND", "SIZE", "LIMIT", "KEPT FOR", "SINCE", ""], &rows.collect::<Vec<_>>(), "no history");
     outln!("");
-    let rows = data["groups"].as_array().into_iter().flatten().map(|group| {
-        let first = group["checkpoint"]["seq"].as_u64().unwrap_or(0) + 1;
-        vec![cell(&group["group"]), first.to_string(), cell(&group["last_seq"]), cell(&group["exported_to"])]
+    let rows = data.groups.iter().map(|group| {
+        let first = group.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.seq) + 1;
+        vec![cell(&group.group), first.to_string(), cell(&group.last_seq), cell(&group.exported_to)]
     });
     output::table(&["AUDIT TRAIL", "FIRST", "LAST", "EXPORTED TO"], &rows.collect::<Vec<_>>(), "no audit records");
     Ok(ExitCode::SUCCESS)
 }
 
-async fn prune(client: &Client, request: &Value, json: bool) -> Result<ExitCode> {
+async fn prune(client: &Client, request: &PruneRequest, json: bool) -> Result<ExitCode> {
     let mut deleted = 0;
     // The gateway responds after some seconds, also if there is more to delete.
     loop {
-        let body = client.post("/history/prune", request).await?;
-        deleted += body["data"]["deleted"].as_u64().unwrap_or(0);
-        if body["data"]["complete"] == true {
+        let body = client.call(PruneHistory { body: request.clone() }).await?;
+        deleted += body.data.deleted;
+        if body.data.complete {
             break;
         }
     }
@@ -90,14 +91,14 @@ async fn prune(client: &Client, request: &Value, json: bool) -> Result<ExitCode>
 
 async fn export(client: &Client, folder: &Path, json: bool) -> Result<ExitCode> {
     std::fs::create_dir_all(folder).with_context(|| folder.display().to_string())?;
-    let status = client.get("/history").await?;
+    let status = client.call(ShowHistory {}).await?;
     let mut files = Vec::new();
-    for trail in status["data"]["groups"].as_array().into_iter().flatten() {
-        let group = cell(&trail["group"]);
-        if trail["last_seq"] == trail["exported_to"] {
+    for trail in &status.data.groups {
+        let group = cell(&trail.group);
+        if trail.last_seq == trail.exported_to {
             continue;
         }
-        files.push(export_trail(client, folder, &group, trail["exported_to"].as_u64().unwrap_or(0)).await?);
+        files.push(export_trail(client, folder, &group, trail.exported_to).await?);
     }
     if json {
         output::json(&json!({ "files": files }));
@@ -114,7 +115,8 @@ async fn export(client: &Client, folder: &Path, json: bool) -> Result<ExitCode> 
 async fn export_trail(client: &Client, folder: &Path, group: &str, exported_to: u64) -> Result<Value> {
     let name = group.replace(':', "-");
     let part = folder.join(format!("audit-{name}.part"));
-    client.download(&format!("/audit/export?format=json&group={}&after={exported_to}", encoded(group)), &part).await?;
+    let query = AuditQuery { format: Some("json".into()), group: Some(group.into()), after: Some(exported_to), ..AuditQuery::default() };
+    client.download(ExportAudit { query }, &part).await?;
     let trail = verify_export(&part).map_err(|reason| anyhow::anyhow!("the export of `{group}` failed: {reason}. Try it again"))?;
     let file = folder.join(format!("audit-{name}-{:09}-{:09}.json", trail.first, trail.last));
     if file.exists() {
@@ -122,6 +124,6 @@ async fn export_trail(client: &Client, folder: &Path, group: &str, exported_to: 
     }
     std::fs::rename(&part, &file).with_context(|| file.display().to_string())?;
     std::fs::File::open(folder).and_then(|folder| folder.sync_all()).with_context(|| folder.display().to_string())?;
-    client.post("/history/archived", &json!({ "group": group, "seq": trail.last, "hash": trail.hash })).await?;
+    client.call(ConfirmArchive { body: ArchivedTrail { group: group.into(), seq: trail.last, hash: trail.hash.clone() } }).await?;
     Ok(json!({ "group": group, "file": file, "first": trail.first, "last": trail.last, "hash": trail.hash }))
 }

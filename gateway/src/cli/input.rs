@@ -67,3 +67,8 @@ pub fn read_resources(file: &Path) -> Result<Vec<Resource>> {
         usage_error(lines.join("\n")).into()
     })
 }
+
+/// The variant of an enum that has this name in the API.
+pub fn variant<T: serde::de::DeserializeOwned>(name: &str) -> Result<T> {
+    Ok(serde_json::from_value(name.into())?)
+}

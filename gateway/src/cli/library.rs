@@ -1,10 +1,11 @@
 //! `spalla library …`: the flows, profiles and connectors that are built into the gateway's program.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::device::print_findings;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::{Value, json};
+use spalla_api::Data;
+use spalla_api::resources::library::{ChangeResult, DeployLibraryItem, LibraryDeploy, LibraryDetails, LibraryItem, LibraryQuery, ListLibrary, ShowLibraryItem};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -38,67 +39,61 @@ pub enum LibraryCommand {
 pub async fn run(client: &Client, command: LibraryCommand, json: bool) -> Result<ExitCode> {
     match command {
         LibraryCommand::List { kind } => {
-            print_list(&client.get(&format!("/library{}", kind.map(|kind| format!("?kind={kind}")).unwrap_or_default())).await?, json);
+            print_list(&client.call(ListLibrary { query: LibraryQuery { kind, newer: false } }).await?, json);
         }
         LibraryCommand::Show { name } | LibraryCommand::Diff { name } if json => output::json(&item(client, &name).await?),
         LibraryCommand::Show { name } => {
-            item(client, &name).await?["text"].as_str().unwrap_or_default().lines().for_each(|line| outln!("{line}"))
+            item(client, &name).await?.text.lines().for_each(|line| outln!("{line}"))
         }
         LibraryCommand::Diff { name } => print_differences(&item(client, &name).await?),
         LibraryCommand::Deploy { name, reason } => {
-            let result = client.post(&format!("/library/{}/deploy", encoded(&name)), &json!({ "reason": reason })).await?;
-            if json { output::json(&result["data"]) } else { print_change(&result["data"]) }
+            let result = client.call(DeployLibraryItem { name, body: LibraryDeploy { reason } }).await?;
+            if json { output::json(&result.data) } else { print_change(&result.data) }
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn item(client: &Client, name: &str) -> Result<Value> {
-    Ok(client.get(&format!("/library/{}", encoded(name))).await?["data"].take())
+async fn item(client: &Client, name: &str) -> Result<LibraryDetails> {
+    Ok(client.call(ShowLibraryItem { name: name.into() }).await?.data)
 }
 
-/// `result`: `{changed, pending, findings}`.
-pub fn print_change(result: &Value) {
-    let list = |key: &str| result[key].as_array().cloned().unwrap_or_default();
-    if !list("pending").is_empty() {
+pub fn print_change(result: &ChangeResult) {
+    if !result.pending.is_empty() {
         outln!("nothing was changed yet: other people must approve this; `spalla change list` shows it");
-        list("pending").iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
-    } else if list("changed").is_empty() {
+        result.pending.iter().for_each(|item| outln!("  spalla work-item complete {} --choice approve", cell(item)));
+    } else if result.changed.is_empty() {
         outln!("nothing has changed");
     }
-    list("changed").iter().for_each(|name| outln!("changed: {}", cell(name)));
-    print_findings(result);
+    result.changed.iter().for_each(|name| outln!("changed: {}", cell(name)));
+    print_findings(&result.findings);
 }
 
-fn print_list(body: &Value, json: bool) {
-    let columns: [Column; 6] = [
-        ("KIND", |item| cell(&item["kind"])),
-        ("NAME", |item| cell(&item["name"])),
-        ("VERSION", |item| cell(&item["version"])),
-        ("DEPLOYED", |item| format!("{}{}", cell(&item["deployed"]), if item["is_newer"] == true { " (older)" } else { "" })),
-        ("ON AT", |item| match item["sites"].as_array().filter(|sites| !sites.is_empty()) {
-            Some(sites) => sites.iter().map(cell).collect::<Vec<_>>().join(", "),
-            None => cell(&Value::Null),
-        }),
-        ("TITLE", |item| cell(&item["title"])),
+fn print_list(body: &Data<Vec<LibraryItem>>, json: bool) {
+    let columns: [Column<LibraryItem>; 6] = [
+        ("KIND", |item| cell(&item.kind)),
+        ("NAME", |item| cell(&item.name)),
+        ("VERSION", |item| cell(&item.version)),
+        ("DEPLOYED", |item| format!("{}{}", cell(&item.deployed), if item.is_newer { " (older)" } else { "" })),
+        ("ON AT", |item| if item.sites.is_empty() { "-".into() } else { item.sites.iter().map(cell).collect::<Vec<_>>().join(", ") }),
+        ("TITLE", |item| cell(&item.title)),
     ];
     output::list(body, json, &columns, "the library is empty");
-    for item in body["data"].as_array().into_iter().flatten().filter(|item| !json && item["is_newer"] == true) {
-        let name = cell(&item["name"]);
+    for item in body.data.iter().filter(|item| !json && item.is_newer) {
+        let name = cell(&item.name);
         outln!("{name} has a newer version: see `spalla library diff {name}`, then run `spalla library deploy {name}`");
     }
 }
 
-fn print_differences(item: &Value) {
-    let (name, lines) = (cell(&item["name"]), item["differences"].as_array().cloned().unwrap_or_default());
-    if item["deployed"].is_null() {
+fn print_differences(LibraryDetails { item, differences: lines, .. }: &LibraryDetails) {
+    let name = cell(&item.name);
+    if item.deployed.is_none() {
         return outln!("the mesh does not have {name}; `spalla library show {name}` prints it");
     }
     if lines.is_empty() {
-        return outln!("the mesh uses {name} as the library has it, version {}", cell(&item["version"]));
+        return outln!("the mesh uses {name} as the library has it, version {}", cell(&item.version));
     }
-    outln!("- {name} {} in the mesh", cell(&item["deployed"]));
-    outln!("+ {name} {} in the library", cell(&item["version"]));
-    let text = |line: &Value, key: &str| line[key].as_str().unwrap_or_default().to_owned();
-    lines.iter().for_each(|line| outln!("{} {}", text(line, "sign"), text(line, "text")));
+    outln!("- {name} {} in the mesh", cell(&item.deployed));
+    outln!("+ {name} {} in the library", cell(&item.version));
+    lines.iter().for_each(|line| outln!("{} {}", line.sign, line.text));
 }

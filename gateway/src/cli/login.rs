@@ -1,11 +1,14 @@
 //! `spalla login|logout|whoami|can`.
 
-use super::client::{Client, Connection, encoded};
+use super::client::{Client, Connection};
 use super::error::CliError;
 use super::output::{self, cell, outln};
 use super::{runtime, sessions};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
+use spalla_api::Data;
+use spalla_api::people::machine_logins::{MachineSecret, NewMachineLogin, RequestMachineLogin, TakeMachineSession};
+use spalla_api::people::sessions::{ExplainPermission, LogIn, LogOut, LoginRequest, LogoutQuery, PermissionQuery, StartedSession, WhoAmI};
 use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -29,44 +32,43 @@ pub struct LoginArgs {
 /// Reads the password from the terminal, or the first line of standard input.
 pub fn log_in(connection: &Connection, args: LoginArgs, json: bool) -> Result<ExitCode> {
     let client = Client::with_token(connection, "")?;
-    let body = if args.device || (args.person.is_none() && args.code.is_none()) {
+    let data = if args.device || (args.person.is_none() && args.code.is_none()) {
         runtime()?.block_on(log_in_with_browser(&client))?
     } else {
         let password = match &args.code {
             Some(_) => new_password()?,
             None => read_password("Password: ")?,
         };
-        let request = json!({ "person": args.person, "password": password, "code": args.code });
-        runtime()?.block_on(client.post("/login", &request))?
+        let body = LoginRequest { person: args.person, password: Some(password), code: args.code };
+        runtime()?.block_on(client.call(LogIn { body }))?.data
     };
-    let data = &body["data"];
-    sessions::store(client.base(), data["token"].as_str().context("the response has no token")?)?;
+    sessions::store(client.base(), &data.token)?;
     if json {
-        output::json(&json!({ "person": data["person"], "expires_at": data["expires_at"] }));
+        output::json(&json!({ "person": data.person, "expires_at": data.expires_at }));
     } else {
-        outln!("logged in as {} until {}", cell(&data["person"]), cell(&data["expires_at"]));
+        outln!("logged in as {} until {}", cell(&data.person), cell(&data.expires_at));
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Shows a code, and waits until a person has confirmed it in the web interface.
-async fn log_in_with_browser(client: &Client) -> Result<Value> {
-    let started = client.post("/login/machine", &json!({ "name": machine_name() })).await?;
-    let login = &started["data"];
+async fn log_in_with_browser(client: &Client) -> Result<StartedSession> {
+    let started = client.call(RequestMachineLogin { body: NewMachineLogin { name: machine_name() } }).await?;
+    let login = &started.data;
     // Not on standard output, which scripts read.
     eprintln!(
         "Open this address in a browser on any machine, log in, and enter the code:\n\n  {}\n  {}\n",
-        cell(&login["url"]),
-        cell(&login["code"])
+        cell(&login.url),
+        cell(&login.code)
     );
-    let request = json!({ "code": login["code"], "secret": login["secret"] });
-    let interval = Duration::from_secs(login["interval_s"].as_u64().unwrap_or(2).clamp(1, 60));
+    let request = MachineSecret { code: login.code.clone(), secret: login.secret.clone() };
+    let interval = Duration::from_secs(u64::from(login.interval_s).clamp(1, 60));
     let end = Instant::now() + CONFIRMATION_TIME_MAX;
     while Instant::now() < end {
         tokio::time::sleep(interval).await;
-        match client.post("/login/machine/session", &request).await {
-            Ok(answer) if answer["data"].is_null() => {}
-            Ok(answer) => return Ok(answer),
+        match client.call(TakeMachineSession { body: request.clone() }).await {
+            Ok(Data { data: None }) => {}
+            Ok(Data { data: Some(session) }) => return Ok(session),
             // A gateway that restarts, or a mesh that elects a leader, does not end the login.
             Err(error) if error.downcast_ref::<CliError>().is_some_and(CliError::is_temporary) => {}
             Err(error) => return Err(error),
@@ -109,7 +111,7 @@ pub struct LogoutArgs {
 pub fn log_out(connection: &Connection, args: LogoutArgs, json: bool) -> Result<ExitCode> {
     let client = Client::with_token(connection, "")?;
     let Some(token) = sessions::find(client.base()) else { bail!("not logged in at {}", client.base()) };
-    let ended = runtime()?.block_on(Client::with_token(connection, &token)?.post(&format!("/logout?all={}", args.all), &json!({})));
+    let ended = runtime()?.block_on(Client::with_token(connection, &token)?.call(LogOut { query: LogoutQuery { all: args.all } }));
     // The local copy goes in any case: a session that the gateway rejects is useless.
     sessions::remove(client.base())?;
     ended?;
@@ -122,8 +124,8 @@ pub fn log_out(connection: &Connection, args: LogoutArgs, json: bool) -> Result<
 }
 
 pub async fn whoami(client: &Client, json: bool) -> Result<ExitCode> {
-    let body = client.get("/whoami").await?;
-    let data = &body["data"];
+    // A control plane answers in a shape of its own.
+    let data = &client.call_as::<Data<Value>>(WhoAmI {}).await?.data;
     if json {
         output::json(data);
         return Ok(ExitCode::SUCCESS);
@@ -153,14 +155,14 @@ pub struct CanArgs {
 
 /// Exit code 1 if the person may not.
 pub async fn can(client: &Client, args: CanArgs, json: bool) -> Result<ExitCode> {
-    let site = args.site.map(|site| format!("&site={}", encoded(&site))).unwrap_or_default();
-    let body = client.get(&format!("/permissions?person={}&verb={}{site}", encoded(&args.person), encoded(&args.verb))).await?;
-    let data = &body["data"];
-    let allowed = data["allowed"] == true;
+    let query = PermissionQuery { person: Some(args.person), verb: args.verb, site: args.site };
+    let body = client.call(ExplainPermission { query }).await?;
+    let data = &body.data;
+    let allowed = data.allowed;
     if json {
         output::json(data);
     } else {
-        outln!("{}: {}", if allowed { "yes" } else { "no" }, cell(&data["reason"]));
+        outln!("{}: {}", if allowed { "yes" } else { "no" }, cell(&data.reason));
     }
     Ok(if allowed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

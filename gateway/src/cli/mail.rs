@@ -2,10 +2,12 @@
 
 use super::client::Client;
 use super::error::usage_error;
+use super::input::variant;
 use super::login::read_password;
 use super::output::{self, cell, outln};
 use anyhow::{Result, bail};
-use serde_json::{Value, json};
+use spalla_api::Data;
+use spalla_api::systems::mail::{Delivery, MailServerSettings, NewMailServer, RemoveMailServer, SendTestMail, SetMailServer, ShowMail, TestMail};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -47,64 +49,71 @@ pub struct SetArgs {
 
 pub async fn run(client: &Client, command: MailCommand, json: bool) -> Result<ExitCode> {
     let body = match command {
-        MailCommand::Show => client.get("/mail").await?,
+        MailCommand::Show => return show(client, json).await,
         MailCommand::Set(args) => set(client, args).await?,
-        MailCommand::Test { to } => return Ok(report_delivery(&client.post("/mail/test", &json!({ "to": to })).await?, json)),
-        MailCommand::Remove => client.delete("/mail").await?,
+        MailCommand::Test { to } => return Ok(report_delivery(&client.call(SendTestMail { body: TestMail { to } }).await?, json)),
+        MailCommand::Remove => client.call(RemoveMailServer {}).await?,
     };
-    output::warn_if_stale(&body);
-    let data = &body["data"];
     if json {
         output::json(&body);
     } else {
-        print_server(data.get("server").unwrap_or(data));
-        data["warnings"].as_array().into_iter().flatten().for_each(|warning| outln!("warning: {}", cell(warning)));
+        print_server(body.data.as_ref());
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn show(client: &Client, json: bool) -> Result<ExitCode> {
+    let body = client.call(ShowMail {}).await?;
+    output::warn_if_stale(&body.freshness);
+    if json {
+        output::json(&body);
+    } else {
+        print_server(body.data.server.as_ref());
+        body.data.warnings.iter().for_each(|warning| outln!("warning: {}", cell(warning)));
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Prints what the mail server has answered. Fails unless it has accepted the message.
-pub fn report_delivery(body: &Value, json: bool) -> ExitCode {
-    let data = &body["data"];
+pub fn report_delivery(body: &Data<Delivery>, json: bool) -> ExitCode {
+    let data = &body.data;
     let (result, code) =
-        if data["accepted"] == true { ("accepted by", ExitCode::SUCCESS) } else { ("not sent through", ExitCode::FAILURE) };
+        if data.accepted { ("accepted by", ExitCode::SUCCESS) } else { ("not sent through", ExitCode::FAILURE) };
     if json {
         output::json(body);
     } else {
-        outln!("message to {} {result} {}: {}", cell(&data["to"]), cell(&data["server"]), cell(&data["answer"]));
+        outln!("message to {} {result} {}: {}", cell(&data.to), cell(&data.server), cell(&data.answer));
     }
     code
 }
 
-async fn set(client: &Client, args: SetArgs) -> Result<Value> {
-    let current = client.get("/mail").await?["data"]["server"].take();
-    let or_current = |given: Option<String>, key: &str| given.or_else(|| current[key].as_str().map(str::to_owned));
-    let encryption = or_current(args.encryption, "encryption").unwrap_or_else(|| "starttls".into());
-    let port = args.port.map(u64::from).or_else(|| current["port"].as_u64().filter(|_| current["encryption"] == *encryption));
-    let (Some(host), Some(sender)) = (or_current(args.host, "host"), or_current(args.sender, "sender")) else {
+async fn set(client: &Client, args: SetArgs) -> Result<Data<Option<MailServerSettings>>> {
+    let current = client.call(ShowMail {}).await?.data.server;
+    let current = current.as_ref();
+    let encryption = match (&args.encryption, current) {
+        (None, Some(current)) => current.encryption,
+        (given, _) => variant(given.as_deref().unwrap_or("starttls"))?,
+    };
+    let port = args.port.or_else(|| current.filter(|current| current.encryption == encryption).map(|current| current.port));
+    let host = args.host.or_else(|| Some(current?.host.clone()));
+    let sender = args.sender.or_else(|| Some(current?.sender.clone()));
+    let (Some(host), Some(sender)) = (host, sender) else {
         bail!(usage_error("the mesh has no mail server yet: --host and --sender are required"));
     };
-    let user = or_current(args.user, "user");
+    let user = args.user.or_else(|| current?.user.clone());
     let password = args.password.then(|| read_password("Password of the mail server: ")).transpose()?;
     if password.as_deref() == Some("") {
         bail!(usage_error("the password is empty, so nothing was changed"));
     }
-    client
-        .put(
-            "/mail",
-            &json!({ "host": host, "port": port, "encryption": encryption, "sender": sender, "user": user, "password": password }),
-        )
-        .await
+    client.call(SetMailServer { body: NewMailServer { host, port, encryption, sender, user, password } }).await
 }
 
-fn print_server(server: &Value) {
-    if server.is_null() {
-        return outln!("the mesh has no mail server");
-    }
-    outln!("server    {}, port {}, encryption {}", cell(&server["host"]), server["port"], cell(&server["encryption"]));
-    outln!("sender    {}", cell(&server["sender"]));
-    if let Some(user) = server["user"].as_str() {
+fn print_server(server: Option<&MailServerSettings>) {
+    let Some(server) = server else { return outln!("the mesh has no mail server") };
+    outln!("server    {}, port {}, encryption {}", cell(&server.host), server.port, cell(&server.encryption));
+    outln!("sender    {}", cell(&server.sender));
+    if let Some(user) = &server.user {
         outln!("user      {user}");
-        outln!("password  {}", if server["has_password"] == true { "stored" } else { "missing" });
+        outln!("password  {}", if server.has_password { "stored" } else { "missing" });
     }
 }

@@ -6,12 +6,15 @@ use super::init::{DEFAULT_PORTS, PORT_NAMES, parse_ports, parse_site, print_site
 use super::output::{self, cell, outln};
 use super::{runtime, with_gateway};
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::ErrorCode;
+use spalla_api::mesh::member_status::{MemberStatus, NodeStatus};
+use spalla_api::mesh::members::{EntryToSkip, GatewayInvitation, InviteGateway, JoinBody, JoinMesh, JoinRequest, LeadershipTransferRequest, MemberRemovalQuery, NewInvitation, RemoveMember, RemovedMember, ShowMeshStatus, SkipEntry, TakeRestartTurn, TransferLeadership};
 use spalla_history::disk::format_size;
 use spalla_history::{MissingHistory, describe_missing};
 use spalla_node::init::join::{JoinOptions, Signer};
 use spalla_node::mesh::members::JoinResponse;
-use spalla_shared::id::GroupId;
+use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -118,32 +121,31 @@ pub fn run(connection: &Connection, command: MeshCommand, json: bool) -> Result<
                 (_, true) => "learner",
                 _ => "auto",
             };
-            let request = json!({ "site": site, "voting": voting, "valid_s": valid * 60 });
-            with_gateway(connection, async |client| print_invitation(&client.post("/mesh/invitations", &request).await?["data"], json))
+            let body = NewInvitation { site, voting: Some(voting.into()), valid_s: Some(valid * 60) };
+            with_gateway(connection, async |client| print_invitation(&client.call(InviteGateway { body }).await?.data, json))
         }
         // The invitation is the access token.
         MeshCommand::Join(args) => runtime()?.block_on(join(connection, args, json)),
         MeshCommand::Remove { node, force, keep_credentials } => {
-            let path = format!("/mesh/members/{node}?force={force}&keep_credentials={keep_credentials}");
-            with_gateway(connection, async |client| print_removal(node, &client.delete(&path).await?["data"], json))
+            let request = RemoveMember { node: NodeId(node), query: MemberRemovalQuery { force, keep_credentials } };
+            with_gateway(connection, async |client| print_removal(node, &client.call(request).await?.data, json))
         }
         MeshCommand::Rotate { ca } => with_gateway(connection, async |client| super::rotation::rotate_authority(client, &ca, json).await),
         MeshCommand::Transfer { node } => with_gateway(connection, async |client| {
-            let body = client.post("/mesh/transfer", &json!({ "to": node })).await?;
-            let data = &body["data"];
+            let body = client.call(TransferLeadership { body: LeadershipTransferRequest { to: node.map(NodeId) } }).await?;
+            let data = &body.data;
             if json {
                 output::json(data);
             } else {
-                outln!("leadership transferred from gateway {} to gateway {} in {} ms", data["from"], data["to"], data["duration_ms"]);
+                outln!("leadership transferred from gateway {} to gateway {} in {} ms", data.from, data.to, data.duration_ms);
             }
             Ok(ExitCode::SUCCESS)
         }),
         MeshCommand::RestartTurn { wait } => with_gateway(connection, async |client| wait_for_turn(client, wait, json).await),
         MeshCommand::SkipEntry { group, index, reason, force } => with_gateway(connection, async |client| {
-            let request = json!({ "group": group, "index": index, "reason": reason, "force": force });
-            let body = client.post("/mesh/skip-entry", &request).await?;
+            let body = client.call(SkipEntry { body: EntryToSkip { group: group.clone(), index, reason, force } }).await?;
             if json {
-                output::json(&body["data"]);
+                output::json(&body.data);
             } else {
                 outln!("log entry {index} skipped; group {group} continues");
             }
@@ -159,7 +161,7 @@ async fn wait_for_turn(client: &Client, minutes: u64, json: bool) -> Result<Exit
     let deadline = Instant::now() + Duration::from_secs(minutes * 60);
     let mut shown = String::new();
     loop {
-        let error = match client.post("/mesh/restart-turn", &json!({})).await {
+        let error = match client.call(TakeRestartTurn {}).await {
             Ok(_) => break,
             Err(error) => error,
         };
@@ -168,7 +170,7 @@ async fn wait_for_turn(client: &Client, minutes: u64, json: bool) -> Result<Exit
             eprintln!("this gateway does not respond, so a restart cannot make it worse");
             break;
         }
-        let may_change = refusal.is_some_and(|refusal| refusal.is_temporary() || refusal.code() == "conflict");
+        let may_change = refusal.is_some_and(|refusal| refusal.is_temporary() || refusal.code() == ErrorCode::Conflict);
         if !may_change || Instant::now() + TURN_POLL_INTERVAL > deadline {
             return Err(error);
         }
@@ -187,64 +189,64 @@ async fn wait_for_turn(client: &Client, minutes: u64, json: bool) -> Result<Exit
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_invitation(invitation: &Value, json: bool) -> Result<ExitCode> {
+fn print_invitation(invitation: &GatewayInvitation, json: bool) -> Result<ExitCode> {
     if json {
         output::json(invitation);
     } else {
-        outln!("token {}   (not shown again)", cell(&invitation["token"]));
-        outln!("expires {}", cell(&invitation["until"]));
+        outln!("token {}   (not shown again)", cell(&invitation.token));
+        outln!("expires {}", cell(&invitation.until));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_removal(node: u64, removal: &Value, json: bool) -> Result<ExitCode> {
+fn print_removal(node: u64, removal: &RemovedMember, json: bool) -> Result<ExitCode> {
     if json {
         output::json(removal);
         return Ok(ExitCode::SUCCESS);
     }
-    outln!("gateway {node} removed; remaining voters: {}", list(&removal["voters"]));
-    if removal["done"] != true {
+    outln!("gateway {node} removed; remaining voters: {}", list(&removal.voters));
+    if !removal.done {
         outln!("some groups still contain the gateway; it is removed from them in the background");
     }
-    if let Some(warning) = removal["warning"].as_str() {
+    if let Some(warning) = &removal.warning {
         outln!("{warning}");
     }
     Ok(ExitCode::SUCCESS)
 }
 
 async fn status(client: &Client, json: bool) -> Result<ExitCode> {
-    let body = client.get("/mesh/status").await?;
-    output::warn_if_stale(&body);
+    let body = client.call(ShowMeshStatus {}).await?;
+    output::warn_if_stale(&body.freshness);
     if json {
         output::json(&body);
         return Ok(ExitCode::SUCCESS);
     }
-    let data = &body["data"];
-    for group in data["groups"].as_array().into_iter().flatten() {
+    let data = &body.data;
+    for group in &data.groups {
         outln!(
             "group {}: {} (term {}); voters {}{}, learners {}",
-            cell(&group["group"]),
-            leader_text(group),
-            group["term"],
-            list(&group["voters"]),
-            if group["changing"] == true { " (changing)" } else { "" },
-            list(&group["learners"])
+            cell(&group.group),
+            leader_text(group.leader, group.last_leader),
+            group.term,
+            list(&group.voters),
+            if group.changing { " (changing)" } else { "" },
+            list(&group.learners)
         );
-        if let Some(as_of) = group["as_of"].as_str() {
+        if let Some(as_of) = &group.as_of {
             outln!("  {as_of}");
         }
-        if let Some(halt) = group["halt"].as_object() {
-            outln!("  halted at log entry {}, which panics ({}): {}", halt["index"], cell(&halt["suspect"]), cell(&halt["reason"]));
+        if let Some(halt) = &group.halt {
+            outln!("  halted at log entry {}, which panics ({}): {}", halt.index, cell(&halt.suspect), cell(&halt.reason));
             outln!(
                 "  install a corrected version, or run `spalla mesh skip-entry {} {} --reason TEXT`",
-                cell(&group["group"]),
-                halt["index"]
+                cell(&group.group),
+                halt.index
             );
         }
     }
-    let members = || data["members"].as_array().into_iter().flatten();
+    let members = || data.members.iter();
     for member in members() {
-        outln!("  {}", cell(&member["summary"]));
+        outln!("  {}", cell(&member.summary));
     }
     let rows: Vec<Vec<String>> = members().map(row).collect();
     outln!("");
@@ -253,12 +255,12 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
         &rows,
         "no members",
     );
-    let lost_history: BTreeMap<GroupId, MissingHistory> = serde_json::from_value(data["missing_history"].clone()).unwrap_or_default();
+    let lost_history: BTreeMap<GroupId, MissingHistory> = serde_json::from_value(json!(data.missing_history)).unwrap_or_default();
     if !lost_history.is_empty() {
         outln!("history lost on all gateways: {}", describe_missing(&lost_history));
     }
-    data["mail_warnings"].as_array().into_iter().flatten().for_each(|warning| outln!("{}", cell(warning)));
-    let (invitations, epoch) = (data["invitations"].as_u64().unwrap_or(0), data["epoch"].as_u64().unwrap_or(0));
+    data.mail_warnings.iter().for_each(|warning| outln!("{}", cell(warning)));
+    let (invitations, epoch) = (data.invitations, data.epoch);
     if invitations > 0 {
         outln!("{invitations} open invitations");
     }
@@ -269,45 +271,39 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
 }
 
 /// A leader without contact may have been replaced, so it is reported only as the last known leader.
-fn leader_text(group: &Value) -> String {
-    match (&group["leader"], &group["last_leader"]) {
-        (Value::Null, Value::Null) => "no known leader".into(),
-        (Value::Null, last) => format!("no known leader (last known: gateway {last})"),
-        (leader, _) => format!("leader {leader}"),
+fn leader_text(leader: Option<NodeId>, last_leader: Option<NodeId>) -> String {
+    match (leader, last_leader) {
+        (None, None) => "no known leader".into(),
+        (None, Some(last)) => format!("no known leader (last known: gateway {last})"),
+        (Some(leader), _) => format!("leader {leader}"),
     }
 }
 
-fn row(member: &Value) -> Vec<String> {
-    let role = match (member["leader"] == true, member["voter"] == true) {
+fn row(member: &MemberStatus) -> Vec<String> {
+    let role = match (member.leader, member.voter) {
         (true, _) => "leader",
         (_, true) => "voter",
         _ => "learner",
     };
-    let node_status = &member["node_status"];
-    let bytes = |value: &Value| value.as_u64().map_or("-".into(), format_size);
-    let with = |value: &Value, unit: &str| if value.is_null() { "-".into() } else { format!("{value} {unit}") };
-    let version = if node_status.is_null() {
-        "-".into()
-    } else {
-        format!("{} (semantics {})", cell(&node_status["version"]), node_status["semantics"])
-    };
+    let node_status = member.node_status.as_ref();
+    let of_node = |text: fn(&NodeStatus) -> String| node_status.map_or("-".into(), text);
     vec![
-        format!("{}{}", member["node"], if member["self"] == true { " *" } else { "" }),
-        cell(&member["site"]),
+        format!("{}{}", member.node, if member.is_self { " *" } else { "" }),
+        cell(&member.site),
         role.into(),
-        cell(&member["address"]),
-        cell(&member["lag"]),
-        with(&member["last_contact_ms"], "ms"),
-        bytes(&node_status["data_size"]),
-        bytes(&node_status["disk_free"]),
-        with(&member["clock_skew_ms"], "ms"),
-        version,
-        with(&node_status["uptime_s"], "s"),
+        cell(&member.address),
+        cell(&member.lag),
+        member.last_contact_ms.map_or("-".into(), |ms| format!("{ms} ms")),
+        of_node(|status| format_size(status.data_size)),
+        of_node(|status| format_size(status.disk_free)),
+        member.clock_skew_ms.map_or("-".into(), |ms| format!("{ms} ms")),
+        of_node(|status| format!("{} (semantics {})", cell(&status.version), status.semantics)),
+        of_node(|status| format!("{} s", status.uptime_s)),
     ]
 }
 
-fn list(nodes: &Value) -> String {
-    let nodes: Vec<String> = nodes.as_array().into_iter().flatten().map(Value::to_string).collect();
+fn list(nodes: &[NodeId]) -> String {
+    let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
     if nodes.is_empty() { "none".into() } else { nodes.join(", ") }
 }
 
@@ -322,9 +318,9 @@ async fn join(connection: &Connection, args: JoinArgs, json: bool) -> Result<Exi
     let address = options.address()?;
     let signer = Signer::read(&args.ca).context("--ca")?;
     let client = Client::with_token(connection, token.trim())?;
-    let request = json!({ "site": options.site.name, "address": address, "ca": signer.pem });
-    let body = client.post("/mesh/join", &request).await?;
-    let joined: JoinResponse = serde_json::from_value(body["data"].clone()).context("cannot decode the response of the gateway")?;
+    let request = JoinRequest { site: options.site.name.clone(), address: address.to_string(), ca: signer.pem.clone() };
+    let body = client.call(JoinMesh { body: JoinBody(request) }).await?;
+    let joined: JoinResponse = serde_json::from_value(json!(body.data)).context("cannot decode the response of the gateway")?;
     let report = options.write(&signer, &joined)?;
     if json {
         output::json(&serde_json::to_value(&report)?);
@@ -345,11 +341,11 @@ mod tests {
     #[test]
     fn leader_without_contact_is_reported_as_last_known() {
         for (leader, last, text) in [
-            (json!(2), Value::Null, "leader 2"),
-            (Value::Null, json!(2), "no known leader (last known: gateway 2)"),
-            (Value::Null, Value::Null, "no known leader"),
+            (Some(NodeId(2)), None, "leader 2"),
+            (None, Some(NodeId(2)), "no known leader (last known: gateway 2)"),
+            (None, None, "no known leader"),
         ] {
-            assert_eq!(leader_text(&json!({ "leader": leader, "last_leader": last })), text);
+            assert_eq!(leader_text(leader, last), text);
         }
     }
 }

@@ -4,7 +4,8 @@ use super::client::Client;
 use super::error::usage_error;
 use super::output::{self, cell, outln};
 use anyhow::Result;
-use serde_json::json;
+use spalla_api::content::File;
+use spalla_api::resources::organisation::{ChangeOrganisation, OrganisationChange, OrganisationSettings, RemoveLogo, SetLogo, ShowOrganisation};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -35,24 +36,30 @@ pub enum OrganisationCommand {
 
 pub async fn run(client: &Client, command: OrganisationCommand, json: bool) -> Result<ExitCode> {
     let body = match command {
-        OrganisationCommand::Show => client.get("/organisation").await?,
+        OrganisationCommand::Show => {
+            let body = client.call(ShowOrganisation {}).await?;
+            output::warn_if_stale(&body.freshness);
+            return Ok(print(client, &body, &body.data, json));
+        }
         OrganisationCommand::Set { title, visits_kept_days } => {
-            client.post("/organisation", &json!({ "title": title, "visits_kept_days": visits_kept_days })).await?
+            client.call(ChangeOrganisation { body: OrganisationChange { title, visits_kept_days } }).await?
         }
         OrganisationCommand::Logo { file: Some(file), .. } => {
             let bytes = std::fs::read(&file).map_err(|error| usage_error(format!("{}: {error}", file.display())))?;
-            client.put_file("/organisation/logo", bytes).await?
+            client.call(SetLogo { body: File(bytes.into()) }).await?
         }
-        OrganisationCommand::Logo { file: None, .. } => client.delete("/organisation/logo").await?,
+        OrganisationCommand::Logo { file: None, .. } => client.call(RemoveLogo {}).await?,
     };
-    output::warn_if_stale(&body);
+    Ok(print(client, &body, &body.data, json))
+}
+
+fn print(client: &Client, body: &impl serde::Serialize, data: &OrganisationSettings, json: bool) -> ExitCode {
     if json {
-        output::json(&body);
-        return Ok(ExitCode::SUCCESS);
+        output::json(body);
+        return ExitCode::SUCCESS;
     }
-    let data = &body["data"];
-    outln!("title        {}", cell(&data["title"]));
-    outln!("logo         {}", data["logo"].as_str().map_or_else(|| "-".into(), |path| format!("{}{path}", client.base())));
-    outln!("visits kept  {} days", data["visits_kept_days"]);
-    Ok(ExitCode::SUCCESS)
+    outln!("title        {}", cell(&data.brand.title));
+    outln!("logo         {}", data.brand.logo.as_ref().map_or_else(|| "-".into(), |path| format!("{}{path}", client.base())));
+    outln!("visits kept  {} days", data.visits_kept_days);
+    ExitCode::SUCCESS
 }

@@ -1,6 +1,9 @@
 //! Output of the command line: tables for people, JSON for scripts.
 
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::{Value, json};
+use spalla_api::{Data, Page, Read};
+use spalla_shared::freshness::Freshness;
 use std::borrow::Cow;
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -80,47 +83,83 @@ pub fn table(header: &[&str], rows: &[Vec<String>], empty: &str) {
 }
 
 /// The title of a column, and the function that renders its cell for an item.
-pub type Column = (&'static str, fn(&Value) -> String);
+pub type Column<T> = (&'static str, fn(&T) -> String);
+
+/// A response of the API that contains a list.
+pub trait List: Serialize {
+    type Row;
+    fn rows(&self) -> &[Self::Row];
+    fn freshness(&self) -> Option<&Freshness>;
+}
+
+impl<T: Serialize> List for Page<T> {
+    type Row = T;
+    fn rows(&self) -> &[T] {
+        &self.data
+    }
+    fn freshness(&self) -> Option<&Freshness> {
+        Some(&self.freshness)
+    }
+}
+
+impl<T: Serialize> List for Read<Vec<T>> {
+    type Row = T;
+    fn rows(&self) -> &[T] {
+        &self.data
+    }
+    fn freshness(&self) -> Option<&Freshness> {
+        Some(&self.freshness)
+    }
+}
+
+impl<T: Serialize> List for Data<Vec<T>> {
+    type Row = T;
+    fn rows(&self) -> &[T] {
+        &self.data
+    }
+    fn freshness(&self) -> Option<&Freshness> {
+        None
+    }
+}
 
 /// Prints a list response of the API: the whole body as JSON, or a table with one row per item.
-pub fn list(body: &Value, json: bool, columns: &[Column], empty: &str) {
-    warn_if_stale(body);
+pub fn list<L: List>(body: &L, json: bool, columns: &[Column<L::Row>], empty: &str) {
+    if let Some(freshness) = body.freshness() {
+        warn_if_stale(freshness);
+    }
     if json {
         return self::json(body);
     }
     let header: Vec<&str> = columns.iter().map(|(title, _)| *title).collect();
-    let items = body["data"].as_array().into_iter().flatten();
-    let rows: Vec<Vec<String>> = items.map(|item| columns.iter().map(|(_, cell)| cell(item)).collect()).collect();
+    let rows: Vec<Vec<String>> = body.rows().iter().map(|item| columns.iter().map(|(_, cell)| cell(item)).collect()).collect();
     table(&header, &rows, empty);
 }
 
-/// A JSON value as a table cell.
-pub fn cell(value: &Value) -> String {
-    match value {
+/// A value as a table cell, spelled as in JSON.
+pub fn cell(value: &impl Serialize) -> String {
+    match json!(value) {
         Value::Null => "-".into(),
         // A line break would look like another line of the output.
-        Value::String(text) => escape(text, &[]).into_owned(),
+        Value::String(text) => escape(&text, &[]).into_owned(),
         other => other.to_string(),
     }
 }
 
-pub fn json(value: &Value) {
-    outln!("{}", serde_json::to_string_pretty(value).unwrap_or_default());
+/// Prints JSON with sorted keys.
+pub fn json(value: &impl Serialize) {
+    outln!("{:#}", json!(value));
 }
 
 /// Warns on standard error if the data may be outdated.
-pub fn warn_if_stale(body: &Value) {
-    if body["freshness"]["stale"] == true {
-        eprintln!(
-            "warning: the gateway has no contact with a leader; the data may be outdated (applied index {})",
-            body["freshness"]["applied"]
-        );
+pub fn warn_if_stale(freshness: &Freshness) {
+    if freshness.stale {
+        eprintln!("warning: the gateway has no contact with a leader; the data may be outdated (applied index {})", freshness.applied);
     }
 }
 
 /// Formats milliseconds since the epoch as RFC 3339.
-pub fn format_time(at: &Value) -> String {
-    at.as_i64().map_or_else(|| cell(at), |at| spalla_shared::time::Timestamp(at).to_rfc3339())
+pub fn format_time(at: &impl Serialize) -> String {
+    json!(at).as_i64().map_or_else(|| cell(at), |at| spalla_shared::time::Timestamp(at).to_rfc3339())
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! `spalla person …`: lists of people, their logins, and their personal data.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, cell, outln};
 use super::{person_list, personal_data};
 use anyhow::Result;
-use serde_json::json;
+use spalla_api::people::login_links::{CreateLoginCode, LoginMail, SendLoginMail};
+use spalla_api::people::sessions::{EndSessions, RemoveLogin};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -71,35 +72,33 @@ pub struct WhoArgs {
 }
 
 pub async fn run(client: &Client, command: PersonCommand, json: bool) -> Result<ExitCode> {
-    let (person, action) = match &command {
-        PersonCommand::LoginCode { person } => (person, "login-code"),
-        PersonCommand::RemoveLogin { person } => (person, "remove-login"),
-        PersonCommand::EndSessions { person } => (person, "end-sessions"),
+    match &command {
+        PersonCommand::LoginCode { person } => {
+            let link = client.call(CreateLoginCode { person: person.clone() }).await?.data;
+            if json {
+                output::json(&link);
+            } else {
+                outln!("valid once, until {}; {person} can log in with this link, or in a terminal:", link.until);
+                outln!("  {}", cell(&link.url));
+                outln!("  spalla login --code {}", cell(&link.code));
+            }
+        }
+        PersonCommand::RemoveLogin { person } => {
+            let done = client.call(RemoveLogin { person: person.clone() }).await?.data;
+            if json { output::json(&done) } else { outln!("{person} cannot log in any more") }
+        }
+        PersonCommand::EndSessions { person } => {
+            let done = client.call(EndSessions { person: person.clone() }).await?.data;
+            if json { output::json(&done) } else { outln!("all sessions of {person} have ended") }
+        }
         PersonCommand::LoginMail { person, language } => {
-            let body = client.post(&format!("/people/{}/login-mail", encoded(person)), &json!({ "language": language })).await?;
+            let body = client.call(SendLoginMail { person: person.clone(), body: LoginMail { language: Some(language.clone()) } }).await?;
             return Ok(super::mail::report_delivery(&body, json));
         }
         PersonCommand::Import { file, dry_run } => return person_list::import(client, file, *dry_run, json).await,
         PersonCommand::Export { file } => return person_list::export(client, file, json).await,
         PersonCommand::Data(who) => return personal_data::show(client, &who.person, &who.also, json).await,
         PersonCommand::Erase { who, yes } => return personal_data::erase(client, &who.person, &who.also, *yes, json).await,
-    };
-    let body = client.post(&format!("/people/{}/{action}", encoded(person)), &json!({})).await?;
-    let data = &body["data"];
-    match command {
-        _ if json => output::json(data),
-        PersonCommand::LoginCode { .. } => {
-            outln!("valid once, until {}; {person} can log in with this link, or in a terminal:", cell(&data["until"]));
-            outln!("  {}", cell(&data["url"]));
-            outln!("  spalla login --code {}", cell(&data["code"]));
-        }
-        PersonCommand::RemoveLogin { .. } => outln!("{person} cannot log in any more"),
-        PersonCommand::EndSessions { .. } => outln!("all sessions of {person} have ended"),
-        PersonCommand::LoginMail { .. }
-        | PersonCommand::Import { .. }
-        | PersonCommand::Export { .. }
-        | PersonCommand::Data(_)
-        | PersonCommand::Erase { .. } => {}
     }
     Ok(ExitCode::SUCCESS)
 }

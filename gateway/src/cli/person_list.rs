@@ -6,6 +6,9 @@ use super::output::{self, outln};
 use anyhow::{Context, Result, bail};
 use rust_xlsxwriter::Workbook;
 use serde_json::{Map, Value, json};
+use spalla_api::ErrorCode;
+use spalla_api::content::Yaml;
+use spalla_api::resources::apply::{ApplyQuery, ApplyResources, DeclaredPerson, ListResources};
 use spalla_systems::workbook::{ListColumn, ListRow, read_list};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -28,8 +31,9 @@ const COLUMNS: [ListColumn; 9] = [
 /// Rows that cannot be read are listed, and nothing is applied.
 pub async fn import(client: &Client, file: &Path, dry_run: bool, json: bool) -> Result<ExitCode> {
     let rows = read_list(file, &COLUMNS).map_err(usage_error)?;
-    let known = client.get("/resources").await?["data"]["people"].take();
-    let known: BTreeMap<&str, &Value> = known.as_array().into_iter().flatten().filter_map(|one| Some((one["id"].as_str()?, one))).collect();
+    let known = client.call(ListResources {}).await?.data.people;
+    let documents: Vec<Value> = known.iter().map(|one| json!(one)).collect();
+    let known: BTreeMap<&str, &Value> = known.iter().map(|one| one.id.as_str()).zip(&documents).collect();
     let (mut people, mut errors) = (Vec::new(), Vec::new());
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     for row in &rows {
@@ -45,14 +49,15 @@ pub async fn import(client: &Client, file: &Path, dry_run: bool, json: bool) -> 
         }
     }
     if !errors.is_empty() {
-        bail!(CliError::new("invalid", format!("nothing was imported from {}\n{}", file.display(), errors.join("\n"))));
+        bail!(CliError::new(ErrorCode::Invalid, format!("nothing was imported from {}\n{}", file.display(), errors.join("\n"))));
     }
     let (mut changed, mut pending) = (0, 0);
     for batch in people.chunks(BATCH_LEN) {
         let text: Vec<String> = batch.iter().map(ToString::to_string).collect();
-        let body = client.post_text(&format!("/apply?dry_run={dry_run}&reason=import"), text.join("\n---\n")).await?;
-        changed += body["data"]["changed"].as_array().map_or(0, Vec::len);
-        pending += body["data"]["pending"].as_array().map_or(0, Vec::len);
+        let query = ApplyQuery { dry_run, reason: "import".into(), emergency: None };
+        let body = client.call(ApplyResources { query, body: Yaml(text.join("\n---\n")) }).await?;
+        changed += body.data.changed.len();
+        pending += body.data.pending.as_ref().map_or(0, Vec::len);
     }
     if json {
         output::json(&json!({ "people": people.len(), "changed": changed, "pending": pending, "dry_run": dry_run }));
@@ -100,20 +105,12 @@ fn person(row: &ListRow, known: &BTreeMap<&str, &Value>) -> Result<Value, String
 
 /// Writes a file that [`import`] reads.
 pub async fn export(client: &Client, file: &Path, json: bool) -> Result<ExitCode> {
-    let people = client.get("/resources").await?["data"]["people"].take();
-    let people = people.as_array().cloned().unwrap_or_default();
-    let text = |value: &Value| match value {
-        Value::Array(items) => items.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(", "),
-        other => other.as_str().unwrap_or_default().to_owned(),
-    };
-    let row = |person: &Value| {
-        let active = if person["active"] == json!(false) { "no" } else { "yes" };
-        let contact = &person["contact"];
-        [&person["id"], &person["name"], &contact["phone"], &person["roles"], &person["cards"], &contact["plate"]]
-            .map(text)
-            .into_iter()
-            .chain([active.to_owned()])
-            .collect::<Vec<_>>()
+    let people = client.call(ListResources {}).await?.data.people;
+    let row = |person: &DeclaredPerson| {
+        let active = if person.active == Some(false) { "no" } else { "yes" };
+        let contact = |key: &str| person.contact.as_ref().and_then(|contact| contact.get(key)).cloned().unwrap_or_default();
+        let (roles, cards) = (person.roles.join(", "), person.cards.join(", "));
+        vec![person.id.clone(), person.name.clone(), contact("phone"), roles, cards, contact("plate"), active.to_owned()]
     };
     let header = ["Email", "Name", "Phone", "Roles", "Cards", "Plate", "Active"].map(str::to_owned).to_vec();
     let rows: Vec<Vec<String>> = std::iter::once(header).chain(people.iter().map(row)).collect();

@@ -1,10 +1,13 @@
 //! `spalla policy list|show|test`: the rules above all flows. `spalla apply` declares them.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::input::read_text;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::Value;
+use serde_json::json;
+use spalla_api::PageQuery;
+use spalla_api::content::Yaml;
+use spalla_api::resources::policies::{ListPolicies, PolicyDetails, PolicyRow, PolicyTest, PolicyTestQuery, ShowPolicy, TestPolicies};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -30,57 +33,53 @@ pub enum PolicyCommand {
 pub async fn run(client: &Client, command: PolicyCommand, json: bool) -> Result<ExitCode> {
     match command {
         PolicyCommand::List => {
-            let columns: [Column; 7] = [
-                ("POLICY", |policy| cell(&policy["name"])),
-                ("MODE", |policy| cell(&policy["mode"])),
-                ("APPLIES TO", |policy| list(&policy["applies_to"]["actions"])),
-                ("DENIED", |policy| cell(&policy["denied"])),
-                ("WOULD DENY", |policy| cell(&policy["would_deny"])),
-                ("EXEMPTED", |policy| cell(&policy["exempted"])),
-                ("TITLE", |policy| cell(&policy["title"])),
+            let columns: [Column<PolicyRow>; 7] = [
+                ("POLICY", |policy| cell(&policy.name)),
+                ("MODE", |policy| cell(&policy.mode)),
+                ("APPLIES TO", |policy| policy.applies_to.actions.iter().map(cell).collect::<Vec<_>>().join(", ")),
+                ("DENIED", |policy| cell(&policy.denied)),
+                ("WOULD DENY", |policy| cell(&policy.would_deny)),
+                ("EXEMPTED", |policy| cell(&policy.exempted)),
+                ("TITLE", |policy| cell(&policy.title)),
             ];
-            output::list(&client.get("/policies").await?, json, &columns, "no policies; declare one with `spalla apply`");
+            output::list(&client.call(ListPolicies { query: PageQuery::default() }).await?, json, &columns, "no policies; declare one with `spalla apply`");
         }
         PolicyCommand::Show { name } => {
-            let body = client.get(&format!("/policies/{}", encoded(&name))).await?;
-            output::warn_if_stale(&body);
+            let body = client.call(ShowPolicy { name }).await?;
+            output::warn_if_stale(&body.freshness);
             if json {
                 output::json(&body);
             } else {
-                show(&body["data"]);
+                show(&body.data);
             }
         }
         PolicyCommand::Test { file, days } => {
-            let body = client.post_text(&format!("/policies/test?days={days}"), read_text(&file)?).await?;
+            let body = client.call(TestPolicies { query: PolicyTestQuery { days: Some(days) }, body: Yaml(read_text(&file)?) }).await?;
             if json {
-                output::json(&body["data"]);
+                output::json(&body.data);
             } else {
-                print_replay(&body["data"], days);
+                print_replay(&body.data, days);
             }
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn list(values: &Value) -> String {
-    values.as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", ")
-}
-
-fn show(data: &Value) {
-    let policy = &data["policy"];
-    outln!("policy      {}", cell(&policy["name"]));
-    outln!("title       {}", cell(&policy["title"]));
-    outln!("mode        {}", cell(&policy["mode"]));
-    outln!("applies to  {}", policy["applies_to"]);
-    outln!("requires    {}", policy["require"]);
-    for finding in data["findings"].as_array().into_iter().flatten() {
+fn show(data: &PolicyDetails) {
+    let policy = &data.policy;
+    outln!("policy      {}", cell(&policy.name));
+    outln!("title       {}", if policy.title.is_empty() { "-".into() } else { cell(&policy.title) });
+    outln!("mode        {}", cell(&policy.mode));
+    outln!("applies to  {}", json!(policy.applies_to));
+    outln!("requires    {}", json!(policy.require));
+    for finding in &data.findings {
         outln!("finding     {}", cell(finding));
     }
-    for decision in data["decisions"].as_array().into_iter().flatten() {
-        let (name, details) = (cell(&decision["decision"]).replace("policy.", ""), &decision["data"]);
+    for decision in &data.decisions {
+        let (name, details) = (cell(&decision.decision).replace("policy.", ""), &decision.data);
         outln!(
             "{}  {name} {} of {}: {}",
-            cell(&decision["at"]),
+            cell(&decision.at),
             cell(&details["action"]),
             cell(&details["flow"]),
             cell(&details["reason"])
@@ -88,18 +87,18 @@ fn show(data: &Value) {
     }
 }
 
-fn print_replay(data: &Value, days: u32) {
-    for (name, result) in data["results"].as_object().into_iter().flatten() {
-        outln!("{name}: would have denied {} of {} actions in the last {days} days", result["denied"], result["checked"]);
-        for example in result["examples"].as_array().into_iter().flatten() {
-            let (at, flow, instance) = (output::format_time(&example["at"]), cell(&example["flow"]), cell(&example["instance"]));
-            outln!("  {at}  {} of {flow} ({instance}): {}", cell(&example["action"]), cell(&example["reason"]));
+fn print_replay(data: &PolicyTest, days: u32) {
+    for (name, result) in &data.results {
+        outln!("{name}: would have denied {} of {} actions in the last {days} days", result.denied, result.checked);
+        for example in &result.examples {
+            let (at, flow, instance) = (output::format_time(&example.at), cell(&example.flow), cell(&example.instance));
+            outln!("  {at}  {} of {flow} ({instance}): {}", cell(&example.action), cell(&example.reason));
         }
     }
-    for finding in data["findings"].as_array().into_iter().flatten() {
+    for finding in &data.findings {
         outln!("{}", cell(finding));
     }
-    if !data["stopped_at"].is_null() {
-        outln!("the history has too many records: it was replayed until {}; use fewer days", output::format_time(&data["stopped_at"]));
+    if data.stopped_at.is_some() {
+        outln!("the history has too many records: it was replayed until {}; use fewer days", output::format_time(&data.stopped_at));
     }
 }

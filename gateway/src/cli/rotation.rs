@@ -8,10 +8,13 @@
 use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::{Context, Result, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::PageQuery;
+use spalla_api::mesh::certificates::{CertificateAction, CertificatePurpose, ChangeCertificates, ListCertificates, MemberCertificates, RotateSecrets, SecretRotation};
+use spalla_api::mesh::status::ShowGatewayStatus;
 use spalla_node::init::{AuthorityRotation, CertificateAuthority};
 use spalla_node::mesh::certificate_renewal::{self, CertificateRequest};
-use spalla_node::mesh::members::CertificatePurpose;
+use spalla_shared::id::NodeId;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -45,13 +48,13 @@ pub async fn rotate_secrets(client: &Client, command: SecretsCommand, json: bool
             }
         }
     }
-    let rotated = client.post("/credentials/rotate", &json!({ "revoke": revoke })).await?["data"].clone();
+    let rotated = client.call(RotateSecrets { body: SecretRotation { revoke } }).await?.data;
     if json {
         output::json(&json!({ "secrets": rotated, "certificates": renewed }));
         return Ok(ExitCode::SUCCESS);
     }
-    outln!("API token    replaced in {}", cell(&rotated["token_file"]));
-    outln!("signing key  replaced in {}", cell(&rotated["key_file"]));
+    outln!("API token    replaced in {}", cell(&rotated.token_file));
+    outln!("signing key  replaced in {}", cell(&rotated.key_file));
     match revoke {
         true => outln!(
             "             All credentials and sessions that this gateway signed before have ended: issue new QR codes, and log in again."
@@ -78,7 +81,7 @@ pub async fn rotate_authority(client: &Client, folder: &Path, json: bool) -> Res
         "not all gateways can take part, so nothing was changed: {}; start them, or remove them with `spalla mesh remove`, then try again",
         unreachable.join(", ")
     );
-    let mesh = client.get("/status").await?["data"]["mesh"].as_str().unwrap_or("mesh").to_owned();
+    let mesh = client.call(ShowGatewayStatus {}).await?.data.mesh;
     let rotation = AuthorityRotation::open(folder, &mesh).context("--ca")?;
     let (old, new) = (rotation.current.pem(), rotation.next.pem());
     let both = format!("{}\n{}", old.trim_end(), new);
@@ -122,7 +125,7 @@ pub async fn rotate_authority(client: &Client, folder: &Path, json: bool) -> Res
 }
 
 struct Gateway {
-    node: u64,
+    node: NodeId,
     is_self: bool,
     certificate: String,
     authorities: String,
@@ -137,34 +140,28 @@ impl Gateway {
 }
 
 async fn gateways(client: &Client) -> Result<Vec<Gateway>> {
-    let body = client.get("/mesh/certificates").await?;
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let gateway = |member: &Value| Gateway {
-        node: member["node"].as_u64().unwrap_or_default(),
-        is_self: member["self"] == true,
-        certificate: text(&member["mesh"]),
-        authorities: text(&member["authorities"]),
-        has_device_certificate: member["devices"].is_string(),
-        error: member["error"].as_str().map(str::to_owned),
+    let body = client.call(ListCertificates { query: PageQuery::default() }).await?;
+    let gateway = |MemberCertificates { node, is_self, certificates, error, .. }| {
+        let (certificate, authorities, devices) = certificates.map(|all| (all.mesh, all.authorities, all.devices)).unwrap_or_default();
+        Gateway { node, is_self, certificate, authorities, has_device_certificate: devices.is_some(), error }
     };
-    Ok(body["data"].as_array().into_iter().flatten().map(gateway).collect())
+    Ok(body.data.into_iter().map(gateway).collect())
 }
 
 /// `issuers`: PEM of the authority that issued the current certificate.
-async fn renew(client: &Client, node: u64, purpose: CertificatePurpose, authority: &CertificateAuthority, issuers: &str) -> Result<()> {
-    let path = format!("/mesh/members/{node}/certificates");
-    let response = client.post(&path, &json!({ "request": { "purpose": purpose } })).await?;
-    let request: CertificateRequest = serde_json::from_value(response["data"].clone()).context("cannot decode the certificate request")?;
+async fn renew(client: &Client, node: NodeId, purpose: CertificatePurpose, authority: &CertificateAuthority, issuers: &str) -> Result<()> {
+    let response = client.call(ChangeCertificates { node, body: CertificateAction::Request { purpose } }).await?;
+    let request: CertificateRequest = serde_json::from_value(json!(response.data)).context("cannot decode the certificate request")?;
     let certificate = match authority.renew(&request, issuers) {
         Ok(certificate) => certificate,
         Err(error) => bail!("gateway {node}: {error}; check that --ca is the folder of this mesh"),
     };
-    client.post(&path, &json!({ "install": { "purpose": purpose, "certificate": certificate } })).await?;
+    client.call(ChangeCertificates { node, body: CertificateAction::Install { purpose, certificate } }).await?;
     Ok(())
 }
 
-async fn set_authorities(client: &Client, node: u64, authorities: &str, approved_by: &CertificateAuthority) -> Result<()> {
-    let body = json!({ "set_authorities": { "authorities": authorities, "approval": approved_by.approve(authorities)? } });
-    client.post(&format!("/mesh/members/{node}/certificates"), &body).await?;
+async fn set_authorities(client: &Client, node: NodeId, authorities: &str, approved_by: &CertificateAuthority) -> Result<()> {
+    let body = CertificateAction::SetAuthorities { authorities: authorities.into(), approval: approved_by.approve(authorities)? };
+    client.call(ChangeCertificates { node, body }).await?;
     Ok(())
 }

@@ -1,9 +1,10 @@
 //! `spalla client …`: service clients, i.e. MQTT clients that are not devices.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::{Value, json};
+use spalla_api::systems::service_clients::{AddServiceClient, ChangeServiceClientLogin, ChangedServiceClient, ListServiceClients, NewServiceClient, ServiceClient, ShowServiceClient};
+use spalla_api::{Data, Page, PageQuery, Read};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -47,66 +48,55 @@ pub enum ClientCommand {
     },
 }
 
-const PERMISSIONS: [&str; 4] = ["subscribe", "publish", "commands", "publish_as"];
-
 pub async fn run(client: &Client, command: ClientCommand, json: bool) -> Result<ExitCode> {
     match command {
-        ClientCommand::List => list(&client.get("/clients").await?, json),
-        ClientCommand::Show { name } => show(&client.get(&path(&name, "")).await?, json),
+        ClientCommand::List => list(&client.call(ListServiceClients { query: PageQuery::default() }).await?, json),
+        ClientCommand::Show { name } => show(&client.call(ShowServiceClient { name }).await?, json),
         ClientCommand::Add { name, title, subscribe, publish, commands, publish_as } => {
-            let body = json!({ "name": name, "title": title, "subscribe": subscribe, "publish": publish, "commands": commands,
-                "publish_as": publish_as });
-            print_login(&client.post("/clients", &body).await?, json)
+            let body = NewServiceClient { name, title, subscribe, publish, commands, publish_as, password: None };
+            print_login(&client.call(AddServiceClient { body }).await?, json)
         }
-        ClientCommand::Rotate { name } => print_login(&client.post(&path(&name, "/rotate"), &json!({})).await?, json),
-        ClientCommand::Revoke { name } => print_login(&client.post(&path(&name, "/revoke"), &json!({})).await?, json),
+        ClientCommand::Rotate { name } => print_login(&client.call(ChangeServiceClientLogin { name, action: "rotate".into() }).await?, json),
+        ClientCommand::Revoke { name } => print_login(&client.call(ChangeServiceClientLogin { name, action: "revoke".into() }).await?, json),
     }
 }
 
-fn path(name: &str, action: &str) -> String {
-    format!("/clients/{}{action}", encoded(name))
-}
-
-fn list(body: &Value, json: bool) -> Result<ExitCode> {
-    let columns: [Column; 6] = [
-        ("CLIENT", |client| cell(&client["name"])),
-        ("LOGIN", |client| cell(&client["login"])),
-        ("SUBSCRIBE", |client| count(&client["subscribe"])),
-        ("PUBLISH", |client| count(&client["publish"])),
-        ("COMMANDS", |client| count(&client["commands"])),
-        ("PUBLISH AS", |client| count(&client["publish_as"])),
+fn list(body: &Page<ServiceClient>, json: bool) -> Result<ExitCode> {
+    let columns: [Column<ServiceClient>; 6] = [
+        ("CLIENT", |client| cell(&client.name)),
+        ("LOGIN", |client| cell(&client.login)),
+        ("SUBSCRIBE", |client| client.subscribe.len().to_string()),
+        ("PUBLISH", |client| client.publish.len().to_string()),
+        ("COMMANDS", |client| client.commands.len().to_string()),
+        ("PUBLISH AS", |client| client.publish_as.len().to_string()),
     ];
     output::list(body, json, &columns, "no service clients; add one with `spalla client add`");
     Ok(ExitCode::SUCCESS)
 }
 
-fn count(permissions: &Value) -> String {
-    permissions.as_array().map_or(0, Vec::len).to_string()
-}
-
-fn show(body: &Value, json: bool) -> Result<ExitCode> {
-    output::warn_if_stale(body);
+fn show(body: &Read<ServiceClient>, json: bool) -> Result<ExitCode> {
+    output::warn_if_stale(&body.freshness);
     if json {
         output::json(body);
         return Ok(ExitCode::SUCCESS);
     }
-    print_client(&body["data"]);
+    print_client(&body.data);
     Ok(ExitCode::SUCCESS)
 }
 
 /// Prints the client with its user name and password after `add`, `rotate` or `revoke`.
-fn print_login(body: &Value, json: bool) -> Result<ExitCode> {
-    let data = &body["data"];
+fn print_login(body: &Data<ChangedServiceClient>, json: bool) -> Result<ExitCode> {
+    let data = &body.data;
     if json {
         output::json(data);
         return Ok(ExitCode::SUCCESS);
     }
-    print_client(data);
-    match data["password"].as_str() {
+    print_client(&data.client);
+    match &data.password {
         Some(password) => {
-            outln!("user name  {}", cell(&data["username"]));
+            outln!("user name  {}", cell(&data.username));
             outln!("password   {password}   (not shown again)");
-            if PERMISSIONS.iter().all(|key| data[key].as_array().is_none_or(Vec::is_empty)) {
+            if permissions(&data.client).iter().all(|(_, all)| all.is_empty()) {
                 eprintln!("note: the client has no permissions yet, so it can only log in; see `spalla client add --help`");
             }
         }
@@ -115,13 +105,17 @@ fn print_login(body: &Value, json: bool) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_client(data: &Value) {
-    for (title, key) in [("client", "name"), ("title", "title"), ("login", "login")] {
-        outln!("{title:<11}{}", cell(&data[key]));
-    }
-    for key in PERMISSIONS {
-        for permission in data[key].as_array().into_iter().flatten() {
-            outln!("{:<11}{}", key.replace('_', " "), cell(permission));
+fn permissions(client: &ServiceClient) -> [(&str, &[String]); 4] {
+    [("subscribe", &client.subscribe), ("publish", &client.publish), ("commands", &client.commands), ("publish as", &client.publish_as)]
+}
+
+fn print_client(client: &ServiceClient) {
+    outln!("client     {}", cell(&client.name));
+    outln!("title      {}", cell(&client.title));
+    outln!("login      {}", cell(&client.login));
+    for (title, all) in permissions(client) {
+        for permission in all {
+            outln!("{title:<11}{}", cell(permission));
         }
     }
 }

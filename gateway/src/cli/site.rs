@@ -1,9 +1,11 @@
 //! `spalla site`: the buildings with their titles, time zones and addresses.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::json;
+use spalla_api::Read;
+use spalla_api::devices::sites::{BuildingChange, ChangeBuilding};
+use spalla_api::resources::apply::{DeclaredSite, ListResources};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -29,30 +31,30 @@ pub enum SiteCommand {
 
 pub async fn run(client: &Client, command: SiteCommand, json: bool) -> Result<ExitCode> {
     let SiteCommand::Set { name, title, time_zone, address } = command else { return list(client, json).await };
-    let change = json!({ "title": title, "time_zone": time_zone, "address": (!address.is_empty()).then(|| address.join("\n")) });
-    let body = client.post(&format!("/sites/{}", encoded(&name)), &change).await?;
+    let change = BuildingChange { title, time_zone, address: (!address.is_empty()).then(|| address.join("\n")) };
+    let body = client.call(ChangeBuilding { site: name.clone(), body: change }).await?;
     if json {
         output::json(&body);
         return Ok(ExitCode::SUCCESS);
     }
-    let site = &body["data"];
+    let site = &body.data;
     outln!("site       {name}");
-    outln!("title      {}", cell(&site["title"]));
-    outln!("time zone  {}", cell(&site["time_zone"]));
-    outln!("address    {}", cell(&site["address"].as_str().unwrap_or_default().replace('\n', ", ").into()));
+    outln!("title      {}", cell(&site.title));
+    outln!("time zone  {}", cell(&site.time_zone));
+    outln!("address    {}", cell(&site.address.replace('\n', ", ")));
     Ok(ExitCode::SUCCESS)
 }
 
 async fn list(client: &Client, json: bool) -> Result<ExitCode> {
-    let columns: [Column; 4] = [
-        ("SITE", |site| cell(&site["name"])),
-        ("TITLE", |site| cell(&site["title"])),
+    let columns: [Column<DeclaredSite>; 4] = [
+        ("SITE", |site| cell(&site.name)),
+        ("TITLE", |site| cell(&site.title)),
         ("TIME ZONE", |site| {
-            site["time_zone"].as_str().map_or_else(|| "not declared; use `spalla site set NAME --time-zone ZONE`".into(), str::to_owned)
+            site.time_zone.clone().unwrap_or_else(|| "not declared; use `spalla site set NAME --time-zone ZONE`".into())
         }),
-        ("LOCAL TIME", |site| cell(&site["local_time"])),
+        ("LOCAL TIME", |site| cell(&site.local_time)),
     ];
-    let body = client.get("/resources").await?;
-    output::list(&json!({ "data": body["data"]["sites"], "freshness": body["freshness"] }), json, &columns, "no sites");
+    let body = client.call(ListResources {}).await?;
+    output::list(&Read { data: body.data.sites, freshness: body.freshness }, json, &columns, "no sites");
     Ok(ExitCode::SUCCESS)
 }

@@ -4,6 +4,7 @@ use super::client::{Client, Connection};
 use super::output::{self, outln};
 use anyhow::{Context, Result};
 use serde_json::json;
+use spalla_api::mesh::status::ShowMetrics;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
@@ -52,7 +53,7 @@ pub async fn run(connection: &Connection, args: &SupportArgs, json: bool) -> Res
     for (name, path) in PAGES {
         add(name, client.get(path).await.map(|body| format!("{body:#}")));
     }
-    add("metrics.txt", client.metrics().await);
+    add("metrics.txt", client.text(ShowMetrics {}).await);
     if let Ok(text) = std::fs::read_to_string(connection.config_file()) {
         files.push(("spalla.toml", settings(&text)));
     }

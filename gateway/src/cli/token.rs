@@ -1,9 +1,11 @@
 //! `spalla token list|create|remove`.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::Result;
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::people::tokens::{CreatedToken, ListTokens, RemoveToken, TokenRow};
+use spalla_api::{Data, PageQuery};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -37,33 +39,34 @@ pub enum TokenCommand {
 pub async fn run(client: &Client, command: TokenCommand, json: bool) -> Result<ExitCode> {
     match command {
         TokenCommand::List => {
-            let body = client.get("/tokens").await?;
-            output::warn_if_stale(&body);
+            let body = client.call(ListTokens { query: PageQuery::default() }).await?;
+            output::warn_if_stale(&body.freshness);
             if json {
                 output::json(&body);
                 return Ok(ExitCode::SUCCESS);
             }
-            let list = |value: &Value| value.as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", ");
-            let row = |token: &Value| {
-                vec![cell(&token["name"]), list(&token["allows"]), list(&token["sites"]), cell(&token["by"]), cell(&token["expires_at"])]
+            let row = |token: &TokenRow| {
+                let allows = token.allows.iter().map(cell).collect::<Vec<_>>().join(", ");
+                vec![cell(&token.name), allows, token.sites.join(", "), cell(&token.by), cell(&token.expires_at)]
             };
-            let rows: Vec<Vec<String>> = body["data"].as_array().into_iter().flatten().map(row).collect();
+            let rows: Vec<Vec<String>> = body.data.iter().map(row).collect();
             output::table(&["NAME", "ALLOWS", "SITES", "CREATED BY", "EXPIRES"], &rows, "no API tokens");
         }
         TokenCommand::Create { name, allows, sites, valid, hours } => {
+            // Without types, so that the gateway decides which permissions exist.
             let request = json!({ "name": name, "allows": allows, "sites": sites, "valid_days": valid, "valid_hours": hours });
-            let body = client.post("/tokens", &request).await?;
+            let body: Data<CreatedToken> = serde_json::from_value(client.post("/tokens", &request).await?)?;
             if json {
-                output::json(&body["data"]);
+                output::json(&body.data);
                 return Ok(ExitCode::SUCCESS);
             }
-            outln!("token {}   (not shown again)", cell(&body["data"]["token"]));
-            outln!("expires {}", cell(&body["data"]["expires_at"]));
+            outln!("token {}   (not shown again)", cell(&body.data.token));
+            outln!("expires {}", cell(&body.data.expires_at));
         }
         TokenCommand::Remove { name } => {
-            let body = client.delete(&format!("/tokens/{}", encoded(&name))).await?;
+            let body = client.call(RemoveToken { name: name.clone() }).await?;
             if json {
-                output::json(&body["data"]);
+                output::json(&body.data);
             } else {
                 outln!("token {name} removed");
             }

@@ -4,6 +4,8 @@ use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::Result;
 use serde_json::{Value, json};
+use spalla_api::Data;
+use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_node::mesh::members::CAUGHT_UP_LAG_MAX;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -12,7 +14,8 @@ use std::process::ExitCode;
 const FREE_PERCENT_MIN: u64 = 10;
 
 pub async fn check(client: &Client, json: bool) -> Result<ExitCode> {
-    let mesh = client.get("/mesh/status").await?["data"].take();
+    // Without types: the check must also read the status of much older and of newer versions.
+    let mesh = client.call_as::<Data<Value>>(ShowMeshStatus {}).await?.data;
     let problems = problems(&mesh, spalla_node::declare::supported_semantics::supported());
     let version = env!("CARGO_PKG_VERSION");
     if json {

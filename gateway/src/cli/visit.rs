@@ -1,9 +1,15 @@
 //! `spalla visit`: lists visits, and does what hosts and reception do on the pages.
 
-use super::client::{Client, encoded};
+use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::json;
+use spalla_api::Data;
+use spalla_api::access::visits::actions::{CancelVisit, CheckInVisitor, ReadVisitPass, RecordVisitorLeft, VisitCancellation, VisitCheckIn};
+use spalla_api::access::visits::booking::{ChangeVisit, CreateVisit, NewCar, NewVisit, NewVisitor, VisitChange};
+use spalla_api::access::visits::export::ExportVisits;
+use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery};
+use spalla_api::access::visits::rows::{VisitRow, VisitStepRow};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -132,21 +138,21 @@ pub struct Invitation {
 }
 
 impl Filter {
-    fn query(&self) -> String {
-        let all =
-            [("site", &self.site), ("state", &self.state), ("search", &self.search), ("day", &self.day), ("last_day", &self.last_day)];
-        all.into_iter().filter_map(|(name, value)| Some(format!("&{name}={}", encoded(value.as_ref()?)))).collect()
+    fn into_query(self) -> VisitQuery {
+        let Self { site, state, search, day, last_day } = self;
+        VisitQuery { site, state, search, day, last_day, ..VisitQuery::default() }
     }
 }
 
 pub async fn run(client: &Client, command: VisitCommand, as_json: bool) -> Result<ExitCode> {
-    let of = |id: &str, action: &str| format!("/visits/{}/{action}", encoded(id));
-    let (path, body) = match command {
+    let is_new = matches!(command, VisitCommand::Invite(_));
+    let Data { data: changed } = match command {
         VisitCommand::List { filter, limit } => return list(client, filter, limit, as_json).await,
         VisitCommand::Show { id } => return show(client, &id, as_json).await,
         VisitCommand::Pass { id } => {
-            let guest = client.post(&of(&id, "pass"), &json!({})).await?["data"].take();
-            let token = guest["pass"]["token"].as_str().context("this visit has no pass: the visitor is not admitted yet, or has left")?;
+            let guest = client.call(ReadVisitPass { id }).await?.data;
+            let token = guest.pass.as_ref().and_then(|pass| pass.token.as_ref());
+            let token = token.context("this visit has no pass: the visitor is not admitted yet, or has left")?;
             if as_json {
                 output::json(&guest);
             } else {
@@ -156,7 +162,7 @@ pub async fn run(client: &Client, command: VisitCommand, as_json: bool) -> Resul
         }
         VisitCommand::Export { filter, to } => {
             let format = to.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
-            client.download(&format!("/visits/export?format={}{}", encoded(&format), filter.query()), &to).await?;
+            client.download(ExportVisits { query: VisitQuery { format: Some(format), ..filter.into_query() } }, &to).await?;
             if as_json {
                 output::json(&json!({ "file": to }));
             } else {
@@ -165,23 +171,23 @@ pub async fn run(client: &Client, command: VisitCommand, as_json: bool) -> Resul
             return Ok(ExitCode::SUCCESS);
         }
         VisitCommand::Invite(Invitation { name, host, site, email, phone, company, terms, car, here }) => {
-            let body = json!({
-                "site": site, "visitor": { "name": name, "email": email, "phone": phone, "company": company }, "host": host,
-                "from": terms.from, "until": terms.until, "room": terms.room, "car": car.then(|| json!({})), "check_in": here,
-            });
-            ("/visits".into(), body)
+            let Terms { from, until, room } = terms;
+            let (visitor, car) = (NewVisitor { name, company, email, phone }, car.then(NewCar::default));
+            let body = NewVisit { site, visitor, host, from, until, room, car, check_in: here, ..NewVisit::default() };
+            client.call(CreateVisit { body }).await?
         }
-        VisitCommand::Change { id, terms } => (of(&id, "change"), json!({ "from": terms.from, "until": terms.until, "room": terms.room })),
-        VisitCommand::Cancel { id, series } => (of(&id, "cancel"), json!({ "series": series })),
-        VisitCommand::CheckIn { id, id_checked } => (of(&id, "check-in"), json!({ "id_checked": id_checked })),
-        VisitCommand::Left { instance } => (of(&instance, "left"), json!({})),
+        VisitCommand::Change { id, terms: Terms { from, until, room } } => {
+            client.call(ChangeVisit { id, body: VisitChange { from, until, room, ..VisitChange::default() } }).await?
+        }
+        VisitCommand::Cancel { id, series } => client.call(CancelVisit { id, body: VisitCancellation { reason: None, series } }).await?,
+        VisitCommand::CheckIn { id, id_checked } => client.call(CheckInVisitor { id, body: VisitCheckIn { id_checked } }).await?,
+        VisitCommand::Left { instance } => client.call(RecordVisitorLeft { id: instance }).await?,
     };
-    let changed = client.post(&path, &body).await?["data"].take();
     if as_json {
         output::json(&changed);
     } else {
-        let id = if path == "/visits" { format!(": visit {}", cell(&changed["id"])) } else { String::new() };
-        outln!("recorded{id}{}", if changed["confirmed"] == false { "; the building has not received it yet" } else { "" });
+        let id = if is_new { format!(": visit {}", cell(&changed.id)) } else { String::new() };
+        outln!("recorded{id}{}", if changed.confirmed { "" } else { "; the building has not received it yet" });
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -190,34 +196,39 @@ async fn list(client: &Client, mut filter: Filter, limit: usize, as_json: bool) 
     if filter.day.is_none() {
         filter.state.get_or_insert_with(|| "expected,waiting,inside,away".into());
     }
-    let columns: [Column; 8] = [
-        ("VISITOR", |visit| cell(&visit["visitor"]["name"])),
-        ("COMPANY", |visit| cell(&visit["visitor"]["company"])),
+    let columns: [Column<VisitRow>; 8] = [
+        ("VISITOR", |visit| cell(&visit.visitor.name)),
+        ("COMPANY", |visit| cell(&visit.visitor.company)),
         ("STATE", state),
-        ("HOST", |visit| cell(&visit["host"]["id"])),
-        ("ROOM", |visit| cell(&visit["room"])),
-        ("FROM", |visit| cell(&visit["from"])),
-        ("UNTIL", |visit| cell(&visit["until"])),
-        ("ID", |visit| cell(&visit["id"])),
+        ("HOST", host),
+        ("ROOM", |visit| cell(&visit.room)),
+        ("FROM", |visit| cell(&visit.from)),
+        ("UNTIL", |visit| cell(&visit.until)),
+        ("ID", |visit| cell(&visit.id)),
     ];
-    output::list(&client.get(&format!("/visits?limit={limit}{}", filter.query())).await?, as_json, &columns, "no visits");
+    let query = VisitQuery { limit: Some(limit), ..filter.into_query() };
+    output::list(&client.call(ListVisits { query }).await?, as_json, &columns, "no visits");
     Ok(ExitCode::SUCCESS)
 }
 
 async fn show(client: &Client, id: &str, as_json: bool) -> Result<ExitCode> {
-    let found = client.get(&format!("/visits/{}", encoded(id))).await?;
+    let found = client.call(ShowVisit { id: id.into() }).await?;
     if as_json {
         output::json(&found);
         return Ok(ExitCode::SUCCESS);
     }
-    let visit = &found["data"];
-    outln!("{} visits {} at {}: {}", cell(&visit["visitor"]["name"]), cell(&visit["host"]["id"]), cell(&visit["site"]), state(visit));
-    let row = |step: &Value| ["at", "kind", "by", "about", "text"].map(|name| cell(&step[name])).to_vec();
-    let rows: Vec<Vec<String>> = found["steps"].as_array().into_iter().flatten().map(row).collect();
+    let visit = &found.data;
+    outln!("{} visits {} at {}: {}", cell(&visit.visitor.name), host(visit), cell(&visit.site), state(visit));
+    let row = |step: &VisitStepRow| vec![cell(&step.at), cell(&step.kind), cell(&step.by), cell(&step.about), cell(&step.text)];
+    let rows: Vec<Vec<String>> = found.steps.iter().map(row).collect();
     output::table(&["AT", "STEP", "BY", "ABOUT", "TEXT"], &rows, "no steps");
     Ok(ExitCode::SUCCESS)
 }
 
-fn state(visit: &Value) -> String {
-    if visit["overstayed"] == true { "overstayed".into() } else { cell(&visit["state"]) }
+fn host(visit: &VisitRow) -> String {
+    cell(&visit.host.as_ref().map(|host| &host.id))
+}
+
+fn state(visit: &VisitRow) -> String {
+    if visit.overstayed { "overstayed".into() } else { cell(&visit.state) }
 }

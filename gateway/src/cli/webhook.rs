@@ -7,6 +7,8 @@ use super::{input, on_deep_stack, with_gateway};
 use anyhow::{Context, Result, bail};
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use serde_json::{Value, json};
+use spalla_api::systems::webhooks::{ListWebhooks, WebhookRow};
+use spalla_api::{Page, PageQuery};
 use spalla_broker::clock::wall_now;
 use spalla_node::devices::ingress::WebhookCall;
 use spalla_shared::resource::Resource;
@@ -46,22 +48,22 @@ pub struct TestArgs {
 
 pub fn run(connection: &Connection, command: WebhookCommand, json: bool) -> Result<ExitCode> {
     match command {
-        WebhookCommand::List => with_gateway(connection, async |client| Ok(list(&client.get("/webhooks").await?, json))),
+        WebhookCommand::List => with_gateway(connection, async |client| Ok(list(&client.call(ListWebhooks { query: PageQuery::default() }).await?, json))),
         WebhookCommand::Test(args) => on_deep_stack(move || test(&args, json)),
     }
 }
 
-fn list(body: &Value, json: bool) -> ExitCode {
-    let columns: [Column; 7] = [
-        ("WEBHOOK", |webhook| cell(&webhook["name"])),
-        ("SITE", |webhook| cell(&webhook["site"])),
-        ("EVENTS", |webhook| webhook["types"].as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", ")),
-        ("AUTHENTICATION", |webhook| cell(&webhook["authentication"])),
-        ("ACCEPTED", |webhook| cell(&webhook["accepted"])),
-        ("REFUSED", |webhook| cell(&webhook["refused"])),
-        ("PROBLEM", |webhook| match &webhook["secret_problem"] {
-            Value::Null => cell(&webhook["last_refusal"]["reason"]),
-            problem => cell(problem),
+fn list(body: &Page<WebhookRow>, json: bool) -> ExitCode {
+    let columns: [Column<WebhookRow>; 7] = [
+        ("WEBHOOK", |webhook| cell(&webhook.name)),
+        ("SITE", |webhook| cell(&webhook.site)),
+        ("EVENTS", |webhook| webhook.types.iter().map(cell).collect::<Vec<_>>().join(", ")),
+        ("AUTHENTICATION", |webhook| cell(&webhook.authentication)),
+        ("ACCEPTED", |webhook| cell(&webhook.accepted)),
+        ("REFUSED", |webhook| cell(&webhook.refused)),
+        ("PROBLEM", |webhook| match &webhook.secret_problem {
+            None => cell(&webhook.last_refusal.as_ref().map(|refusal| &refusal.reason)),
+            Some(problem) => cell(problem),
         }),
     ];
     output::list(body, json, &columns, "no webhooks; declare one with `spalla apply`");

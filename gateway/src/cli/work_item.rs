@@ -1,10 +1,10 @@
 //! `spalla work-item list|complete`.
 
-use super::client::{Client, encoded, with_group};
+use super::client::Client;
 use super::input::json_argument;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use serde_json::{Value, json};
+use spalla_api::flows::work_items::{CompleteWorkItem, ListWorkItems, WorkItemCompletion, WorkItemQuery, WorkItemRow};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -37,35 +37,29 @@ pub enum WorkItemCommand {
 pub async fn run(client: &Client, command: WorkItemCommand, json: bool) -> Result<ExitCode> {
     match command {
         WorkItemCommand::List { to, group } => {
-            let path = to.map_or_else(|| "/work-items".into(), |to| format!("/work-items?to={}", encoded(&to)));
-            let path = with_group(&path, group.as_deref());
-            let columns: [Column; 6] = [
-                ("WORK ITEM", |item| cell(&item["id"])),
-                ("FOR", |item| cell(&item["to"])),
-                ("KIND", |item| cell(&item["kind"])),
-                ("TITLE", |item| cell(&item["title"])),
-                ("CHOICES / CHECKLIST", |item| match &item["choices"] {
-                    Value::Array(choices) => choices.iter().map(cell).collect::<Vec<_>>().join("|"),
-                    _ => item["checklist"].as_array().into_iter().flatten().map(cell).collect::<Vec<_>>().join(", "),
+            let query = WorkItemQuery { to, group, ..WorkItemQuery::default() };
+            let items = client.all(|limit, after| ListWorkItems { query: WorkItemQuery { limit, after, ..query.clone() } }).await?;
+            let columns: [Column<WorkItemRow>; 6] = [
+                ("WORK ITEM", |item| cell(&item.id)),
+                ("FOR", |item| cell(&item.to)),
+                ("KIND", |item| cell(&item.kind)),
+                ("TITLE", |item| cell(&item.title)),
+                ("CHOICES / CHECKLIST", |item| match &item.choices {
+                    Some(choices) => choices.iter().map(cell).collect::<Vec<_>>().join("|"),
+                    None => item.checklist.iter().flatten().map(cell).collect::<Vec<_>>().join(", "),
                 }),
-                ("SINCE", |item| cell(&item["created_at"])),
+                ("SINCE", |item| cell(&item.created_at)),
             ];
-            output::list(&client.get_all(&path).await?, json, &columns, "no open work items");
+            output::list(&items, json, &columns, "no open work items");
         }
         WorkItemCommand::Complete { id, choice, answers, comment } => {
             let answers = answers.map(|text| json_argument("answers", &text)).transpose()?;
-            let mut body = json!({ "comment": comment });
-            if let Some(choice) = choice {
-                body["choice"] = json!(choice);
-            }
-            if let Some(answers) = answers {
-                body["answers"] = answers;
-            }
-            let response = client.post(&format!("/work-items/{}/complete", encoded(&id)), &body).await?;
+            let body = WorkItemCompletion { choice, answers, comment, key: None };
+            let response = client.call(CompleteWorkItem { id: id.into(), body }).await?;
             if json {
-                output::json(&response["data"]);
+                output::json(&response.data);
             } else {
-                outln!("{}", if response["data"]["duplicate"] == true { "already completed" } else { "completed" });
+                outln!("{}", if response.data.duplicate { "already completed" } else { "completed" });
             }
         }
     }

@@ -66,6 +66,7 @@ pub struct NewDevice {
     pub egress: Option<Egress>,
     /// For a reader or a door that does not report it: whether people come `in` or go `out` there.
     #[schema(value_type = Option<String>)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub direction: Option<Direction>,
 }
 

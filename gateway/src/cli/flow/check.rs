@@ -61,7 +61,7 @@ pub fn check(paths: &[PathBuf], secrets: Option<PathBuf>, json: bool) -> Result<
     runtime.block_on(check_secrets(&mut checked, secrets));
     let invalid = checked.iter().any(|file| !file.is_valid());
     if json {
-        output::json(&checked.iter().map(as_json).collect());
+        output::json(&checked.iter().map(as_json).collect::<Value>());
     } else {
         print_text(&checked);
     }

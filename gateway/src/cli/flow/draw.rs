@@ -1,11 +1,13 @@
 //! `spalla flow draw`: draws a flow file or an instance as a diagram.
 
-use crate::cli::client::{Client, Connection, encoded};
+use crate::cli::client::{Client, Connection};
 use crate::cli::error::{CliError, usage_error};
 use crate::cli::input::read_text;
 use crate::cli::output::outln;
 use crate::cli::runtime;
 use anyhow::{Context, Result, bail};
+use spalla_api::ErrorCode;
+use spalla_api::flows::diagrams::DrawInstance;
 use spalla_shared::diagram;
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::Plan;
@@ -56,7 +58,7 @@ fn fetch_instance_diagram(connection: &Connection, id: &str, format: Format) -> 
         bail!(usage_error("--instance supports only --format svg; for Mermaid, draw the flow file"));
     }
     let client = Client::new(connection)?;
-    runtime()?.block_on(client.get_text(&format!("/instances/{}/diagram", encoded(id))))
+    runtime()?.block_on(client.text(DrawInstance { id: id.into() }))
 }
 
 /// Compiles the single flow of a file.
@@ -65,7 +67,7 @@ fn compile_file(file: &std::path::Path) -> Result<Plan> {
     let invalid = |diagnostics: &[Diagnostic]| {
         let lines: Vec<String> =
             diagnostics.iter().filter(|diagnostic| diagnostic.is_error()).map(|diagnostic| format!("{name}:{diagnostic}")).collect();
-        CliError::new("invalid", lines.join("\n"))
+        CliError::new(ErrorCode::Invalid, lines.join("\n"))
     };
     let resources = read(&read_text(file)?).map_err(|diagnostics| invalid(&diagnostics))?;
     let mut flows = resources.into_iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow) } else { None });

@@ -7,6 +7,7 @@ use crate::cli::on_deep_stack;
 use crate::cli::output::{self, outln};
 use anyhow::Result;
 use serde_json::{Value, json};
+use spalla_api::ErrorCode;
 use spalla_engine::flow_test::World;
 use spalla_engine::flow_test::fault_injection::{Fault, Report, Workload, inject_faults};
 use spalla_engine::flow_test::scenario::{self, Scenario};
@@ -118,7 +119,7 @@ fn load_subjects(scenarios: &[PathBuf], args: &FaultArgs) -> Result<Result<Vec<S
         Ok(tested) => tested,
         Err(invalid) => return Ok(Err(invalid)),
     };
-    let world = files::create_world(START_TIME, resources).map_err(|message| CliError::new("invalid", message))?;
+    let world = files::create_world(START_TIME, resources).map_err(|message| CliError::new(ErrorCode::Invalid, message))?;
     for resource in tested.iter().filter(|resource| matches!(resource, Resource::Flow(_))) {
         let (_, title) = resource.kind_and_name();
         let Some(plan) = world.state.plans.values().find(|plan| plan.key.to_string() == title) else { continue };

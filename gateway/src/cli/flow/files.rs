@@ -4,6 +4,7 @@
 use crate::cli::error::{CliError, usage_error};
 use crate::cli::input::library_text;
 use anyhow::{Result, bail};
+use spalla_api::ErrorCode;
 use spalla_engine::flow_test::scenario::Scenario;
 use spalla_engine::flow_test::{World, setup};
 use spalla_shared::flow::{Checked, Diagnostic};
@@ -106,7 +107,7 @@ impl WorldCache {
         if let Ok(world) = &mut world
             && let Err(message) = scenario.given.building.set_up(world)
         {
-            bail!(CliError::new("invalid", format!("{}:{}: given.settings: {message}", file.display(), scenario.line)));
+            bail!(CliError::new(ErrorCode::Invalid, format!("{}:{}: given.settings: {message}", file.display(), scenario.line)));
         }
         Ok(world)
     }
@@ -127,7 +128,7 @@ impl WorldCache {
         setup::set_time_zones(&mut resources, &key.2);
         let world = match create_world(key.1, resources) {
             Ok(world) => world,
-            Err(message) => bail!(CliError::new("invalid", format!("{}:{}: given.resources: {message}", file.display(), scenario.line))),
+            Err(message) => bail!(CliError::new(ErrorCode::Invalid, format!("{}:{}: given.resources: {message}", file.display(), scenario.line))),
         };
         self.worlds.insert(key, world.clone());
         Ok(Ok(world))

@@ -17,7 +17,7 @@ pub fn schema() -> Result<ExitCode> {
 pub fn functions(name: Option<&str>, json: bool) -> Result<ExitCode> {
     let Some(name) = name else {
         if json {
-            output::json(&catalog::functions().iter().map(as_json).collect());
+            output::json(&catalog::functions().iter().map(as_json).collect::<Value>());
             return Ok(ExitCode::SUCCESS);
         }
         let rows: Vec<Vec<String>> = catalog::functions()

@@ -8,6 +8,7 @@
 use super::terminal::{self, Input};
 use crate::cli::error::CliError;
 use anyhow::{Result, bail};
+use spalla_api::ErrorCode;
 use spalla_engine::command::{Accepted, Command, FlowSelector, OperatorAction};
 use spalla_engine::flow_test::function_call::FunctionCall;
 use spalla_engine::flow_test::responses::Response;
@@ -52,7 +53,7 @@ pub struct Options {
 pub async fn run(options: Options) -> Result<Value> {
     let Some(first) = options.flows.first().map(|flow| flow.plan.key.clone()) else { bail!("no flow to run") };
     let clock = Clock::start();
-    let mut world = World::of_flows(clock.now(), &options.flows).map_err(|message| CliError::new("invalid", message))?;
+    let mut world = World::of_flows(clock.now(), &options.flows).map_err(|message| CliError::new(ErrorCode::Invalid, message))?;
     world.state.settings.insert(options.settings.name().into(), options.settings);
     if let Some(site) = &options.site {
         world.state.group = GroupId::flow_test_at(site);

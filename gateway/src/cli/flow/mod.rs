@@ -14,12 +14,13 @@ mod settings;
 mod terminal;
 mod test;
 
-use super::client::{Connection, encoded};
+use super::client::Connection;
 use super::error::usage_error;
 use super::output::{self, Column, cell, outln};
 use super::with_gateway;
 use anyhow::{Result, bail};
-use serde_json::{Value, json};
+use spalla_api::flows::versions::{FlowChanged, FlowQuery, FlowRow, ListFlows, RemoveFlow, SwitchFlow};
+use spalla_api::{Data, Page};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -85,7 +86,7 @@ pub enum FlowCommand {
 
 pub fn run(connection: &Connection, command: FlowCommand, json: bool) -> Result<ExitCode> {
     match command {
-        FlowCommand::List => with_gateway(connection, async |client| print_list(&client.get("/flows").await?, json)),
+        FlowCommand::List => with_gateway(connection, async |client| print_list(&client.call(ListFlows { query: FlowQuery::default() }).await?, json)),
         FlowCommand::Settings(args) => with_gateway(connection, async |client| settings::run(client, args, json).await),
         FlowCommand::Check { explain: Some(code), .. } => check::explain(&code, json),
         FlowCommand::Check { files, secrets, .. } => check::check(&files, secrets, json),
@@ -93,25 +94,31 @@ pub fn run(connection: &Connection, command: FlowCommand, json: bool) -> Result<
         FlowCommand::Functions { name } => functions::functions(name.as_deref(), json),
         FlowCommand::Draw(args) => draw::draw(connection, &args),
         FlowCommand::Enable { flow } => with_gateway(connection, async |client| {
-            print_change(&client.post(&format!("{}/enable", api_path(&flow)?), &json!({})).await?, "enabled", json)
+            print_change(&client.call(switch(&flow, "enable")?).await?, "enabled", json)
         }),
         FlowCommand::Disable { flow } => with_gateway(connection, async |client| {
-            print_change(&client.post(&format!("{}/disable", api_path(&flow)?), &json!({})).await?, "disabled", json)
+            print_change(&client.call(switch(&flow, "disable")?).await?, "disabled", json)
         }),
-        FlowCommand::Remove { flow } => {
-            with_gateway(connection, async |client| print_change(&client.delete(&api_path(&flow)?).await?, "removed", json))
-        }
+        FlowCommand::Remove { flow } => with_gateway(connection, async |client| {
+            let [namespace, name, version] = parse_version(&flow)?;
+            print_change(&client.call(RemoveFlow { namespace, name, version }).await?, "removed", json)
+        }),
         FlowCommand::Run(args) => run::run(args, json),
         FlowCommand::Test(args) => test::test(args, json),
     }
 }
 
-/// Converts `NAMESPACE/NAME:VERSION` to a path of the API.
-fn api_path(flow: &str) -> Result<String> {
+fn switch(flow: &str, action: &str) -> Result<SwitchFlow> {
+    let [namespace, name, version] = parse_version(flow)?;
+    Ok(SwitchFlow { namespace, name, version, action: action.into() })
+}
+
+/// Splits `NAMESPACE/NAME:VERSION`.
+fn parse_version(flow: &str) -> Result<[String; 3]> {
     let parts = flow.split_once(':').and_then(|(path, version)| Some((path.split_once('/')?, version)));
     match parts {
         Some(((namespace, name), version)) if ![namespace, name, version].contains(&"") => {
-            Ok(format!("/flows/{}/{}/{}", encoded(namespace), encoded(name), encoded(version)))
+            Ok([namespace, name, version].map(str::to_owned))
         }
         _ => bail!(usage_error(format!(
             "invalid flow version `{flow}`; use NAMESPACE/NAME:VERSION as printed by `spalla flow list`, e.g. spalla/visitor:1.0.0"
@@ -119,30 +126,30 @@ fn api_path(flow: &str) -> Result<String> {
     }
 }
 
-fn print_change(response: &Value, done: &str, json: bool) -> Result<ExitCode> {
-    let data = &response["data"];
+fn print_change(response: &Data<FlowChanged>, done: &str, json: bool) -> Result<ExitCode> {
+    let data = &response.data;
     if json {
         output::json(data);
-    } else if let Some(item) = data["pending"].as_array().and_then(|items| items.first()) {
+    } else if let Some(item) = data.pending.first() {
         outln!("nothing was changed yet: other people must approve this; `spalla work-item complete {} --choice approve`", cell(item));
     } else {
-        outln!("{} {}{done}", cell(&data["flow"]), if data["changed"] == true { "" } else { "was already " });
+        outln!("{} {}{done}", cell(&data.flow), if data.changed { "" } else { "was already " });
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_list(body: &Value, json: bool) -> Result<ExitCode> {
-    let columns: [Column; 5] = [
+fn print_list(body: &Page<FlowRow>, json: bool) -> Result<ExitCode> {
+    let columns: [Column<FlowRow>; 5] = [
         // In the form that the other commands accept.
-        ("FLOW", |flow| cell(&flow["flow"])),
-        ("STATE", |flow| match (flow["current"] == true, flow["enabled"] == true) {
+        ("FLOW", |flow| cell(&flow.flow)),
+        ("STATE", |flow| match (flow.current, flow.enabled) {
             (true, _) => "current".into(),
             (_, true) => "enabled".into(),
             _ => "disabled".into(),
         }),
-        ("RUNNING", |flow| cell(&flow["running"])),
-        ("DEPLOYED", |flow| cell(&flow["deployed_at"])),
-        ("TITLE", |flow| cell(&flow["title"])),
+        ("RUNNING", |flow| cell(&flow.running)),
+        ("DEPLOYED", |flow| cell(&flow.deployed_at)),
+        ("TITLE", |flow| cell(&flow.title)),
     ];
     output::list(body, json, &columns, "no flows; deploy one with `spalla apply -f FILE`");
     Ok(ExitCode::SUCCESS)

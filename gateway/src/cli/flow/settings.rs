@@ -1,12 +1,13 @@
 //! `spalla flow settings`: shows and changes the settings of a flow in a building.
 
-use crate::cli::client::{Client, encoded};
+use crate::cli::client::Client;
 use crate::cli::error::usage_error;
 use crate::cli::input::read_text;
 use crate::cli::library::print_change;
 use crate::cli::output::{self, cell, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
+use spalla_api::flows::settings::{ChangeFlowSettings, FlowSettingsQuery, FlowSettingsView, SettingView, SettingsChange, ShowFlowSettings};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
@@ -45,28 +46,28 @@ pub async fn run(client: &Client, args: SettingsArgs, json: bool) -> Result<Exit
     let Some((namespace, name)) = args.flow.split_once('/').filter(|(_, name)| !name.contains(':')) else {
         bail!(usage_error(format!("invalid flow `{}`; use NAMESPACE/NAME without a version, e.g. spalla/visitor", args.flow)));
     };
-    let path = format!("/flows/{}/{}/settings", encoded(namespace), encoded(name));
     let mut texts = BTreeMap::new();
     for (name, text) in assignments("--set", &args.values)? {
-        texts.insert(name, text.to_owned());
+        texts.insert(name.to_owned(), text.to_owned());
     }
     for (name, file) in assignments("--set-file", &args.files)? {
-        texts.insert(name, read_text(Path::new(file))?);
+        texts.insert(name.to_owned(), read_text(Path::new(file))?);
     }
     let enabled = (args.on || args.off).then_some(args.on);
-    let mut result = Value::Null;
+    let mut result = None;
     if enabled.is_some() || !texts.is_empty() || !args.reset.is_empty() {
-        let change = json!({ "site": args.site, "enabled": enabled, "texts": texts, "reset": args.reset, "reason": args.reason });
-        result = client.post(&path, &change).await?["data"].take();
+        let body = SettingsChange { site: args.site.clone(), enabled, values: BTreeMap::new(), texts, reset: args.reset, reason: args.reason };
+        result = Some(client.call(ChangeFlowSettings { namespace: namespace.into(), name: name.into(), body }).await?.data);
     }
-    let query = args.site.map(|site| format!("?site={}", encoded(&site))).unwrap_or_default();
-    let mut settings = client.get(&format!("{path}{query}")).await?["data"].take();
+    let query = FlowSettingsQuery { site: args.site };
+    let settings = client.call(ShowFlowSettings { namespace: namespace.into(), name: name.into(), query }).await?.data;
     if json {
-        settings["change"] = result;
+        let mut settings = json!(settings);
+        settings["change"] = json!(result);
         output::json(&settings);
         return Ok(ExitCode::SUCCESS);
     }
-    if !result.is_null() {
+    if let Some(result) = result {
         print_change(&result);
     }
     print_settings(&settings);
@@ -78,29 +79,29 @@ fn assignments<'a>(option: &str, all: &'a [String]) -> Result<Vec<(&'a str, &'a 
     Ok(all.iter().map(split).collect::<Result<_, _>>()?)
 }
 
-fn print_settings(view: &Value) {
-    let place = view["site"].as_str().map_or_else(|| "for all buildings".to_owned(), |site| format!("at {site}"));
+fn print_settings(view: &FlowSettingsView) {
+    let place = view.site.as_ref().map_or_else(|| "for all buildings".to_owned(), |site| format!("at {site}"));
     let state = match () {
-        () if view["is_on"] == true => "on",
-        () if view["is_deployed"] != true => "in the library only; --on deploys it",
-        () if view["is_disabled"] == true => "disabled; see `spalla flow enable`",
-        () if view["enabled"] == true => "off until its required settings have values",
+        () if view.is_on => "on",
+        () if !view.is_deployed => "in the library only; --on deploys it",
+        () if view.is_disabled => "disabled; see `spalla flow enable`",
+        () if view.enabled => "off until its required settings have values",
         () => "off",
     };
-    outln!("{}:{} {place}: {state}", cell(&view["flow"]), cell(&view["version"]));
-    let settings = view["settings"].as_array().cloned().unwrap_or_default();
-    let row = |setting: &Value| {
-        let kind = format!("{}{}", if setting["is_list"] == true { "list of " } else { "" }, cell(&setting["kind"]));
-        let required = if setting["is_required"] == true { ", required" } else { "" };
-        vec![cell(&setting["name"]), shown(&setting["value"]), cell(&setting["source"]), kind + required, cell(&setting["title"])]
+    outln!("{}:{} {place}: {state}", cell(&view.flow), cell(&view.version));
+    let settings = &view.settings;
+    let row = |setting: &SettingView| {
+        let kind = format!("{}{}", if setting.is_list { "list of " } else { "" }, cell(&setting.kind));
+        let required = if setting.is_required { ", required" } else { "" };
+        vec![cell(&setting.name), shown(&setting.value), cell(&setting.source), kind + required, cell(&setting.title)]
     };
     output::table(
         &["SETTING", "VALUE", "FROM", "TYPE", "TITLE"],
         &settings.iter().map(row).collect::<Vec<_>>(),
         "the flow has no settings",
     );
-    for setting in settings.iter().filter(|setting| setting["is_unassigned"] == true) {
-        outln!("warning: no person has the role in `{}`, so no one receives its work items", cell(&setting["name"]));
+    for setting in settings.iter().filter(|setting| setting.is_unassigned) {
+        outln!("warning: no person has the role in `{}`, so no one receives its work items", cell(&setting.name));
     }
 }
 

@@ -4,13 +4,17 @@ mod operate;
 mod show;
 mod tree;
 
-use super::client::{Client, encoded, with_group};
+use super::client::Client;
 use super::input::json_argument;
 use super::output::{self, cell, outln};
 use anyhow::Result;
 use operate::{Operation, Target};
-use serde_json::{Value, json};
+use serde_json::Value;
 use show::ShowArgs;
+use spalla_api::Page;
+use spalla_api::flows::GroupQuery;
+use spalla_api::flows::instance_start::{NewInstance, StartInstance};
+use spalla_api::flows::instances::{InstanceOperation, InstanceQuery, ListInstances};
 use std::process::ExitCode;
 
 const HEADER: [&str; 7] = ["INSTANCE", "GROUP", "FLOW", "STATUS", "STARTED", "KEY", "AT"];
@@ -101,33 +105,33 @@ pub struct ListArgs {
 pub async fn run(client: &Client, command: InstanceCommand, json: bool) -> Result<ExitCode> {
     let (target, operation) = match command {
         InstanceCommand::Start { flow, input, key, group } => {
-            let body = json!({ "flow": flow, "input": json_argument("input", &input)?, "key": key });
-            let response = client.post(&with_group("/instances", group.as_deref()), &body).await?;
+            let body = NewInstance { flow: Some(flow), form: None, input: json_argument("input", &input)?, key };
+            let response = client.call(StartInstance { query: GroupQuery { group, site: None }, body }).await?;
             if json {
-                output::json(&response["data"]);
+                output::json(&response.data);
             } else {
-                outln!("{}", cell(&response["data"]["instance"]));
+                outln!("{}", cell(&response.data.instance));
             }
             return Ok(ExitCode::SUCCESS);
         }
         InstanceCommand::List(args) => return list(client, &args, json).await,
         InstanceCommand::Show(args) => return show::show(client, &args, json).await,
         InstanceCommand::Cancel { target, reason } => {
-            (target, Operation { action: "cancel", body: json!({ "reason": reason }), done: "cancelled", status: "running" })
+            (target, Operation { action: "cancel", body: InstanceOperation { reason, ..InstanceOperation::default() }, done: "cancelled", status: "running" })
         }
         InstanceCommand::Suspend { target } => {
-            (target, Operation { action: "suspend", body: json!({}), done: "suspended", status: "running" })
+            (target, Operation { action: "suspend", body: InstanceOperation::default(), done: "suspended", status: "running" })
         }
         InstanceCommand::Resume { target } => {
-            (target, Operation { action: "resume", body: json!({}), done: "resumed", status: "suspended" })
+            (target, Operation { action: "resume", body: InstanceOperation::default(), done: "resumed", status: "suspended" })
         }
-        InstanceCommand::Retry { target } => (target, Operation { action: "retry", body: json!({}), done: "retried", status: "incident" }),
+        InstanceCommand::Retry { target } => (target, Operation { action: "retry", body: InstanceOperation::default(), done: "retried", status: "incident" }),
         InstanceCommand::Skip { target, output } => {
-            let body = json!({ "output": json_argument("output", &output)? });
+            let body = InstanceOperation { output: Some(json_argument("output", &output)?), ..InstanceOperation::default() };
             (target, Operation { action: "skip", body, done: "skipped", status: "incident" })
         }
         InstanceCommand::SetContext { target, context } => {
-            let body = json!({ "context": json_argument("context", &context)? });
+            let body = InstanceOperation { context: Some(json_argument("context", &context)?), ..InstanceOperation::default() };
             (target, Operation { action: "set-context", body, done: "updated", status: "running" })
         }
     };
@@ -135,21 +139,25 @@ pub async fn run(client: &Client, command: InstanceCommand, json: bool) -> Resul
 }
 
 async fn list(client: &Client, args: &ListArgs, json: bool) -> Result<ExitCode> {
-    let mut path = format!("/instances?status={}&limit={}", encoded(&args.status), args.limit);
-    for (name, value) in [("flow", &args.flow), ("key", &args.key), ("started_before", &args.started_before), ("group", &args.group)] {
-        if let Some(value) = value {
-            path += &format!("&{name}={}", encoded(value));
-        }
-    }
-    let body = client.get(&path).await?;
-    output::warn_if_stale(&body);
+    let query = InstanceQuery {
+        status: Some(args.status.clone()),
+        limit: Some(usize::try_from(args.limit)?),
+        flow: args.flow.clone(),
+        key: args.key.clone(),
+        started_before: args.started_before.clone(),
+        group: args.group.clone(),
+        ..InstanceQuery::default()
+    };
+    // `InstanceItem` reads an input or output of `null` as a missing one.
+    let body: Page<Value> = client.call_as(ListInstances { query }).await?;
+    output::warn_if_stale(&body.freshness);
     if json {
         output::json(&body);
         return Ok(ExitCode::SUCCESS);
     }
-    let rows: Vec<Vec<String>> = body["data"].as_array().into_iter().flatten().map(row).collect();
+    let rows: Vec<Vec<String>> = body.data.iter().map(row).collect();
     output::table(&HEADER, &rows, "no instances");
-    if body["next"].is_string() {
+    if body.next.is_some() {
         outln!("there are more instances; increase --limit or narrow the filter");
     }
     Ok(ExitCode::SUCCESS)

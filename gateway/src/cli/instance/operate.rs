@@ -1,11 +1,14 @@
 //! The operator actions (cancel, suspend, resume, retry, skip, set-context) on one or many instances.
 
-use crate::cli::client::{Client, encoded};
+use crate::cli::client::Client;
 use crate::cli::error::{self, usage_error};
 use crate::cli::output::{self, cell, outln};
 use anyhow::{Result, bail};
 use futures::StreamExt;
 use serde_json::{Value, json};
+use spalla_api::content::Optional;
+use spalla_api::flows::instances::{InstanceOperated, InstanceOperation, InstanceQuery, ListInstances, OperateInstance};
+use spalla_api::{Data, Page};
 use std::io::{IsTerminal, Write};
 use std::process::ExitCode;
 
@@ -68,20 +71,20 @@ impl Target {
         if !filtered && !self.all {
             bail!(usage_error("no instances specified; use their ids, a filter (--flow, --status, --key, --started-before) or --all"));
         }
-        let mut query = format!("/instances?limit={PAGE_LEN}&status={}", self.status.as_deref().unwrap_or(status));
-        for (name, value) in [("flow", &self.flow), ("key", &self.key), ("started_before", &self.started_before)] {
-            if let Some(value) = value {
-                query += &format!("&{name}={}", encoded(value));
-            }
-        }
+        let mut query = InstanceQuery {
+            limit: Some(PAGE_LEN),
+            status: Some(self.status.as_deref().unwrap_or(status).into()),
+            flow: self.flow.clone(),
+            key: self.key.clone(),
+            started_before: self.started_before.clone(),
+            ..InstanceQuery::default()
+        };
         let mut found = Vec::new();
-        let mut before: Option<String> = None;
         loop {
-            let path = before.as_ref().map_or_else(|| query.clone(), |before| format!("{query}&before={}", encoded(before)));
-            let body = client.get(&path).await?;
-            found.extend(body["data"].as_array().into_iter().flatten().cloned());
-            before = body["next"].as_str().map(str::to_owned);
-            if before.is_none() {
+            let page: Page<Value> = client.call_as(ListInstances { query: query.clone() }).await?;
+            found.extend(page.data);
+            query.before = page.next;
+            if query.before.is_none() {
                 return Ok(found);
             }
             if found.len() >= INSTANCES_MAX {
@@ -95,7 +98,7 @@ impl Target {
 pub struct Operation {
     /// Name in the API, e.g. `set-context`.
     pub action: &'static str,
-    pub body: Value,
+    pub body: InstanceOperation,
     /// Past participle for the output, e.g. `cancelled`.
     pub done: &'static str,
     /// Status of the instances to which the action applies by default.
@@ -106,7 +109,7 @@ pub async fn operate(client: &Client, target: &Target, operation: &Operation, js
     if let Some(id) = target.single() {
         let response = send(client, id, operation).await?;
         if json {
-            output::json(&response["data"]);
+            output::json(&response.data);
         } else {
             outln!("{}", operation.done);
         }
@@ -143,7 +146,7 @@ pub async fn operate(client: &Client, target: &Target, operation: &Operation, js
         }
     }
     let ids: Vec<String> = instances.iter().map(|instance| cell(&instance["id"])).collect();
-    let results: Vec<(String, Result<Value>)> = futures::stream::iter(ids)
+    let results: Vec<(String, Result<Data<InstanceOperated>>)> = futures::stream::iter(ids)
         .map(|id| async {
             let outcome = send(client, &id, operation).await;
             (id, outcome)
@@ -154,10 +157,10 @@ pub async fn operate(client: &Client, target: &Target, operation: &Operation, js
     let failed = results.iter().filter(|(_, outcome)| outcome.is_err()).count();
     if json {
         let all = results.iter().map(|(id, outcome)| match outcome {
-            Ok(answer) => json!({ "instance": id, "ok": true, "index": answer["data"]["index"] }),
+            Ok(answer) => json!({ "instance": id, "ok": true, "index": answer.data.index }),
             Err(error) => json!({ "instance": id, "ok": false, "error": error::report(error).0["error"] }),
         });
-        output::json(&all.collect());
+        output::json(&all.collect::<Value>());
     } else {
         for (id, outcome) in &results {
             match outcome {
@@ -170,8 +173,8 @@ pub async fn operate(client: &Client, target: &Target, operation: &Operation, js
     Ok(if failed > 0 { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }
 
-async fn send(client: &Client, id: &str, operation: &Operation) -> Result<Value> {
-    client.post(&format!("/instances/{}/{}", encoded(id), operation.action), &operation.body).await
+async fn send(client: &Client, id: &str, operation: &Operation) -> Result<Data<InstanceOperated>> {
+    client.call(OperateInstance { id: id.into(), action: operation.action.into(), body: Optional(Some(operation.body.clone())) }).await
 }
 
 fn confirm(instances: &[Value], operation: &Operation) -> Result<bool> {

@@ -4,11 +4,14 @@
 //! the last printed entry for as long as a restart takes; then the error explains how to continue with another gateway.
 
 use super::tree::{TaskRun, TraceTree, describe_event, problem};
-use crate::cli::client::{Client, encoded};
+use crate::cli::client::Client;
 use crate::cli::error::CliError;
 use crate::cli::output::{self, cell, format_time, outln};
 use anyhow::{Result, bail};
-use serde_json::Value;
+use serde_json::{Value, json};
+use spalla_api::flows::instance_trace::{FollowTrace, ShowTrace, TraceQuery, TraceStreamQuery};
+use spalla_api::flows::instances::ShowInstance;
+use spalla_api::{ErrorCode, Read};
 use spalla_shared::time::Timestamp;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
@@ -45,24 +48,25 @@ pub struct ShowArgs {
 }
 
 pub async fn show(client: &Client, args: &ShowArgs, json: bool) -> Result<ExitCode> {
-    let mut body = client.get(&format!("/instances/{}", encoded(&args.id))).await?;
-    output::warn_if_stale(&body);
-    let mut entries: Vec<Value> = body["data"]["trace"].as_array().cloned().unwrap_or_default();
-    if body["data"]["trace_cut"] == true {
+    // `InstanceDetails` reads an input, output or context of `null` as a missing one.
+    let mut body: Read<Value> = client.call_as(ShowInstance { id: args.id.as_str().into() }).await?;
+    output::warn_if_stale(&body.freshness);
+    let mut entries: Vec<Value> = body.data["trace"].as_array().cloned().unwrap_or_default();
+    if body.data["trace_cut"] == true {
         fetch_remaining_trace(client, &args.id, &mut entries).await?;
     }
     if json && !args.follow {
-        body["data"]["trace"] = entries.into();
+        body.data["trace"] = entries.into();
         output::json(&body);
         return Ok(ExitCode::SUCCESS);
     }
     if json {
         return follow(client, &args.id, args.full, &entries, true).await;
     }
-    print_header(&body["data"], &args.id);
+    print_header(&body.data, &args.id);
     let mut sub_flow_count = 0;
     let mut tree = TraceTree::from_entries(&entries);
-    if !body["data"]["ended_at"].is_null() {
+    if !body.data["ended_at"].is_null() {
         tree = tree.close();
     }
     print_tree(client, args, &tree, 0, &mut sub_flow_count).await?;
@@ -70,8 +74,8 @@ pub async fn show(client: &Client, args: &ShowArgs, json: bool) -> Result<ExitCo
         outln!("{}  {action}", at.map(time_of_day).unwrap_or_default());
     }
     for key in ["output", "problem"] {
-        if !body["data"][key].is_null() {
-            outln!("{key}  {}", format_value(&body["data"][key], args.full));
+        if !body.data[key].is_null() {
+            outln!("{key}  {}", format_value(&body.data[key], args.full));
         }
     }
     if args.follow {
@@ -84,9 +88,9 @@ pub async fn show(client: &Client, args: &ShowArgs, json: bool) -> Result<ExitCo
 async fn fetch_remaining_trace(client: &Client, id: &str, entries: &mut Vec<Value>) -> Result<()> {
     for _ in 0..PAGES_MAX {
         let after = entries.last().map(|entry| cell(&entry["seq"])).unwrap_or_else(|| "0.0".into());
-        let page = client.get(&format!("/instances/{}/trace?after={}", encoded(id), encoded(&after))).await?;
-        entries.extend(page["data"].as_array().into_iter().flatten().cloned());
-        if page["next"].is_null() {
+        let page = client.call(ShowTrace { id: id.into(), query: TraceQuery { after: Some(after), limit: None } }).await?;
+        entries.extend(page.data.iter().map(|entry| json!(entry)));
+        if page.next.is_none() {
             return Ok(());
         }
     }
@@ -161,8 +165,8 @@ fn print_tree<'a>(
                     break;
                 }
                 *sub_flow_count += 1;
-                let body = client.get(&format!("/instances/{}/trace", encoded(child))).await?;
-                let entries = body["data"].as_array().cloned().unwrap_or_default();
+                let page = client.call(ShowTrace { id: child.as_str().into(), query: TraceQuery::default() }).await?;
+                let entries: Vec<Value> = page.data.iter().map(|entry| json!(entry)).collect();
                 print_tree(client, args, &TraceTree::from_entries(&entries), level + run.depth + 2, sub_flow_count).await?;
             }
         }
@@ -175,9 +179,8 @@ async fn follow(client: &Client, id: &str, full: bool, shown: &[Value], json: bo
     let mut last = shown.last().map(|entry| cell(&entry["seq"]));
     let mut lost_since: Option<Instant> = None;
     loop {
-        let after = last.as_ref().map(|seq| format!("?after={}", encoded(seq))).unwrap_or_default();
         let ended = client
-            .stream(&format!("/instances/{}/trace/stream{after}", encoded(id)), |kind, data| {
+            .stream(FollowTrace { id: id.into(), query: TraceStreamQuery { after: last.clone() } }, |kind, data| {
                 if lost_since.take().is_some() {
                     eprintln!("… reconnected");
                 }
@@ -209,7 +212,7 @@ async fn follow(client: &Client, id: &str, full: bool, shown: &[Value], json: bo
                 "the gateway is unreachable. The instance continues to run; follow it on another gateway: \
                  spalla instance show {id} --follow --config FILE (or --api URL)"
             );
-            bail!(CliError::new("no-gateway", message));
+            bail!(CliError::new(ErrorCode::NoGateway, message));
         }
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
@@ -218,7 +221,7 @@ async fn follow(client: &Client, id: &str, full: bool, shown: &[Value], json: bo
 fn print_event(kind: &str, data: &Value, full: bool, json: bool) {
     if json {
         // One object per line, so that a program can process the stream.
-        outln!("{}", serde_json::json!({ "event": kind, "data": data }));
+        outln!("{}", json!({ "event": kind, "data": data }));
     } else if kind == "entry" {
         print_entry(data, full);
     } else {
