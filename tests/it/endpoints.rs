@@ -15,16 +15,16 @@ fn operations(document: &Value) -> impl Iterator<Item = (&str, &str, &Value)> {
     paths.flat_map(|(path, methods)| methods.as_object().unwrap().iter().map(move |(method, operation)| (&**method, &**path, operation)))
 }
 
-/// Those of the gateway and of the control plane, each with its file in `gateway/docs`.
+/// Those of the gateway and of the control plane, each with its file below `gateway`.
 fn documents() -> [(&'static str, Value); 2] {
-    [("openapi.json", document()), ("cloud.openapi.json", spalla_cloud::openapi().unwrap())]
+    [("api/openapi.json", document()), ("cloud/openapi.json", spalla_cloud::openapi().unwrap())]
 }
 
 /// `WRITE_DOCS=1` writes them.
 #[test]
 fn the_checked_in_document_is_current() {
     for (name, document) in documents() {
-        let file = format!("{}/../gateway/docs/{name}", env!("CARGO_MANIFEST_DIR"));
+        let file = format!("{}/../gateway/{name}", env!("CARGO_MANIFEST_DIR"));
         let current = serde_json::to_string_pretty(&document).unwrap() + "\n";
         if std::env::var_os("WRITE_DOCS").is_some() {
             std::fs::write(&file, &current).unwrap();
@@ -62,7 +62,7 @@ fn only_flows_work_items_and_invitations_need_no_signature_from_the_cloud() {
         let target = path.replace(['{', '}'], "") + "?site=hq";
         assert_eq!(from_cloud(&endpoint.method, &target) == FromCloud::Operation, is_operation, "{} {path}", endpoint.method);
     }
-    for unknown in ["/instances/7/cancel/more", "/instances/../apply", "/work-items-of-the-future"] {
+    for unknown in ["/instances/7/cancel/more", "/instances/../../apply", "/work-items-of-the-future"] {
         assert_eq!(from_cloud(&reqwest::Method::POST, unknown), FromCloud::Signed, "{unknown}");
     }
 }
@@ -78,7 +78,9 @@ async fn every_list_pages_in_the_same_way() {
     let mut paged = 0;
     for (_, path, _) in lists {
         let path = path.strip_prefix("/api/v1").unwrap();
-        let first = node.api.get(&format!("{path}?limit=1")).await;
+        // Without an order, the audit trail returns its end.
+        let order = if path == "/audit" { "&order=newest" } else { "" };
+        let first = node.api.get(&format!("{path}?limit=1{order}")).await;
         // Some lists are of the caller's own things, which the token of a gateway does not have.
         if first.status == 403 {
             continue;

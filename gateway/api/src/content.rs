@@ -1,7 +1,8 @@
 //! The bodies of requests and responses. Each type that has serde and a schema is JSON.
 
 use crate::ApiError;
-use crate::openapi::Operation;
+pub use crate::operation::JSON;
+use crate::operation::Operation;
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
@@ -14,7 +15,6 @@ use serde::de::DeserializeOwned;
 use spalla_shared::error_code::ErrorCode;
 use utoipa::ToSchema;
 
-pub const JSON: &str = "application/json";
 /// Largest response that a client reads at once, bytes.
 const RESPONSE_SIZE_MAX: usize = 256 * 1024 * 1024;
 
@@ -45,7 +45,7 @@ impl<T: Serialize + DeserializeOwned + ToSchema> RequestBody for T {
     }
 }
 
-/// A JSON body that may be absent.
+/// A JSON body that may be absent or null.
 pub struct Optional<T>(pub Option<T>);
 
 impl<T: Serialize + DeserializeOwned + ToSchema> RequestBody for Optional<T> {
@@ -58,8 +58,8 @@ impl<T: Serialize + DeserializeOwned + ToSchema> RequestBody for Optional<T> {
     }
 
     async fn extract(request: Request) -> Result<Self, Response> {
-        let body = Option::<Json<T>>::from_request(request, &()).await.map_err(IntoResponse::into_response)?;
-        Ok(Self(body.map(|Json(body)| body)))
+        let body = Option::<Json<Option<T>>>::from_request(request, &()).await.map_err(IntoResponse::into_response)?;
+        Ok(Self(body.and_then(|Json(body)| body)))
     }
 }
 
@@ -155,6 +155,11 @@ impl Raw {
 fn broken_body(error: axum::Error) -> ApiError {
     let mut causes = std::iter::successors(std::error::Error::source(&error), |cause| cause.source());
     causes.find_map(|cause| cause.downcast_ref::<ApiError>().cloned()).unwrap_or_else(|| ApiError::internal(error.to_string()))
+}
+
+/// For a field that can be absent or null: a client that prints a response again keeps the difference.
+pub(crate) fn keep_null<'de, D: serde::Deserializer<'de>, T: serde::Deserialize<'de>>(field: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(field).map(Some)
 }
 
 #[doc(hidden)]

@@ -2,7 +2,7 @@
 //! extractor, the client its request and response, and the OpenAPI document its operation.
 
 use crate::content::Reply;
-use crate::openapi::Operation;
+use crate::operation::Operation;
 use crate::permission::{Access, FromCloud};
 use axum::body::Bytes;
 use axum::extract::Request;

@@ -1,6 +1,6 @@
 //! What responses have in common: the data is in `data`, and a read says how current it is.
 
-use crate::openapi::{Schemas, add_schemas, reference};
+use crate::operation::{Schemas, add_schemas, reference};
 use serde::{Deserialize, Serialize};
 use spalla_shared::freshness::Freshness;
 use std::collections::BTreeMap;

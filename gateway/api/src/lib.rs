@@ -7,6 +7,7 @@ mod envelope;
 mod error;
 pub mod letters;
 pub mod openapi;
+pub mod operation;
 mod permission;
 mod time;
 

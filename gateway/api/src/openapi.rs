@@ -1,74 +1,9 @@
 //! Makes an OpenAPI 3.1 document from the declarations of endpoints.
 
-use crate::content::JSON;
+use crate::operation::{JSON, Operation, Schemas, add_schemas, reference, text};
 use crate::permission::{Access, Scope};
 use crate::{Declaration, ErrorBody};
 use serde_json::{Map, Value, json};
-use utoipa::openapi::path::ParameterIn;
-use utoipa::openapi::{Ref, RefOr, Schema};
-use utoipa::{IntoParams, PartialSchema, ToSchema};
-
-/// Named schemas.
-pub type Schemas = Vec<(String, RefOr<Schema>)>;
-
-/// Types whose name does not say what they contain.
-const UNNAMED: [&str; 9] = ["BTreeMap", "BTreeSet", "Data", "Option", "Page", "Read", "String", "Value", "Vec"];
-
-/// The schema of `T` by its name, if it has one. [`add_schemas`] defines the name.
-pub fn reference<T: ToSchema>() -> RefOr<Schema> {
-    if UNNAMED.contains(&&*T::name()) { T::schema() } else { Ref::from_schema_name(T::name()).into() }
-}
-
-pub fn add_schemas<T: ToSchema>(schemas: &mut Schemas) {
-    if !UNNAMED.contains(&&*T::name()) {
-        schemas.push((T::name().into(), T::schema()));
-    }
-    T::schemas(schemas);
-}
-
-/// The description of one endpoint, while its types are added.
-#[derive(Default)]
-pub struct Operation {
-    parameters: Vec<Value>,
-    body: Option<Value>,
-    /// Of a success, by media type.
-    content: Map<String, Value>,
-    errors: Vec<(u16, &'static str)>,
-    schemas: Schemas,
-}
-
-impl Operation {
-    pub fn path_parameter<T: PartialSchema>(&mut self, name: &str, documentation: &[&str]) {
-        let description = text(documentation);
-        self.parameters.push(json!({ "name": name, "in": "path", "required": true, "description": description, "schema": T::schema() }));
-    }
-
-    pub fn query<T: IntoParams>(&mut self) {
-        self.parameters.extend(T::into_params(|| Some(ParameterIn::Query)).iter().map(|parameter| json!(parameter)));
-    }
-
-    pub fn json_body<T: ToSchema>(&mut self, is_required: bool) {
-        add_schemas::<T>(&mut self.schemas);
-        self.body = Some(json!({ "required": is_required, "content": { JSON: { "schema": reference::<T>() } } }));
-    }
-
-    pub fn text_body(&mut self, media_type: &str) {
-        self.body = Some(json!({ "required": true, "content": { media_type: { "schema": { "type": "string" } } } }));
-    }
-
-    pub fn json_response<T: ToSchema>(&mut self) {
-        add_schemas::<T>(&mut self.schemas);
-        self.content.insert(JSON.into(), json!({ "schema": reference::<T>() }));
-    }
-
-    pub fn response_media_type(&mut self, media_type: &str) {
-        self.content.insert(media_type.into(), json!({ "schema": { "type": "string" } }));
-    }
-
-    pub fn error(&mut self, status: u16, meaning: &'static str) {
-        self.errors.push((status, meaning));
-    }
-}
 
 /// Fails if two types have the same name.
 pub fn document<'d>(title: &str, description: &str, endpoints: impl Iterator<Item = &'d Declaration>) -> Result<Value, String> {
@@ -132,9 +67,4 @@ fn permission(access: Access) -> Option<String> {
         Scope::Any => "at any site",
     };
     Some(format!("Needs the permission {verbs} {place}."))
-}
-
-/// The lines of a documentation comment.
-fn text(lines: &[&str]) -> String {
-    lines.iter().map(|line| line.strip_prefix(' ').unwrap_or(line)).collect::<Vec<_>>().join("\n")
 }

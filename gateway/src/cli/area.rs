@@ -46,9 +46,7 @@ pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<Ex
                 ("DOORS", |area| area.doors.len().to_string()),
                 ("ANTI-PASSBACK", |area| format_rule(area.anti_passback.as_ref())),
                 ("INSIDE", |area| cell(&area.inside)),
-                ("UNREACHABLE SITES", |area| {
-                    area.unreachable_sites.iter().flatten().map(cell).collect::<Vec<_>>().join(", ")
-                }),
+                ("UNREACHABLE SITES", |area| area.unreachable_sites.iter().flatten().map(cell).collect::<Vec<_>>().join(", ")),
             ];
             output::list(&client.call(ListAreas { query: PageQuery::default() }).await?, json, &columns, "no areas");
         }

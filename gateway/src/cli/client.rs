@@ -173,7 +173,10 @@ impl Client {
         while let Some(chunk) = chunks.try_next().await? {
             buffer.extend_from_slice(&chunk);
             if buffer.len() > STREAM_EVENT_SIZE_MAX {
-                bail!(CliError::new(ErrorCode::Failed, format!("{}: received an event larger than {STREAM_EVENT_SIZE_MAX} bytes", self.base)));
+                bail!(CliError::new(
+                    ErrorCode::Failed,
+                    format!("{}: received an event larger than {STREAM_EVENT_SIZE_MAX} bytes", self.base)
+                ));
             }
             while let Some(end) = buffer.windows(2).position(|pair| pair == b"\n\n") {
                 let block: Vec<u8> = buffer.drain(..end + 2).collect();

@@ -9,7 +9,10 @@ use serde_json::{Map, json};
 use spalla_api::content::Yaml;
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use spalla_api::resources::declarations::ShowResource;
-use spalla_api::systems::connections::{CheckConnection, ConfirmFeedDeletions, ConnectionCheck, ConnectionDetails, ConnectionProblem, ConnectionRow, FeedProblem, FeedReceipt, FeedRunQuery, FeedStatus, ListConnections, RunFeed, ShowConnection};
+use spalla_api::systems::connections::{
+    CheckConnection, ConfirmFeedDeletions, ConnectionCheck, ConnectionDetails, ConnectionProblem, ConnectionRow, FeedProblem, FeedReceipt,
+    FeedRunQuery, FeedStatus, ListConnections, RunFeed, ShowConnection,
+};
 use spalla_api::{Data, ErrorCode, PageQuery};
 use spalla_shared::connector::{Authentication, Connector};
 use std::process::ExitCode;
@@ -86,7 +89,12 @@ pub async fn run(client: &Client, command: ConnectionCommand, json: bool) -> Res
                 ("FEEDS", |connection| connection.feeds.iter().map(feed_state).collect::<Vec<_>>().join(", ")),
                 ("PROBLEM", |connection| cell(&connection.problem.as_ref().map(|problem| &problem.problem))),
             ];
-            output::list(&client.call(ListConnections { query: PageQuery::default() }).await?, json, &columns, "no connections; add one with `spalla connection add`");
+            output::list(
+                &client.call(ListConnections { query: PageQuery::default() }).await?,
+                json,
+                &columns,
+                "no connections; add one with `spalla connection add`",
+            );
         }
         ConnectionCommand::Show { name } => {
             let body = client.call(ShowConnection { name }).await?;
@@ -137,12 +145,7 @@ fn show(ConnectionDetails { connection, operations, parameters, .. }: &Connectio
         outln!("problem         {problem}");
     }
     for feed in &connection.feeds {
-        outln!(
-            "feed            {}, every {}, last complete {}",
-            feed_state(feed),
-            cell(&feed.every),
-            format_time(&feed.completed_at)
-        );
+        outln!("feed            {}, every {}, last complete {}", feed_state(feed), cell(&feed.every), format_time(&feed.completed_at));
         feed.missing.iter().for_each(|id| outln!("                missing: {}", cell(id)));
     }
     for operation in operations {

@@ -46,7 +46,10 @@ pub fn run(file: &Path, operations: &[String], name: Option<&str>, json: bool) -
             .collect();
         if json {
             output::json(
-                &rows.iter().map(|row| json!({ "operation": row[0], "method": row[1], "path": row[2], "summary": row[3] })).collect::<Value>(),
+                &rows
+                    .iter()
+                    .map(|row| json!({ "operation": row[0], "method": row[1], "path": row[2], "summary": row[3] }))
+                    .collect::<Value>(),
             );
         } else {
             output::table(&["OPERATION", "METHOD", "PATH", "SUMMARY"], &rows, "the description has no operations");

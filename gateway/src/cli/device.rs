@@ -172,12 +172,7 @@ pub async fn run(client: &Client, command: DeviceCommand, json: bool) -> Result<
                 print_login(&data.id, data.bridge.as_ref(), data.username.as_deref(), data.password.as_deref());
                 print_findings(&data.findings);
             } else {
-                outln!(
-                    "{} declared with profile {}, connected through {}",
-                    cell(&data.id),
-                    cell(&data.profile),
-                    cell(&data.bridge)
-                );
+                outln!("{} declared with profile {}, connected through {}", cell(&data.id), cell(&data.profile), cell(&data.bridge));
                 print_findings(&data.findings);
             }
             Ok(ExitCode::SUCCESS)

@@ -28,7 +28,8 @@ impl CliError {
     }
     /// Whether the same request can succeed in a moment.
     pub fn is_temporary(&self) -> bool {
-        self.is_unreachable() || matches!(self.code, ErrorCode::Busy | ErrorCode::NoQuorum | ErrorCode::Stopping | ErrorCode::UnknownOutcome)
+        self.is_unreachable()
+            || matches!(self.code, ErrorCode::Busy | ErrorCode::NoQuorum | ErrorCode::Stopping | ErrorCode::UnknownOutcome)
     }
     pub fn to_json(&self) -> Value {
         json!({ "error": { "code": self.code, "message": self.message } })

@@ -5,7 +5,9 @@ use super::device::print_findings;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::Data;
-use spalla_api::resources::library::{ChangeResult, DeployLibraryItem, LibraryDeploy, LibraryDetails, LibraryItem, LibraryQuery, ListLibrary, ShowLibraryItem};
+use spalla_api::resources::library::{
+    ChangeResult, DeployLibraryItem, LibraryDeploy, LibraryDetails, LibraryItem, LibraryQuery, ListLibrary, ShowLibraryItem,
+};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -42,9 +44,7 @@ pub async fn run(client: &Client, command: LibraryCommand, json: bool) -> Result
             print_list(&client.call(ListLibrary { query: LibraryQuery { kind, newer: false } }).await?, json);
         }
         LibraryCommand::Show { name } | LibraryCommand::Diff { name } if json => output::json(&item(client, &name).await?),
-        LibraryCommand::Show { name } => {
-            item(client, &name).await?.text.lines().for_each(|line| outln!("{line}"))
-        }
+        LibraryCommand::Show { name } => item(client, &name).await?.text.lines().for_each(|line| outln!("{line}")),
         LibraryCommand::Diff { name } => print_differences(&item(client, &name).await?),
         LibraryCommand::Deploy { name, reason } => {
             let result = client.call(DeployLibraryItem { name, body: LibraryDeploy { reason } }).await?;

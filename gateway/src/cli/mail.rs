@@ -7,7 +7,9 @@ use super::login::read_password;
 use super::output::{self, cell, outln};
 use anyhow::{Result, bail};
 use spalla_api::Data;
-use spalla_api::systems::mail::{Delivery, MailServerSettings, NewMailServer, RemoveMailServer, SendTestMail, SetMailServer, ShowMail, TestMail};
+use spalla_api::systems::mail::{
+    Delivery, MailServerSettings, NewMailServer, RemoveMailServer, SendTestMail, SetMailServer, ShowMail, TestMail,
+};
 use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
@@ -77,8 +79,7 @@ async fn show(client: &Client, json: bool) -> Result<ExitCode> {
 /// Prints what the mail server has answered. Fails unless it has accepted the message.
 pub fn report_delivery(body: &Data<Delivery>, json: bool) -> ExitCode {
     let data = &body.data;
-    let (result, code) =
-        if data.accepted { ("accepted by", ExitCode::SUCCESS) } else { ("not sent through", ExitCode::FAILURE) };
+    let (result, code) = if data.accepted { ("accepted by", ExitCode::SUCCESS) } else { ("not sent through", ExitCode::FAILURE) };
     if json {
         output::json(body);
     } else {

@@ -9,7 +9,10 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use spalla_api::ErrorCode;
 use spalla_api::mesh::member_status::{MemberStatus, NodeStatus};
-use spalla_api::mesh::members::{EntryToSkip, GatewayInvitation, InviteGateway, JoinBody, JoinMesh, JoinRequest, LeadershipTransferRequest, MemberRemovalQuery, NewInvitation, RemoveMember, RemovedMember, ShowMeshStatus, SkipEntry, TakeRestartTurn, TransferLeadership};
+use spalla_api::mesh::members::{
+    EntryToSkip, GatewayInvitation, InviteGateway, JoinBody, JoinMesh, JoinRequest, LeadershipTransferRequest, MemberRemovalQuery,
+    NewInvitation, RemoveMember, RemovedMember, ShowMeshStatus, SkipEntry, TakeRestartTurn, TransferLeadership,
+};
 use spalla_history::disk::format_size;
 use spalla_history::{MissingHistory, describe_missing};
 use spalla_node::init::join::{JoinOptions, Signer};
@@ -237,11 +240,7 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
         }
         if let Some(halt) = &group.halt {
             outln!("  halted at log entry {}, which panics ({}): {}", halt.index, cell(&halt.suspect), cell(&halt.reason));
-            outln!(
-                "  install a corrected version, or run `spalla mesh skip-entry {} {} --reason TEXT`",
-                cell(&group.group),
-                halt.index
-            );
+            outln!("  install a corrected version, or run `spalla mesh skip-entry {} {} --reason TEXT`", cell(&group.group), halt.index);
         }
     }
     let members = || data.members.iter();

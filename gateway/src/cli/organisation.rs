@@ -5,7 +5,9 @@ use super::error::usage_error;
 use super::output::{self, cell, outln};
 use anyhow::Result;
 use spalla_api::content::File;
-use spalla_api::resources::organisation::{ChangeOrganisation, OrganisationChange, OrganisationSettings, RemoveLogo, SetLogo, ShowOrganisation};
+use spalla_api::resources::organisation::{
+    ChangeOrganisation, OrganisationChange, OrganisationSettings, RemoveLogo, SetLogo, ShowOrganisation,
+};
 use std::path::PathBuf;
 use std::process::ExitCode;
 

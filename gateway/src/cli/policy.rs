@@ -42,7 +42,12 @@ pub async fn run(client: &Client, command: PolicyCommand, json: bool) -> Result<
                 ("EXEMPTED", |policy| cell(&policy.exempted)),
                 ("TITLE", |policy| cell(&policy.title)),
             ];
-            output::list(&client.call(ListPolicies { query: PageQuery::default() }).await?, json, &columns, "no policies; declare one with `spalla apply`");
+            output::list(
+                &client.call(ListPolicies { query: PageQuery::default() }).await?,
+                json,
+                &columns,
+                "no policies; declare one with `spalla apply`",
+            );
         }
         PolicyCommand::Show { name } => {
             let body = client.call(ShowPolicy { name }).await?;
@@ -77,13 +82,7 @@ fn show(data: &PolicyDetails) {
     }
     for decision in &data.decisions {
         let (name, details) = (cell(&decision.decision).replace("policy.", ""), &decision.data);
-        outln!(
-            "{}  {name} {} of {}: {}",
-            cell(&decision.at),
-            cell(&details["action"]),
-            cell(&details["flow"]),
-            cell(&details["reason"])
-        );
+        outln!("{}  {name} {} of {}: {}", cell(&decision.at), cell(&details["action"]), cell(&details["flow"]), cell(&details["reason"]));
     }
 }
 

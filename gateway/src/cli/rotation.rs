@@ -10,7 +10,9 @@ use super::output::{self, cell, outln};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::json;
 use spalla_api::PageQuery;
-use spalla_api::mesh::certificates::{CertificateAction, CertificatePurpose, ChangeCertificates, ListCertificates, MemberCertificates, RotateSecrets, SecretRotation};
+use spalla_api::mesh::certificates::{
+    CertificateAction, CertificatePurpose, ChangeCertificates, ListCertificates, MemberCertificates, RotateSecrets, SecretRotation,
+};
 use spalla_api::mesh::status::ShowGatewayStatus;
 use spalla_node::init::{AuthorityRotation, CertificateAuthority};
 use spalla_node::mesh::certificate_renewal::{self, CertificateRequest};

@@ -3,7 +3,10 @@
 use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
-use spalla_api::systems::service_clients::{AddServiceClient, ChangeServiceClientLogin, ChangedServiceClient, ListServiceClients, NewServiceClient, ServiceClient, ShowServiceClient};
+use spalla_api::systems::service_clients::{
+    AddServiceClient, ChangeServiceClientLogin, ChangedServiceClient, ListServiceClients, NewServiceClient, ServiceClient,
+    ShowServiceClient,
+};
 use spalla_api::{Data, Page, PageQuery, Read};
 use std::process::ExitCode;
 
@@ -56,8 +59,12 @@ pub async fn run(client: &Client, command: ClientCommand, json: bool) -> Result<
             let body = NewServiceClient { name, title, subscribe, publish, commands, publish_as, password: None };
             print_login(&client.call(AddServiceClient { body }).await?, json)
         }
-        ClientCommand::Rotate { name } => print_login(&client.call(ChangeServiceClientLogin { name, action: "rotate".into() }).await?, json),
-        ClientCommand::Revoke { name } => print_login(&client.call(ChangeServiceClientLogin { name, action: "revoke".into() }).await?, json),
+        ClientCommand::Rotate { name } => {
+            print_login(&client.call(ChangeServiceClientLogin { name, action: "rotate".into() }).await?, json)
+        }
+        ClientCommand::Revoke { name } => {
+            print_login(&client.call(ChangeServiceClientLogin { name, action: "revoke".into() }).await?, json)
+        }
     }
 }
 

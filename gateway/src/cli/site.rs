@@ -49,9 +49,7 @@ async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column<DeclaredSite>; 4] = [
         ("SITE", |site| cell(&site.name)),
         ("TITLE", |site| cell(&site.title)),
-        ("TIME ZONE", |site| {
-            site.time_zone.clone().unwrap_or_else(|| "not declared; use `spalla site set NAME --time-zone ZONE`".into())
-        }),
+        ("TIME ZONE", |site| site.time_zone.clone().unwrap_or_else(|| "not declared; use `spalla site set NAME --time-zone ZONE`".into())),
         ("LOCAL TIME", |site| cell(&site.local_time)),
     ];
     let body = client.call(ListResources {}).await?;

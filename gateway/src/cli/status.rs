@@ -63,8 +63,14 @@ fn print_groups(groups: &[GroupSummary]) {
     let row = |group: &GroupSummary| {
         let role = if group.voter { "voter" } else { "learner" };
         let warning = if group.stale { "no contact with a leader" } else { "" };
-        let mut cells =
-            vec![cell(&group.group), cell(&group.leader), cell(&group.term), cell(&group.applied), cell(&group.running), cell(&group.pending_items)];
+        let mut cells = vec![
+            cell(&group.group),
+            cell(&group.leader),
+            cell(&group.term),
+            cell(&group.applied),
+            cell(&group.running),
+            cell(&group.pending_items),
+        ];
         cells.extend([role.to_owned(), warning.to_owned()]);
         cells
     };

@@ -48,7 +48,9 @@ pub struct TestArgs {
 
 pub fn run(connection: &Connection, command: WebhookCommand, json: bool) -> Result<ExitCode> {
     match command {
-        WebhookCommand::List => with_gateway(connection, async |client| Ok(list(&client.call(ListWebhooks { query: PageQuery::default() }).await?, json))),
+        WebhookCommand::List => {
+            with_gateway(connection, async |client| Ok(list(&client.call(ListWebhooks { query: PageQuery::default() }).await?, json)))
+        }
         WebhookCommand::Test(args) => on_deep_stack(move || test(&args, json)),
     }
 }

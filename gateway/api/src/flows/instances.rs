@@ -89,10 +89,10 @@ pub struct InstanceItem {
     /// The instance that awaits this one.
     pub parent: Option<InstanceId>,
     /// In a list only of ended instances, as `output` and `problem`.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::content::keep_null")]
     #[schema(value_type = Option<Object>)]
     pub input: Option<Value>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::content::keep_null")]
     #[schema(value_type = Option<Object>)]
     pub output: Option<Value>,
     #[schema(value_type = Option<Object>)]
@@ -135,7 +135,7 @@ pub struct InstanceDetails {
     #[serde(flatten)]
     pub instance: InstanceItem,
     /// Only while it runs.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::content::keep_null")]
     pub context: Option<Value>,
     pub trace: Option<Vec<TraceEntry>>,
     /// The trace is longer; read the rest from `/trace`.

@@ -99,7 +99,7 @@ pub struct WorkItemRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checklist: Option<Vec<String>>,
     /// JSON Schema, or field names with their types.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::content::keep_null")]
     pub form: Option<Value>,
     pub data: Value,
 }

@@ -5,7 +5,7 @@ use super::status::GroupSummary;
 use crate::Access::{Needs, Public};
 use crate::content::RequestBody;
 use crate::flows::GroupQuery;
-use crate::openapi::Operation;
+use crate::operation::Operation;
 use crate::{ApiError, Read, Scope, Time, endpoints};
 use axum::Json;
 use axum::body::Bytes;

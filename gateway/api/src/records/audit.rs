@@ -26,7 +26,7 @@ endpoints! {
         route: GET "/api/v1/audit/export",
         query: AuditQuery,
         response: Raw,
-        media_types: ["application/octet-stream"],
+        media_types: ["application/octet-stream", "text/csv", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"],
         errors: { 400: "Too many records for a spreadsheet" },
         // Also needs `audit`.
         access: Needs(Verb::Export, Scope::Mesh),
@@ -90,7 +90,7 @@ pub struct AuditRecord {
     pub actor: Actor,
     pub action: String,
     pub subject: String,
-    #[schema(value_type = Object)]
+    #[schema(value_type = Option<Object>)]
     pub data: Value,
     /// The hash of the record before it.
     pub previous: String,

@@ -2,7 +2,7 @@
 
 use crate::Access::Needs;
 use crate::content::Reply;
-use crate::openapi::Operation;
+use crate::operation::Operation;
 use crate::{ApiError, Read, Scope, endpoints};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};

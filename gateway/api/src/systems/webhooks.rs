@@ -2,7 +2,7 @@
 
 use crate::Access::{Needs, Public};
 use crate::content::RequestBody;
-use crate::openapi::Operation;
+use crate::operation::Operation;
 use crate::{Data, Page, PageQuery, Scope, Time, endpoints};
 use axum::body::{Body, Bytes};
 use axum::extract::Request;

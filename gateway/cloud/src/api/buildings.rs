@@ -2,7 +2,10 @@
 
 use super::{Answer, App, Routes, Session, data, page_len, rows};
 use crate::endpoints::Done;
-use crate::endpoints::buildings::{BuildingConnection, BuildingList, BuildingStatus, BuildingTotals, Labels, ListBuildings, MeshStatus, SetLabels, WaitingFlows, WatchChanges};
+use crate::endpoints::buildings::{
+    BuildingConnection, BuildingList, BuildingStatus, BuildingTotals, Labels, ListBuildings, MeshStatus, SetLabels, WaitingFlows,
+    WatchChanges,
+};
 use crate::fleet::{Building, Connection, Flows, Mesh};
 use axum::response::sse::{Event, Sse};
 use futures::StreamExt;
@@ -80,8 +83,42 @@ async fn changes(app: App, _: Session, _: WatchChanges) -> Result<Raw, ApiError>
 
 impl From<Building> for BuildingStatus {
     fn from(stored: Building) -> Self {
-        let Building { id, organisation, mesh, site, connection, disconnected_at, alarms, people_inside, doors_forced, doors_held, devices_offline, flows, locked_since, certificate_expires_at, versions, labels } = stored;
-        Self { id, organisation, mesh, site, connection: connection.into(), disconnected_at: disconnected_at.map(|at| at.0), alarms, people_inside, doors_forced, doors_held, devices_offline, flows: flows.into(), locked_since: locked_since.map(|at| at.0), certificate_expires_at: certificate_expires_at.map(|at| at.0), versions, labels }
+        let Building {
+            id,
+            organisation,
+            mesh,
+            site,
+            connection,
+            disconnected_at,
+            alarms,
+            people_inside,
+            doors_forced,
+            doors_held,
+            devices_offline,
+            flows,
+            locked_since,
+            certificate_expires_at,
+            versions,
+            labels,
+        } = stored;
+        Self {
+            id,
+            organisation,
+            mesh,
+            site,
+            connection: connection.into(),
+            disconnected_at: disconnected_at.map(|at| at.0),
+            alarms,
+            people_inside,
+            doors_forced,
+            doors_held,
+            devices_offline,
+            flows: flows.into(),
+            locked_since: locked_since.map(|at| at.0),
+            certificate_expires_at: certificate_expires_at.map(|at| at.0),
+            versions,
+            labels,
+        }
     }
 }
 

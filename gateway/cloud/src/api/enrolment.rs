@@ -2,7 +2,9 @@
 
 use super::{Answer, App, Routes, Session, data, rows};
 use crate::endpoints::Done;
-use crate::endpoints::enrolment::{ClaimMesh, ClaimRequest, CreateCode, EventCounts, ListMeshes, MeshRow, MeshTotals, NewCode, RevokeMesh, ShowMeshTotals};
+use crate::endpoints::enrolment::{
+    ClaimMesh, ClaimRequest, CreateCode, EventCounts, ListMeshes, MeshRow, MeshTotals, NewCode, RevokeMesh, ShowMeshTotals,
+};
 use crate::store::{ClaimResult, Member, Role, Totals};
 use crate::{GroupName, digest, username};
 use axum::http::{HeaderMap, Uri, header};

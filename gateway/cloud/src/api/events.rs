@@ -36,6 +36,18 @@ async fn events(app: App, Session { operator, .. }: Session, ListEvents { query 
 impl From<StoredEvent> for EventRow {
     fn from(stored: StoredEvent) -> Self {
         let StoredEvent { id, organisation, mesh, site, at, class, kind, subject, event, acknowledged_at, acknowledged_by } = stored;
-        Self { id, organisation, mesh, site, at: at.0, class, kind, subject, event, acknowledged_at: acknowledged_at.map(|at| at.0), acknowledged_by }
+        Self {
+            id,
+            organisation,
+            mesh,
+            site,
+            at: at.0,
+            class,
+            kind,
+            subject,
+            event,
+            acknowledged_at: acknowledged_at.map(|at| at.0),
+            acknowledged_by,
+        }
     }
 }

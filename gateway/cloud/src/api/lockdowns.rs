@@ -1,7 +1,9 @@
 //! Lockdowns of many buildings, each with an end time.
 
 use super::{Answer, App, Routes, Session, data, rows};
-use crate::endpoints::lockdowns::{ChangedLockdown, EndLockdown, EndRequest, ListLockdowns, LockdownBuilding, LockdownRequest, LockdownRow, StartLockdown};
+use crate::endpoints::lockdowns::{
+    ChangedLockdown, EndLockdown, EndRequest, ListLockdowns, LockdownBuilding, LockdownRequest, LockdownRow, StartLockdown,
+};
 use crate::store::{Lockdown, LockedBuilding, NewLockdown, Role};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_broker::clock::wall_now;
@@ -61,7 +63,17 @@ fn end_after(minutes: u64, now: Timestamp) -> Result<Timestamp, ApiError> {
 impl From<Lockdown> for LockdownRow {
     fn from(stored: Lockdown) -> Self {
         let Lockdown { id, organisation, reason, created_at, created_by, until, ended_at, changed_by, buildings } = stored;
-        Self { id, organisation, reason, created_at: created_at.0, created_by, until: until.0, ended_at: ended_at.map(|at| at.0), changed_by, buildings: rows(buildings) }
+        Self {
+            id,
+            organisation,
+            reason,
+            created_at: created_at.0,
+            created_by,
+            until: until.0,
+            ended_at: ended_at.map(|at| at.0),
+            changed_by,
+            buildings: rows(buildings),
+        }
     }
 }
 

@@ -3,7 +3,10 @@
 use super::{Answer, App, Routes, Session, data};
 use crate::digest;
 use crate::endpoints::Done;
-use crate::endpoints::login::{Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest, ShowLoginWays, SignOnStart, StartSignOn, Whoami};
+use crate::endpoints::login::{
+    Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest, ShowLoginWays,
+    SignOnStart, StartSignOn, Whoami,
+};
 use crate::store::Role;
 use axum::Json;
 use axum::extract::State;
@@ -20,7 +23,14 @@ use std::sync::Arc;
 const SESSION_TIME_MS: u64 = 12 * 3_600_000;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(ways).serve(log_in).serve(start_sign_on).serve(finish_sign_on).serve(log_out).serve(change_password).serve(whoami)
+    Routes::default()
+        .serve(ways)
+        .serve(log_in)
+        .serve(start_sign_on)
+        .serve(finish_sign_on)
+        .serve(log_out)
+        .serve(change_password)
+        .serve(whoami)
 }
 
 async fn ways(app: App, _: ShowLoginWays) -> Answer<LoginWays> {

@@ -1,7 +1,9 @@
 //! Changes of the configuration for all meshes of an organisation.
 
 use super::{Answer, App, Routes, Session, data, rows};
-use crate::endpoints::rollouts::{ChangedRollout, ListRollouts, OperateRollout, RolloutDetails, RolloutRequest, RolloutRow, RolloutTarget, ShowRollout, StartRollout};
+use crate::endpoints::rollouts::{
+    ChangedRollout, ListRollouts, OperateRollout, RolloutDetails, RolloutRequest, RolloutRow, RolloutTarget, ShowRollout, StartRollout,
+};
 use crate::rollout::{RolloutState, Target};
 use crate::store::{NewRollout, Role, Rollout};
 use serde_json::json;

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use spalla_api::content::{JSON, Raw, Reply};
-use spalla_api::openapi::Operation;
+use spalla_api::operation::Operation;
 use spalla_api::{Access, ApiError, Data, endpoints};
 use utoipa::{IntoParams, ToSchema};
 
@@ -65,7 +65,11 @@ impl Reply for Report {
 
     async fn read(response: Response) -> Result<Self, ApiError> {
         let raw = Raw(response);
-        if raw.media_type().starts_with(JSON) { <Data<Vec<ReportLine>> as Reply>::read(raw.0).await.map(Self::Lines) } else { Ok(Self::File(raw)) }
+        if raw.media_type().starts_with(JSON) {
+            <Data<Vec<ReportLine>> as Reply>::read(raw.0).await.map(Self::Lines)
+        } else {
+            Ok(Self::File(raw))
+        }
     }
 }
 

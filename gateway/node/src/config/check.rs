@@ -80,7 +80,7 @@ impl Config {
             problems.check_cloud(cloud);
         }
         if let Some(single_sign_on) = &self.single_sign_on {
-            super::single_sign_on::check(single_sign_on, &mut problems);
+            problems.check_single_sign_on(single_sign_on);
         }
         if problems.0.is_empty() { Ok(()) } else { Err(problems.0) }
     }

@@ -3,7 +3,8 @@
 
 use super::reception::{Reception, place_title};
 use spalla_api::Time;
-use spalla_api::access::visits::guests::{BuildingView, GuestView, PassView};
+use spalla_api::access::visits::guests::{BuildingView, GuestView};
+use spalla_api::access::visits::rows::PassView;
 use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
 use spalla_engine::state::visit::{Visit, VisitState};

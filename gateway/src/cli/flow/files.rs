@@ -128,7 +128,9 @@ impl WorldCache {
         setup::set_time_zones(&mut resources, &key.2);
         let world = match create_world(key.1, resources) {
             Ok(world) => world,
-            Err(message) => bail!(CliError::new(ErrorCode::Invalid, format!("{}:{}: given.resources: {message}", file.display(), scenario.line))),
+            Err(message) => {
+                bail!(CliError::new(ErrorCode::Invalid, format!("{}:{}: given.resources: {message}", file.display(), scenario.line)))
+            }
         };
         self.worlds.insert(key, world.clone());
         Ok(Ok(world))

@@ -86,19 +86,21 @@ pub enum FlowCommand {
 
 pub fn run(connection: &Connection, command: FlowCommand, json: bool) -> Result<ExitCode> {
     match command {
-        FlowCommand::List => with_gateway(connection, async |client| print_list(&client.call(ListFlows { query: FlowQuery::default() }).await?, json)),
+        FlowCommand::List => {
+            with_gateway(connection, async |client| print_list(&client.call(ListFlows { query: FlowQuery::default() }).await?, json))
+        }
         FlowCommand::Settings(args) => with_gateway(connection, async |client| settings::run(client, args, json).await),
         FlowCommand::Check { explain: Some(code), .. } => check::explain(&code, json),
         FlowCommand::Check { files, secrets, .. } => check::check(&files, secrets, json),
         FlowCommand::Schema => functions::schema(),
         FlowCommand::Functions { name } => functions::functions(name.as_deref(), json),
         FlowCommand::Draw(args) => draw::draw(connection, &args),
-        FlowCommand::Enable { flow } => with_gateway(connection, async |client| {
-            print_change(&client.call(switch(&flow, "enable")?).await?, "enabled", json)
-        }),
-        FlowCommand::Disable { flow } => with_gateway(connection, async |client| {
-            print_change(&client.call(switch(&flow, "disable")?).await?, "disabled", json)
-        }),
+        FlowCommand::Enable { flow } => {
+            with_gateway(connection, async |client| print_change(&client.call(switch(&flow, "enable")?).await?, "enabled", json))
+        }
+        FlowCommand::Disable { flow } => {
+            with_gateway(connection, async |client| print_change(&client.call(switch(&flow, "disable")?).await?, "disabled", json))
+        }
         FlowCommand::Remove { flow } => with_gateway(connection, async |client| {
             let [namespace, name, version] = parse_version(&flow)?;
             print_change(&client.call(RemoveFlow { namespace, name, version }).await?, "removed", json)

@@ -56,7 +56,8 @@ pub async fn run(client: &Client, args: SettingsArgs, json: bool) -> Result<Exit
     let enabled = (args.on || args.off).then_some(args.on);
     let mut result = None;
     if enabled.is_some() || !texts.is_empty() || !args.reset.is_empty() {
-        let body = SettingsChange { site: args.site.clone(), enabled, values: BTreeMap::new(), texts, reset: args.reset, reason: args.reason };
+        let body =
+            SettingsChange { site: args.site.clone(), enabled, values: BTreeMap::new(), texts, reset: args.reset, reason: args.reason };
         result = Some(client.call(ChangeFlowSettings { namespace: namespace.into(), name: name.into(), body }).await?.data);
     }
     let query = FlowSettingsQuery { site: args.site };

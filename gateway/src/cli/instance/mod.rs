@@ -116,16 +116,24 @@ pub async fn run(client: &Client, command: InstanceCommand, json: bool) -> Resul
         }
         InstanceCommand::List(args) => return list(client, &args, json).await,
         InstanceCommand::Show(args) => return show::show(client, &args, json).await,
-        InstanceCommand::Cancel { target, reason } => {
-            (target, Operation { action: "cancel", body: InstanceOperation { reason, ..InstanceOperation::default() }, done: "cancelled", status: "running" })
-        }
+        InstanceCommand::Cancel { target, reason } => (
+            target,
+            Operation {
+                action: "cancel",
+                body: InstanceOperation { reason, ..InstanceOperation::default() },
+                done: "cancelled",
+                status: "running",
+            },
+        ),
         InstanceCommand::Suspend { target } => {
             (target, Operation { action: "suspend", body: InstanceOperation::default(), done: "suspended", status: "running" })
         }
         InstanceCommand::Resume { target } => {
             (target, Operation { action: "resume", body: InstanceOperation::default(), done: "resumed", status: "suspended" })
         }
-        InstanceCommand::Retry { target } => (target, Operation { action: "retry", body: InstanceOperation::default(), done: "retried", status: "incident" }),
+        InstanceCommand::Retry { target } => {
+            (target, Operation { action: "retry", body: InstanceOperation::default(), done: "retried", status: "incident" })
+        }
         InstanceCommand::Skip { target, output } => {
             let body = InstanceOperation { output: Some(json_argument("output", &output)?), ..InstanceOperation::default() };
             (target, Operation { action: "skip", body, done: "skipped", status: "incident" })

@@ -1,9 +1,13 @@
 //! Visits as a file.
 
 use super::list::VisitQuery;
+use super::rows::VisitRow;
 use crate::Access::NeedsEither;
-use crate::content::Raw;
+use crate::ApiError;
+use crate::content::{Raw, Reply};
+use crate::operation::Operation;
 use crate::{Scope, endpoints};
+use axum::response::Response;
 use spalla_shared::verb::Verb;
 
 endpoints! {
@@ -11,8 +15,25 @@ endpoints! {
     ExportVisits {
         route: GET "/api/v1/visits/export",
         query: VisitQuery,
-        response: Raw,
-        media_types: ["text/csv", "application/json", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"],
+        response: VisitFile,
+        media_types: ["text/csv", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"],
         access: NeedsEither(Verb::Export, Verb::Passes, Scope::Any),
+    }
+}
+
+/// A download. As JSON, it is a list of visits.
+pub struct VisitFile(pub Raw);
+
+impl Reply for VisitFile {
+    fn describe(operation: &mut Operation) {
+        operation.json_response::<Vec<VisitRow>>();
+    }
+
+    fn respond(self) -> Response {
+        self.0.respond()
+    }
+
+    async fn read(response: Response) -> Result<Self, ApiError> {
+        Ok(Self(Raw(response)))
     }
 }

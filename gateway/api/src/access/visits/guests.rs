@@ -1,6 +1,6 @@
 //! The visitor's own page. No login: the token in the path authenticates the request.
 
-use super::rows::VisitChanged;
+use super::rows::{PassView, VisitChanged};
 use crate::Access::Public;
 use crate::{Data, Time, endpoints};
 use serde::{Deserialize, Serialize};
@@ -97,20 +97,6 @@ pub struct BuildingView {
     pub address: Option<String>,
     pub time_zone: String,
     pub organisation: String,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct PassView {
-    /// The text of the QR code. Null for callers who may not have it.
-    pub token: Option<String>,
-    /// The titles of the doors.
-    pub opens: Vec<String>,
-    /// The visitor is not admitted yet.
-    pub car_park_only: bool,
-    /// Set while it opens nothing yet: when it does next.
-    pub opens_at: Option<Time>,
-    /// The booked time is over: it only lets the visitor out.
-    pub expired: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

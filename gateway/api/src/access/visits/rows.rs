@@ -1,6 +1,5 @@
 //! A visit, and the result of changing one.
 
-use super::guests::PassView;
 use crate::Time;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -146,4 +145,18 @@ pub struct VisitChanged {
 /// Older gateways answer only when the building has the change.
 fn always() -> bool {
     true
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PassView {
+    /// The text of the QR code. Null for callers who may not have it.
+    pub token: Option<String>,
+    /// The titles of the doors.
+    pub opens: Vec<String>,
+    /// The visitor is not admitted yet.
+    pub car_park_only: bool,
+    /// Set while it opens nothing yet: when it does next.
+    pub opens_at: Option<Time>,
+    /// The booked time is over: it only lets the visitor out.
+    pub expired: bool,
 }

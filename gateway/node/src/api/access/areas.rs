@@ -43,7 +43,7 @@ async fn forgive(app: App, principal: Principal, ForgiveInArea { name, body }: F
     }
     let command = AntiPassbackCommand::Forgive { area: name.into(), person: body.person.map(Into::into), by: principal.actor };
     let (receipt, accepted) = propose(&app, Command::AntiPassback(command)).await?;
-    let forgiven = if let Accepted::Forgiven { people } = accepted { people as u64 } else { 0 };
+    let forgiven = if let Accepted::Forgiven { people } = accepted { people } else { 0 };
     Ok(Data { data: Forgiven { forgiven, index: receipt.index } })
 }
 

@@ -203,7 +203,7 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
         DeclaredResources {
             profiles: profiles.collect(),
             pools: pools(&state),
-            areas: state.areas.values().map(|area| Area::clone(area)).collect(),
+            areas: state.areas.values().map(Area::clone).collect(),
             settings: state.settings.iter().filter(|(_, settings)| may_view(&settings.site)).map(|(name, _)| name.to_string()).collect(),
             sites: sites(&state, app.group.now()),
             people: state.people.values().map(|person| declared_person(person, sees_contacts)).collect(),
