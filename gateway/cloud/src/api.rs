@@ -1,5 +1,6 @@
 //! The handlers of the HTTP API of the control plane, and what they share. [`crate::endpoints`](mod@crate::endpoints) declares the endpoints.
 
+pub mod alarm_routes;
 mod buildings;
 mod enrolment;
 mod event_file;
@@ -14,7 +15,7 @@ mod rollouts;
 mod search;
 
 use crate::store::{Operator, Role, StoreError};
-use crate::{ControlPlane, alarm_routes, digest, openapi};
+use crate::{ControlPlane, digest, openapi};
 use axum::extract::FromRequestParts;
 use axum::http::header;
 use axum::http::request::Parts;

@@ -7,7 +7,6 @@
 //!                '-- requests <- rollout, lockdown <-----------------------------------------------'
 //! ```
 
-mod alarm_routes;
 mod api;
 mod control_plane;
 pub mod endpoints;

@@ -4,10 +4,11 @@
 //! gateways -> broker -> store <- api <- pages <- browser
 //! ```
 
+use crate::api::alarm_routes;
 use crate::api::{self, meshes, operators};
 use crate::endpoints::enrolment::ClaimRequest;
 use crate::store::Store;
-use crate::{Access, ControlPlane, alarm_routes, broker_limits};
+use crate::{Access, ControlPlane, broker_limits};
 use anyhow::{Context, Result, bail};
 use figment::Figment;
 use figment::providers::{Format, Toml};
