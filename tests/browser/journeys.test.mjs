@@ -63,8 +63,15 @@ test("a receptionist registers a visit, also while the leader is killed", async 
   await page.waitForURL(/done=visit-created/);
   await isListedOnce(page, "Vera Visitor");
 
+  // The worst case: the leader is also the only gateway of the receptionist's building.
+  await until("the gateway of hq leads", async () => {
+    const { leader } = (await demo.api("/status")).data;
+    if (leader !== 1) await demo.api("/mesh/transfer", { to: 1 });
+    return leader === 1;
+  });
   await demo.killLeader();
-  await until("the page reaches another gateway", async () => (await page.open("/visits/new")).ok());
+  // Without a building, the form is for that of the gateway that answers, which has other rooms.
+  await until("the page reaches another gateway", async () => (await page.open("/visits/new?site=hq")).ok());
   await until("the mesh accepts a visit again", async () => {
     await fillVisit(page, "Walter Visitor");
     await page.fill("#host", "anna@example.com");
