@@ -134,7 +134,7 @@ use:
   functions:
     checkWatchList:
       do:
-        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision }' } }
+        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision, wasInside: (.state == "inside") }' } }
         - compare:
             try:
               - screen: { call: visit.screen }
@@ -165,6 +165,12 @@ use:
                           try:
                             - send: { call: visit.notify, with: { about: question, to: '${ "role:" + $settings.security }' } }
                           catch: { do: [ notSent: { set: { delivered: false } } ] }
+              # A refusal would end the visit, and take a visitor off the roll call who is still in the building. The pass stays suspended.
+              - awaitCheckOut:
+                  if: .[0].choice != "approve" and $context.wasInside
+                  call: visit.wait
+                  with: { for: [ end ] }
+                  output: { as: $input }
               - recordDecision:
                   call: visit.record
                   with:

@@ -481,3 +481,20 @@ when:
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
 expect:
   deviceCommands: []
+---
+scenario: A visitor whom security rejects while inside has no pass, and is in the building until the check-out
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], approval: never } }
+  responses: [ { function: visit.screen, response: { entries: [] }, times: 1 }, { function: visit.screen, response: { entries: [ entry-1 ] } } ]
+when:
+  - visit: { action: walk-in, name: Vera, host: anna@example.com }
+  - visit: { action: change, car: plain }
+  - person: { who: gus@example.com, choose: reject }
+  - visit: { action: change, car: electric }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+  - expect: { deviceCommands: [], visit: { state: inside } }
+  - visit: { action: check-out }
+expect:
+  visit: { state: gone }

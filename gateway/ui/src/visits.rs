@@ -105,7 +105,12 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
         }
         _ => return Ok(axum::http::StatusCode::NOT_FOUND.into_response()),
     };
-    let answer = client.post(&path, &body).await?;
+    let answer = match client.post(&path, &body).await {
+        Err(refusal) if refusal.status == 404 && action == "answer" => {
+            return Ok(Redirect::to(&format!("{visit}?done=work-too-late")).into_response());
+        }
+        answer => answer?,
+    };
     let done = if answer["data"]["confirmed"] == false { "unconfirmed" } else { &action };
     let page = if is_set(&form.list) { client.address.clone() } else { visit };
     let page = super::session::local_path(&page);

@@ -57,7 +57,8 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         daily: journey.is_daily,
         note: text(&journey.note),
         by_car: journey.car.is_some(),
-        space: text(&journey.space),
+        // The flow frees the space a moment after a change without a car, whose message may be sent first.
+        space: journey.car.and_then(|_| text(&journey.space)),
         no_space: journey.lacks_space(),
         code: journey.code.as_deref().map(format_code),
         needs_id,
