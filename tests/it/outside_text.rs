@@ -75,10 +75,7 @@ async fn outside_text_is_sent_as_it_is_next_to_the_placeholders_of_the_flow() {
     mesh.start_all();
     mesh.wait_ready().await;
     let api = &mesh.nodes[0].api;
-    let applied = until("the log has the gateway", async || {
-        Some(api.apply(&RESOURCES.replace("SYSTEM", &system)).await).filter(|applied| !applied.text.contains("no gateway"))
-    });
-    let applied = applied.await;
+    let applied = api.apply(&RESOURCES.replace("SYSTEM", &system)).await;
     assert_eq!(applied.status, 200, "{}", applied.text);
 
     let id = api.start_flow("it/relay", &json!({ "name": NAME, "first": "spalla-li", "last": "nk[anna]" })).await;

@@ -160,6 +160,13 @@ impl Mesh {
     pub async fn wait_ready(&self) {
         for node in &self.nodes {
             node.wait_ready().await;
+            // A new gateway registers a moment after it is ready. Until then, resources cannot name its site.
+            until(&format!("the gateway of {} has registered", node.site), async || {
+                let status = node.api.try_get("/status").await?;
+                let is_own = |known: &Value| known["node"] == status.data()["node"];
+                status.data()["nodes"].as_array().is_none_or(|nodes| nodes.iter().any(is_own)).then_some(())
+            })
+            .await;
         }
     }
 
