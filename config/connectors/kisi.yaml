@@ -41,7 +41,7 @@ doors:
       steps: [ { request: { method: POST, path: '/locks/{door}/cancel_lockdown', body: '{}' }, keep: *done } ]
       examples: [ { with: { door: '7' }, exchanges: [ { request: POST /locks/7/cancel_lockdown, status: 204 } ] } ]
 access:
-  limits: { cards_max: 4, card_length_max: 23, pins: false, name_bytes_max: 100, precision_seconds: 60, id_max: 9999999999 }
+  limits: { enrolled_only: true, cards_max: 4, card_length_max: 23, pins: false, name_bytes_max: 100, precision_seconds: 60, id_max: 9999999999 }
   put:
     steps:
       - &find
@@ -63,8 +63,7 @@ access:
         request: &unassign { method: DELETE, path: '/card_assignments/{item}' }
       - { each: '(.roles - fitting)[].id', request: { method: DELETE, path: '/role_assignments/{item}' } }
       - each: >-
-          if .is_visitor then error("Kisi accepts only its own QR codes; give the visitor a card")
-          elif any(.levels[]; test("^[0-9]+$") | not) then error("a level must be the id of a group")
+          if any(.levels[]; test("^[0-9]+$") | not) then error("a level must be the id of a group")
           else new_cards | map(., ascii_downcase) | unique[] end
         request: { path: /cards, query: '{ uid: .item, status: "unassigned" }' }
         keep: 'arrays | { free: ($with.free + INDEX(.[] | select(.uid and (.assigned | not)); .uid | uid)) }'

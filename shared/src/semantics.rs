@@ -105,6 +105,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("connector", "door_profile", 3),
     ("connector", "doors", 3),
     ("connector", "each", 3),
+    ("connector", "enrolled_only", 3),
     ("connector", "exchanges", 3),
     ("connector", "functions", 3),
     ("connector", "id_max", 3),

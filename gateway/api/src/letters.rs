@@ -1,6 +1,6 @@
 //! What a gateway asks of the web interface besides pages: the words of its mails, which share catalogues and templates with the pages.
 
-use crate::access::visits::guests::GuestView;
+use crate::access::visits::guests::{GuestView, SystemCode};
 
 /// `main` fills this in, so that a gateway is not compiled again for a changed page.
 #[derive(Clone, Copy, Debug)]
@@ -17,6 +17,11 @@ pub type LoginLetter = fn(language: &str, organisation: &str, person: &str, vali
 /// The name of the picture that the HTML shows.
 pub const PICTURE: &str = "code.png";
 
+/// The name of the picture of the entry of [`Draft::system_codes`] with this index.
+pub fn system_picture(index: usize) -> String {
+    format!("code-{}.png", index + 2)
+}
+
 /// A message about a visit.
 pub struct Draft<'a> {
     pub language: &'a str,
@@ -28,6 +33,8 @@ pub struct Draft<'a> {
     pub link: Option<&'a str>,
     /// For `question`: the title of the work item.
     pub question: Option<&'a str>,
+    /// For `pass`: those that have a picture.
+    pub system_codes: &'a [SystemCode],
 }
 
 pub struct Mail {
@@ -50,6 +57,10 @@ pub struct BadgeWords {
     pub heading: String,
     pub host: String,
     pub period: String,
+    /// Names the doors that its code does not open. Empty if there are none.
+    pub exceptions: String,
+    /// Precedes the doors on the label with the code of another system.
+    pub only_for: String,
 }
 
 /// Subject, text and HTML of the mail about a work item.

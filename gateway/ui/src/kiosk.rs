@@ -139,7 +139,7 @@ async fn welcome(client: Client, headers: HeaderMap, Query(query): Query<KioskQu
 }
 
 async fn visit_page(client: &Client, token: String, asks_photo: bool, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
-    let GuestResponse { data: guest, link, .. } = match client.call(ShowGuestVisit { token }).await {
+    let GuestResponse { data: guest, link, system_codes } = match client.call(ShowGuestVisit { token }).await {
         // The token ends after half an hour.
         Err(refusal) if refusal.status == 404 => return Ok(Redirect::to(FIRST_PAGE).into_response()),
         found => found?,
@@ -148,6 +148,7 @@ async fn visit_page(client: &Client, token: String, asks_photo: bool, refused: O
     let texts = [guest.pass.as_ref().and_then(|pass| pass.token.as_deref()), link.as_deref()];
     [values["code"], values["link_code"]] = texts.map(|text| json!(text.and_then(qr::picture)));
     (values["guest"], values["asks_photo"]) = (json!(guest), json!(asks_photo));
+    values["system_codes"] = json!(system_codes);
     page(client, "pages/kiosk_visit.html", values).await
 }
 

@@ -5,7 +5,7 @@ use super::{qr, templates, times, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::access::visits::guests::GuestView;
-use spalla_api::letters::{BadgeWords, Draft, Mail, PICTURE};
+use spalla_api::letters::{BadgeWords, Draft, Mail, PICTURE, system_picture};
 
 pub fn write(draft: &Draft) -> Mail {
     let Draft { language, about, visit, .. } = *draft;
@@ -25,6 +25,7 @@ pub fn write(draft: &Draft) -> Mail {
     let mut paragraphs = vec![say(&format!("mail-{kind}"))];
     let unconfirmed = visit.pass.as_ref().map(|pass| pass.unconfirmed.join(", ")).filter(|doors| !doors.is_empty());
     paragraphs.extend(unconfirmed.map(|doors| words(language, "pass-unconfirmed", &[("doors", doors)])));
+    paragraphs.extend(exceptions(draft));
     paragraphs.extend(visit.note.clone().filter(|_| is_invitation));
     let (facts, code) = (facts(draft), visit.code.as_deref().filter(|_| (is_invitation || is_car_park) && visit.state == "expected"));
     let mut hints = Vec::new();
@@ -41,7 +42,7 @@ pub fn write(draft: &Draft) -> Mail {
     let subject = say(&format!("mail-{kind}-subject"));
     let values = json!({
         "language": language, "subject": subject, "organisation": building.organisation, "paragraphs": paragraphs, "facts": facts, "hints": hints,
-        "link": link, "picture": picture.as_ref().map(|_| PICTURE),
+        "others": other_codes(draft), "link": link, "picture": picture.as_ref().map(|_| PICTURE),
     });
     let html = templates::render("parts/mail.html", minijinja::Value::from(Serde(values))).unwrap_or_else(|error| {
         tracing::error!(%error, "cannot write a message as HTML");
@@ -56,9 +57,28 @@ pub fn write(draft: &Draft) -> Mail {
     Mail { subject, text, html, short, picture, calendar_summary: say("mail-calendar"), calendar_description: lines }
 }
 
+/// Where the code of the pass opens nothing, and what to do there.
+fn exceptions(draft: &Draft) -> Vec<String> {
+    let Some(pass) = draft.visit.pass.as_ref().filter(|_| draft.about == "pass") else { return Vec::new() };
+    let (enclosed, missing): (Vec<String>, Vec<String>) =
+        pass.other_code.iter().cloned().partition(|door| draft.system_codes.iter().any(|code| code.opens.contains(door)));
+    let all = [("pass-other-code-enclosed", &enclosed), ("pass-other-code-on-page", &missing), ("pass-closed", &pass.closed)];
+    let given = all.into_iter().filter(|(_, doors)| !doors.is_empty());
+    given.map(|(key, doors)| words(draft.language, key, &[("doors", doors.join(", "))])).collect()
+}
+
+/// Caption and name of each picture.
+fn other_codes(draft: &Draft) -> Vec<(String, String)> {
+    let caption = |doors: &[String]| words(draft.language, "pass-other-code", &[("doors", doors.join(", "))]);
+    draft.system_codes.iter().enumerate().map(|(index, code)| (caption(&code.opens), system_picture(index))).collect()
+}
+
 pub fn badge(language: &str, visit: &GuestView) -> BadgeWords {
     let host = visit.host.as_ref().map(|host| format!("{}: {host}", words(language, "visit-host", &[]))).unwrap_or_default();
-    BadgeWords { heading: words(language, "visit-badge-visitor", &[]).to_uppercase(), host, period: period(language, visit) }
+    let doors: Vec<&str> = visit.pass.iter().flat_map(|pass| pass.other_code.iter().chain(&pass.closed)).map(String::as_str).collect();
+    let exceptions = if doors.is_empty() { String::new() } else { words(language, "pass-not-for", &[("doors", doors.join(", "))]) };
+    let only_for = words(language, "pass-only-for", &[]);
+    BadgeWords { heading: words(language, "visit-badge-visitor", &[]).to_uppercase(), host, period: period(language, visit), exceptions, only_for }
 }
 
 fn period(language: &str, visit: &GuestView) -> String {

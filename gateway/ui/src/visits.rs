@@ -233,12 +233,14 @@ async fn extend(client: &Client, id: String, revision: Option<u32>) -> Result<Da
 
 /// For a printer. Showing the code is recorded in the audit trail.
 async fn pass(client: Client, Path(id): Path<String>) -> Result<Response, PageError> {
-    let guest = client.call(ReadVisitPass { id: id.clone() }).await?.data;
+    let response = client.call(ReadVisitPass { id: id.clone() }).await?;
+    let guest = response.data;
     let code = guest.pass.as_ref().and_then(|pass| qr::picture(pass.token.as_deref()?));
     // The banners of an open page are renewed from another one, which reads no code.
     let source = format!("/visits/{}", segment(&id));
     let has_photo = client.call(ShowVisit { id: id.clone() }).await.is_ok_and(|found| found.data.has_photo);
-    let values =
+    let mut values =
         json!({ "id": id, "zone": guest.building.time_zone, "guest": guest, "code": code, "live_source": source, "has_photo": has_photo });
+    values["system_codes"] = json!(response.system_codes);
     client.page("pages/pass.html", values).await
 }

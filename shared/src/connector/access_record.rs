@@ -41,9 +41,20 @@ pub struct AccessCapabilities {
     /// A level is the id of one door, so a deploy can check it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub door_levels: bool,
+    /// It takes only cards that are enrolled there, so no short code.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub enrolled_only: bool,
     /// Its connector has `access.qr_code`.
     #[serde(skip)]
     pub makes_codes: bool,
+}
+
+impl AccessCapabilities {
+    /// Whether it can store a short code as a card. With `by_card`, the ledger would have the code, which must not enter the log.
+    pub fn takes_codes(&self) -> bool {
+        const CODE_LEN: usize = 10;
+        !self.by_card && !self.enrolled_only && self.cards_max > 0 && self.card_length_max >= CODE_LEN
+    }
 }
 
 impl AccessRecord {

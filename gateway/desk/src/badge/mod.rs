@@ -8,6 +8,7 @@
 //!        Company
 //! Host
 //! Time
+//! Doors
 //! ```
 
 mod bitmap;
@@ -38,6 +39,10 @@ pub struct Badge {
     pub period: String,
     /// The text of the QR code.
     pub code: String,
+    /// A QR code as a picture, which is drawn instead of `code`.
+    pub code_picture: Option<Vec<u8>>,
+    /// Where the code opens, or does not. Usually empty.
+    pub doors: String,
     /// Files: PNG, JPEG, WebP or SVG. One that cannot be drawn is left out.
     pub logo: Option<Vec<u8>>,
     pub photo: Option<Vec<u8>>,
@@ -74,8 +79,14 @@ impl Badge {
         self.draw_head(&mut page, rest.take_top(height / 6));
         rest.take_top(gap);
         page.fill(rest.take_top(gap / 3));
-        draw_code(&mut page, &mut rest, &self.code)?;
+        match &self.code_picture {
+            Some(file) => paste_code(&mut page, &mut rest, file)?,
+            None => draw_code(&mut page, &mut rest, &self.code)?,
+        }
         let line = height / 11;
+        if !self.doors.is_empty() {
+            text::write(&mut page, rest.take_bottom(line), &self.doors, Style { is_bold: true, ..Style::PLAIN });
+        }
         text::write(&mut page, rest.take_bottom(line), &self.period, Style::PLAIN);
         text::write(&mut page, rest.take_bottom(line), &self.host, Style::PLAIN);
         rest.take_top(2 * gap);
@@ -117,6 +128,15 @@ fn draw_code(page: &mut Bitmap, area: &mut Area, text: &str) -> Option<()> {
     for (at, _) in code.to_colors().iter().enumerate().filter(|(_, colour)| **colour == Color::Dark) {
         page.fill(Area { x: left + at % code.width() * dots, y: top + at / code.width() * dots, width: dots, height: dots });
     }
+    Some(())
+}
+
+/// Takes the right side of `area`, with a white border, which the picture may lack.
+fn paste_code(page: &mut Bitmap, area: &mut Area, file: &[u8]) -> Option<()> {
+    let side = area.height.min(area.width * 2 / 5);
+    let (place, inner) = (area.take_right(side), side * 4 / 5);
+    let code = picture::code(file, inner)?;
+    page.paste(&code, Area { x: place.x + side / 10, y: place.y + (place.height - inner) / 2, width: inner, height: inner });
     Some(())
 }
 

@@ -1,4 +1,4 @@
-//! Turns the logo and the photo into dots.
+//! Turns the logo, the photo and the QR code of another system into dots.
 
 use super::bitmap::Bitmap;
 use base64::Engine;
@@ -27,6 +27,12 @@ pub fn photo(file: &[u8], width: usize, height: usize) -> Option<Bitmap> {
     let scale = (width as f32 / tree.size().width()).max(height as f32 / tree.size().height());
     // Lighter, because printed dots spread.
     draw(&tree, scale, width, height, |grey| grey.powf(0.7))
+}
+
+/// The whole picture in a square, without patterns for grey.
+pub fn code(file: &[u8], side: usize) -> Option<Bitmap> {
+    let tree = read(file)?;
+    draw(&tree, side as f32 / tree.size().width().max(tree.size().height()), side, side, f32::round)
 }
 
 fn read(file: &[u8]) -> Option<Tree> {

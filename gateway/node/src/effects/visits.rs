@@ -7,12 +7,16 @@ use super::links;
 use crate::auth::credential_token::{self, Content};
 use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::Question;
-use crate::visits::{Method, Reception, calendar_file, guest_view, matching_entries, unconfirmed_doors};
+use crate::visits::{Method, Reception, calendar_file, guest_view, matching_entries, system_codes, unconfirmed_doors};
+use crate::provisioning::survey::Groups;
+use crate::provisioning::system_codes::SystemCodes;
+use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use lettre::Address;
 use serde_json::json;
-use spalla_api::access::visits::guests::GuestView;
-use spalla_api::letters::{Draft, Mail, PICTURE};
+use spalla_api::access::visits::guests::{GuestView, SystemCode};
+use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
+use spalla_consensus::GroupRef;
 use spalla_engine::people::permission;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
@@ -52,6 +56,9 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
     if let Some(pass) = &mut message.view.pass {
         pass.unconfirmed = unconfirmed;
     }
+    if message.view.pass.as_ref().is_some_and(|pass| pass.token.is_some() && !pass.other_code.is_empty()) {
+        message.system_codes = Box::pin(fetch_codes(context, &visit, until)).await.unwrap_or_default();
+    }
     let recipients = match to {
         Some(to) => match message.to_staff(effect, to).await {
             Ok(recipients) => recipients,
@@ -78,8 +85,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
 async fn await_systems(context: &ExecutorContext, id: &InstanceId, until: Instant) -> Vec<String> {
     let now = Instant::now();
     let end = now + CONFIRMATION_WAIT_MAX.min(until.saturating_duration_since(now) / 4);
-    let site_of =
-        |door: &DeviceId| if context.group.id().site().is_some() { Some(context.group.clone()) } else { context.other_group_of(door) };
+    let site_of = |door: &DeviceId| site_group(context, door);
     loop {
         let visit = context.group.state().read().visits.get(id).cloned();
         let doors = visit.map(|visit| unconfirmed_doors(context.mesh(), site_of, &visit)).unwrap_or_default();
@@ -88,6 +94,19 @@ async fn await_systems(context: &ExecutorContext, id: &InstanceId, until: Instan
         }
         tokio::time::sleep(CONFIRMATION_PAUSE).await;
     }
+}
+
+fn site_group(context: &ExecutorContext, door: &DeviceId) -> Option<GroupRef> {
+    if context.group.id().site().is_some() { Some(context.group.clone()) } else { context.other_group_of(door) }
+}
+
+/// The codes that other systems deliver in time.
+async fn fetch_codes(context: &ExecutorContext, visit: &Visit, until: Instant) -> Option<Vec<SystemCode>> {
+    let door = visit.journey.as_ref()?.pass.as_ref()?.doors().next()?.clone();
+    let (groups, codes) = (Groups { site: site_group(context, &door)?, mesh: context.mesh().clone() }, SystemCodes::default());
+    let time = until.saturating_duration_since(Instant::now()) / 4;
+    let found = tokio::time::timeout(time, system_codes(&codes, &context.deps.connections, &groups, visit)).await.ok()?;
+    Some(found.into_iter().filter(|code| code.png.is_some()).collect())
 }
 
 /// What became of the message to one recipient. `None`: this way was not tried.
@@ -155,6 +174,7 @@ struct Message<'a> {
     visit: &'a Visit,
     about: &'a str,
     view: GuestView,
+    system_codes: Vec<SystemCode>,
     language: String,
     /// Of the pages: those of the building, which work while it is cut off, if this gateway knows them.
     base_url: String,
@@ -192,6 +212,7 @@ impl<'a> Message<'a> {
             visit,
             about,
             view: guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token),
+            system_codes: Vec::new(),
             language: Reception::of_visit(&mesh, visit).map_or_else(|| "en".into(), |reception| reception.language().into()),
             base_url: of_building.map_or_else(|| options.public_url.clone(), ToString::to_string),
             series,
@@ -289,6 +310,7 @@ impl<'a> Message<'a> {
             language: &self.language,
             about: self.about,
             visit: &self.view,
+            system_codes: &self.system_codes,
             dates: &dates.collect::<Vec<_>>(),
             link: recipient.link.as_deref(),
             question: recipient.question.as_deref(),
@@ -309,8 +331,11 @@ impl<'a> Message<'a> {
             let media_type = format!("text/calendar; method={}; charset=utf-8", method.as_str());
             Attachment { name: "visit.ics".into(), media_type, bytes: file.into_bytes() }
         });
-        let picture = mail.picture.map(|bytes| Attachment { name: PICTURE.into(), media_type: "image/png".into(), bytes });
-        let (images, attachments) = (picture.into_iter().collect(), calendar.into_iter().collect());
+        let codes = self.system_codes.iter().enumerate();
+        let others = codes.filter_map(|(index, code)| Some((system_picture(index), BASE64_STANDARD.decode(code.png.as_ref()?).ok()?)));
+        let pictures = mail.picture.map(|bytes| (PICTURE.to_owned(), bytes)).into_iter().chain(others);
+        let pictures = pictures.map(|(name, bytes)| Attachment { name, media_type: "image/png".into(), bytes });
+        let (images, attachments) = (pictures.collect(), calendar.into_iter().collect());
         Letter { subject: mail.subject, text: mail.text, html: Some(mail.html), images, attachments }
     }
 

@@ -3,11 +3,23 @@
 use super::survey::{Groups, Survey};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::access::provisioning::system::has_door;
 use spalla_engine::state::ledger::{Holder, Status};
 use spalla_shared::id::{CredentialId, DeviceId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+/// How a visitor gets through a door.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Entry {
+    /// Spalla decides.
+    OwnReader,
+    /// Another system gets the code of the pass.
+    SameCode,
+    /// Another system makes a code of its own.
+    OtherCode,
+    /// Another system decides, and gets no passes.
+    Closed,
+}
 
 /// Those of `doors` at which another system decides, and has not confirmed that the pass opens them. `site_of`: this gateway's replica of
 /// the group of a door's building. No state may be locked.
@@ -29,11 +41,20 @@ pub fn unconfirmed<'a>(
     doors.filter(is_unconfirmed).collect()
 }
 
-/// The connection of the system that must know a pass. At one that gets no records, only a reader of Spalla can open the door.
+pub fn entry(mesh: &State, door: &DeviceId) -> Entry {
+    let Some(name) = mesh.devices.get(door).and_then(|known| known.device.connection.as_ref()) else { return Entry::OwnReader };
+    let connection = mesh.connections.get(name).filter(|connection| connection.access.is_some());
+    match connection.and_then(|connection| mesh.connector(&connection.connector)?.access_capabilities()) {
+        Some(limits) if limits.makes_codes => Entry::OtherCode,
+        Some(limits) if limits.takes_codes() => Entry::SameCode,
+        _ if mesh.devices.values().any(|known| known.device.opens.as_ref() == Some(door)) => Entry::OwnReader,
+        _ => Entry::Closed,
+    }
+}
+
+/// The connection of the system that must know a pass.
 fn decider(mesh: &State, door: &DeviceId) -> Option<Arc<str>> {
-    let connection = mesh.devices.get(door)?.device.connection.clone()?;
-    let has_reader = || mesh.devices.values().any(|known| known.device.opens.as_ref() == Some(door));
-    (has_door(mesh, door) || !has_reader()).then_some(connection)
+    mesh.devices.get(door)?.device.connection.clone().filter(|_| matches!(entry(mesh, door), Entry::SameCode | Entry::OtherCode))
 }
 
 pub(super) fn confirmed_doors(groups: &Groups, connection: &str, pass: &CredentialId) -> Option<BTreeSet<DeviceId>> {

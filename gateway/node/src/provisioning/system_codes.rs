@@ -1,4 +1,4 @@
-//! The QR codes of systems that accept only their own. They open doors, so they are fetched when a visitor looks, and never stored.
+//! The QR codes of systems that accept only their own. They open doors, so they are fetched for each page, mail and badge, and never stored.
 
 use super::passes::confirmed_doors;
 use super::survey::Groups;

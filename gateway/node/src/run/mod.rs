@@ -279,6 +279,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         Printers { mesh: group.clone(), http: http.clone(), organisation: config.organisation.clone(), write: interface.letters.badge };
     let (key, signer, issuer) = (badge_key.clone(), authenticator.clone(), config.mesh.clone());
     let print_jobs = PrintJobs {
+        connections: connections.clone(),
         printers: printers.clone(),
         site: config.site.clone(),
         site_group: site_group.clone(),

@@ -2,9 +2,12 @@
 //! watch list, and no comment of the staff.
 
 use super::reception::{Reception, place_title};
-use crate::provisioning::passes;
+use crate::provisioning::passes::{self, Entry};
+use crate::effects::Connections;
+use crate::provisioning::survey::Groups;
+use crate::provisioning::system_codes::SystemCodes;
 use spalla_api::Time;
-use spalla_api::access::visits::guests::{BuildingView, GuestView};
+use spalla_api::access::visits::guests::{BuildingView, GuestView, SystemCode};
 use spalla_api::access::visits::rows::PassView;
 use spalla_consensus::GroupRef;
 use spalla_engine::access::visit::hours::Hours;
@@ -90,9 +93,14 @@ pub fn pass_view(mesh: &State, visit: &Visit, now: Timestamp) -> Option<PassView
     let pass = journey.and_then(|journey| journey.pass.clone()).unwrap_or_default();
     let start = Hours::of(mesh, visit).period(now).map(|(start, _)| Timestamp(start.millis().saturating_sub_unsigned(pass.early_ms)));
     let is_any_connected = pass.entrances.iter().any(|door| mesh.devices.get(door).is_some_and(|known| known.attached.is_some()));
+    let titles = |is_wanted: fn(Entry) -> bool| -> Vec<String> {
+        pass.doors().filter(|door| is_wanted(passes::entry(mesh, door))).map(|door| place_title(mesh, door.as_str())).collect()
+    };
     Some(PassView {
         token: None,
-        opens: pass.doors().map(|door| place_title(mesh, door.as_str())).collect(),
+        opens: titles(|entry| entry != Entry::Closed),
+        other_code: titles(|entry| entry == Entry::OtherCode),
+        closed: titles(|entry| entry == Entry::Closed),
         car_park_only: journey.is_some_and(|journey| !journey.is_admitted),
         opens_at: start.filter(|start| *start > now).map(Time),
         expired: start.is_none(),
@@ -108,6 +116,14 @@ pub fn unconfirmed_doors(mesh: &GroupRef, site_of: impl Fn(&DeviceId) -> Option<
     let Some((pass, credential)) = pass.zip(visit.credential.as_ref()) else { return Vec::new() };
     let doors = passes::unconfirmed(mesh, site_of, &CredentialId::new(credential), pass.doors());
     doors.into_iter().map(|door| place_title(&mesh.state().read(), door.as_str())).collect()
+}
+
+/// The QR codes that systems in the building of a visit have made for its pass. No state may be locked.
+pub(crate) async fn system_codes(codes: &SystemCodes, connections: &Connections, groups: &Groups, visit: &Visit) -> Vec<SystemCode> {
+    let Some(pass) = &visit.credential else { return Vec::new() };
+    let found = codes.of(connections, groups, &CredentialId::new(pass)).await;
+    let title = |door: &DeviceId| place_title(&groups.mesh.state().read(), door.as_str());
+    found.into_iter().map(|(doors, png)| SystemCode { opens: doors.iter().map(title).collect(), png }).collect()
 }
 
 /// The name of a person, else the id.

@@ -9,6 +9,12 @@ use super::photos::Photos;
 use super::printers::{JOB_TIME_MAX, Printers, can_print, printers_at};
 use super::reception::Reception;
 use super::register::Register;
+use super::guest_view::{pass_view, system_codes};
+use crate::effects::Connections;
+use crate::provisioning::survey::Groups;
+use crate::provisioning::system_codes::SystemCodes;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use tokio::time::{Instant, timeout, timeout_at};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use spalla_consensus::GroupRef;
@@ -32,6 +38,9 @@ const IDLE_PAUSE: Duration = Duration::from_secs(3);
 const START_TIME_MAX_MS: u64 = 5 * 60 * 1000;
 /// After this time, the gateway that took a job has stopped.
 const RESULT_TIME_MAX_MS: u64 = JOB_TIME_MAX.as_secs() * 1000 + 30_000;
+/// For the codes of other systems; part of `RESULT_TIME_MAX_MS`.
+const CODE_WAIT_MAX: Duration = Duration::from_secs(10);
+const CODE_PAUSE: Duration = Duration::from_secs(1);
 /// After the check-in at a tablet, for taking the photo.
 const PHOTO_TIME_MS: u64 = 45_000;
 /// How long the leader leaves a job to the gateway that may have the photo.
@@ -45,6 +54,7 @@ pub struct PrintJobs {
     pub site: SiteId,
     pub site_group: GroupRef,
     pub photos: Photos,
+    pub connections: Connections,
     pub pass_text: PassText,
 }
 
@@ -148,11 +158,37 @@ impl PrintJobs {
         let printer = printers_at(&self.printers.mesh.state().read(), &self.site).find(|printer| *printer.name == *name).cloned();
         let printer = printer.ok_or("no-printer")?;
         let code = (self.pass_text)(visit).filter(|_| can_print(&self.register(), visit)).ok_or("no-pass")?;
-        let badge = Badge { code, photo: self.photos.read(id, visit).await, ..self.printers.badge(visit) };
-        self.printers.print(&printer, badge).await.map_err(|error| {
-            tracing::warn!(printer = name, %error, "cannot print a badge");
-            error.as_str()
-        })
+        let (plain, only_for) = self.printers.badge(visit);
+        let badge = Badge { code, photo: self.photos.read(id, visit).await, ..plain };
+        let others = timeout(CODE_WAIT_MAX, Box::pin(self.other_codes(visit))).await;
+        let mut labels = vec![badge.clone()];
+        for (doors, picture) in others.iter().flatten() {
+            labels.push(Badge { doors: format!("{only_for} {doors}"), code_picture: Some(picture.clone()), ..badge.clone() });
+        }
+        let (end, mut printed) = (Instant::now() + JOB_TIME_MAX, Printed::Sent);
+        for label in labels {
+            let result = timeout_at(end, self.printers.print(&printer, label)).await.unwrap_or(Err(PrintError::Interrupted));
+            printed = result.map_err(|error| {
+                tracing::warn!(printer = name, %error, "cannot print a badge");
+                error.as_str()
+            })?;
+        }
+        if others.is_ok() { Ok(printed) } else { Err("no-other-code") }
+    }
+
+    /// Waits until each system that makes its own code has delivered it. Returns its doors, and the picture.
+    async fn other_codes(&self, visit: &Visit) -> Vec<(String, Vec<u8>)> {
+        let (groups, now) = (Groups { site: self.site_group.clone(), mesh: self.printers.mesh.clone() }, self.site_group.now());
+        let wanted = pass_view(&groups.mesh.state().read(), visit, now).map(|pass| pass.other_code).unwrap_or_default();
+        loop {
+            let codes = system_codes(&SystemCodes::default(), &self.connections, &groups, visit).await;
+            let found: Vec<(Vec<String>, Vec<u8>)> =
+                codes.into_iter().filter_map(|code| Some((code.opens, BASE64_STANDARD.decode(code.png?).ok()?))).collect();
+            if wanted.iter().all(|door| found.iter().any(|(doors, _)| doors.contains(door))) {
+                return found.into_iter().map(|(doors, picture)| (doors.join(", "), picture)).collect();
+            }
+            tokio::time::sleep(CODE_PAUSE).await;
+        }
     }
 
     /// Whether this proposal has certainly changed the visit.

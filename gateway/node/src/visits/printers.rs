@@ -50,21 +50,21 @@ impl Printers {
         let is_short = Reception::all_at(&self.mesh.state().read(), &site).first().is_some_and(Reception::has_short_codes);
         let visit = Visit { site: Some(site), visitor, from: Some(now), ..Visit::new(now) };
         let code = "SPALLA TEST.".repeat(if is_short { 1 } else { TEST_CODE_REPEATS });
-        self.print(printer, Badge { heading: "TEST".into(), code, ..self.badge(&visit) }).await
+        self.print(printer, Badge { heading: "TEST".into(), code, ..self.badge(&visit).0 }).await
     }
 
-    /// Without code and photo.
-    pub(super) fn badge(&self, visit: &Visit) -> Badge {
+    /// Without code and photo; and the words before the doors on a label with the code of another system.
+    pub(super) fn badge(&self, visit: &Visit) -> (Badge, String) {
         let now = self.mesh.now();
         let mesh = self.mesh.state().read();
         let (view, reception) = (guest_view(&mesh, visit, &self.organisation, now), Reception::of_visit(&mesh, visit));
         let settings = mesh.organisation.clone();
         drop(mesh);
-        let BadgeWords { heading, host, period } = (self.write)(reception.as_ref().map_or("en", Reception::language), &view);
+        let BadgeWords { heading, host, period, exceptions, only_for } = (self.write)(reception.as_ref().map_or("en", Reception::language), &view);
         let texts = [view.building.organisation, view.name, view.company.unwrap_or_default(), host];
         let [organisation, name, company, host] = texts.map(|text| unmark(&text).unwrap_or(text));
         let logo = settings.and_then(|settings| settings.logo_picture()).map(|logo| logo.bytes);
-        Badge { heading, organisation, name, company, host, period, logo, ..Badge::default() }
+        (Badge { heading, organisation, name, company, host, period, logo, doors: exceptions, ..Badge::default() }, only_for)
     }
 
     pub(super) async fn print(&self, printer: &Printer, badge: Badge) -> Result<Printed, PrintError> {

@@ -208,6 +208,12 @@ pub struct PassView {
     /// Those of `opens` whose access control system has not confirmed the pass. They may stay closed.
     #[serde(default)]
     pub unconfirmed: Vec<String>,
+    /// Those of `opens` that open only for a QR code that their access control system makes, not for `token`.
+    #[serde(default)]
+    pub other_code: Vec<String>,
+    /// Doors of the visit whose access control system takes no passes. They are not in `opens`.
+    #[serde(default)]
+    pub closed: Vec<String>,
     /// It has entrances, and none of them is connected.
     #[serde(default)]
     pub entrances_offline: bool,

@@ -146,10 +146,8 @@ pub(super) fn unconfirmed_doors(app: &App, visit: &Visit) -> Vec<String> {
 /// The QR codes that systems in the building of a visit have made for its pass.
 pub(super) async fn codes(app: &App, visit: &Visit) -> Vec<SystemCode> {
     let site = visit.site.as_ref().and_then(|site| app.local_group(&GroupId::of_site(site)).ok());
-    let Some((site, pass)) = site.zip(visit.credential.as_ref()) else { return Vec::new() };
-    let found = app.system_codes.of(&app.connections, &Groups { site, mesh: app.group.clone() }, &CredentialId::new(pass)).await;
-    let title = |door: &DeviceId| crate::visits::place_title(&app.group.state().read(), door.as_str());
-    found.into_iter().map(|(doors, png)| SystemCode { opens: doors.iter().map(title).collect(), png }).collect()
+    let Some(site) = site else { return Vec::new() };
+    crate::visits::system_codes(&app.system_codes, &app.connections, &Groups { site, mesh: app.group.clone() }, visit).await
 }
 
 impl Location {

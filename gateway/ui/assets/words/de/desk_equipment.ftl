@@ -64,6 +64,7 @@ print-interrupted = Der Druck wurde unterbrochen. Sehen Sie nach, ob das Schild 
 print-too-late = Das Schild konnte nicht innerhalb von fünf Minuten gedruckt werden. Drucken Sie noch einmal.
 print-no-printer = Das Gebäude hat diesen Drucker nicht mehr.
 print-no-pass = Das Schild wurde nicht gedruckt, weil der Besucher gegangen war oder keinen gültigen Ausweis hatte.
+print-no-other-code = Das Etikett mit dem Code des anderen Zutrittssystems fehlt. Drucken Sie erneut, sobald es den Ausweis bestätigt hat.
 done-visit-badge = Das Schild ist angefordert. Der Besuch zeigt das Ergebnis.
 milestone-badge-requested = Schild angefordert
 milestone-badge-started = Schild im Druck

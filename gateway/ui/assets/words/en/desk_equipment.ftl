@@ -64,6 +64,7 @@ print-interrupted = Printing was interrupted. See whether the badge has come out
 print-too-late = The badge could not be printed within five minutes. Print again.
 print-no-printer = The building no longer has this printer.
 print-no-pass = The badge was not printed, because the visitor had left or had no working pass.
+print-no-other-code = The label with the code of the other access control system is missing. Print again once that system has confirmed the pass.
 done-visit-badge = The badge is requested. The visit shows the result.
 milestone-badge-requested = Badge requested
 milestone-badge-started = Printing the badge

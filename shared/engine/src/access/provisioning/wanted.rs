@@ -23,8 +23,6 @@ use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-const CODE_LEN: usize = 10;
-
 #[derive(Clone, Default)]
 pub struct Wanted {
     pub record: Option<WantedRecord>,
@@ -154,14 +152,13 @@ impl Planner {
         let numbers = match number {
             Some(IssuedNumber::Requested) => return Some(Wanted { awaits_code: true, ..Wanted::default() }),
             Some(IssuedNumber::Code { seed, .. }) if &*credential.kind == "pin" => limits.pins.then(|| Numbers::Pin(seed.clone())),
-            // Only the page of a visit can show the code that the system makes.
+            // Only a visit can hand out the code that the system makes.
             Some(IssuedNumber::Code { .. }) if limits.makes_codes => {
                 state.visit_of_pass(&credential.id).map(|_| Numbers::Cards(BTreeSet::new()))
             }
-            Some(IssuedNumber::Code { seed, .. }) => {
-                // With `by_card`, the ledger would have the code, which must not enter the log.
-                (!limits.by_card && limits.cards_max > 0 && limits.card_length_max >= CODE_LEN).then(|| Numbers::Code(seed.clone()))
-            }
+            // No operator could repair that. The visit names the doors that stay closed.
+            Some(IssuedNumber::Code { .. }) if !limits.takes_codes() && state.visit_of_pass(&credential.id).is_some() => return None,
+            Some(IssuedNumber::Code { seed, .. }) => limits.takes_codes().then(|| Numbers::Code(seed.clone())),
             Some(IssuedNumber::Card(_)) | None => None,
         };
         if numbers.is_none() {

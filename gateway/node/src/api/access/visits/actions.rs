@@ -176,7 +176,8 @@ async fn pass(app: App, principal: Principal, ReadVisitPass { id }: ReadVisitPas
         None => None,
     };
     let token = token.map(|token| app.badge_key.code_of_pass(&visit).unwrap_or(token));
-    Ok(GuestResponse { data: guests::view(&app, &visit).with_token(token), link: None, system_codes: Vec::new() })
+    let system_codes = if token.is_some() { crate::api::access::systems::codes(&app, &visit).await } else { Vec::new() };
+    Ok(GuestResponse { data: guests::view(&app, &visit).with_token(token), link: None, system_codes })
 }
 
 async fn act(app: &App, principal: Principal, id: String, may: fn(&Rights, &Visit) -> bool, action: VisitAction) -> Response {
