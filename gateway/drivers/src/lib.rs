@@ -41,7 +41,7 @@ use std::sync::Arc;
 
 /// The drivers of a gateway besides MQTT, one line for each. A device belongs to the first one that claims it, otherwise to MQTT.
 /// `sia_listen`: where alarm panels reach this gateway.
-pub fn registered(sia_listen: Option<SocketAddr>) -> Vec<Arc<dyn Driver>> {
+pub fn registered(sia_listen: SocketAddr) -> Vec<Arc<dyn Driver>> {
     vec![
         BusDriver::<osdp::Peripheral>::new(),
         BusDriver::<modbus::Unit>::new(),

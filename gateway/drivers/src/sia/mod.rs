@@ -27,8 +27,8 @@ use tokio::task::JoinSet;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) struct SiaDriver {
-    /// `None`: the receiver is off.
-    pub listen: Option<SocketAddr>,
+    /// Used only while a panel is declared.
+    pub listen: SocketAddr,
 }
 
 #[async_trait]
@@ -45,14 +45,12 @@ impl Driver for SiaDriver {
                 () = tokio::time::sleep(CHECK_INTERVAL), if !panels.is_empty() => {}
                 () = reap(&mut listeners) => {}
             }
-            let listening = match self.listen {
-                Some(address) if listeners.is_empty() => {
-                    listener::start(address, &panels, &mut listeners).await.map_err(|error| format!("cannot listen on {address}: {error}"))
-                }
-                Some(_) => Ok(()),
-                None => Err("the receiver is off; set `sia` in the section [devices] of the gateway's configuration".to_owned()),
-            };
-            panels.supervise(listening.err().map(|text| Trouble::new("no-receiver", text)));
+            if panels.is_empty() {
+                listeners.shutdown().await;
+                continue;
+            }
+            let failure = if listeners.is_empty() { listener::start(self.listen, &panels, &mut listeners).await.err() } else { None };
+            panels.supervise(failure.map(|error| Trouble::new("no-receiver", format!("cannot listen on {}: {error}", self.listen))));
         }
     }
 }

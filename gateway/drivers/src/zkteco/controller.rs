@@ -50,7 +50,7 @@ pub struct Controller {
 pub enum PushError {
     #[error("a request to a controller must be a list of commands, each of one line")]
     Invalid,
-    #[error("the controller does not call; check its cloud server setting, and `zkteco` under [devices] in the gateway's configuration")]
+    #[error("the controller does not call; enter a gateway as its cloud server, without HTTPS. The port is 8181 by default")]
     Silent,
     #[error("the controller has not fetched the command in time")]
     NotFetched,

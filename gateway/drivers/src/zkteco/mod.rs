@@ -36,8 +36,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const BODY_LEN_MAX: usize = 4 * 1024 * 1024;
 
 pub struct ZktecoDriver {
-    /// `None`: the listener is off.
-    pub listen: Option<SocketAddr>,
+    /// Used only while a terminal or a controller is declared.
+    pub listen: SocketAddr,
     pub controllers: Controllers,
 }
 
@@ -62,8 +62,7 @@ impl Driver for ZktecoDriver {
     async fn run(self: Arc<Self>, gateway: Arc<dyn Gateway>) {
         let (mut assignments, mut requests) = (Assignments::new(gateway.clone()), JoinSet::new());
         let mut terminals: Vec<Arc<Terminal>> = Vec::new();
-        let mut listener: Result<TcpListener, String> =
-            Err("the listener is off; set `zkteco` in the section [devices] of the gateway's configuration".into());
+        let mut listener: Option<Result<TcpListener, String>> = None;
         let mut check = tokio::time::interval(CHECK_INTERVAL);
         check.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -73,15 +72,13 @@ impl Driver for ZktecoDriver {
                     devices.retain(|device| terminals.iter().all(|terminal| terminal.device != *device));
                     terminals.extend(devices.into_iter().filter_map(|device| Terminal::new(&gateway, device)).map(Arc::new));
                 }
-                _ = check.tick(), if !terminals.is_empty() || self.listen.is_some() => {
+                _ = check.tick() => {
                     let is_needed = !terminals.is_empty() || !self.controllers.all().is_empty();
-                    if let Some(address) = self.listen.filter(|_| is_needed && listener.is_err()) {
-                        listener = TcpListener::bind(address).await.map_err(|error| format!("cannot listen on {address}: {error}"));
-                    }
-                    let trouble = listener.as_ref().err().map(|text| Trouble::new("no-listener", text));
+                    listener = if is_needed { Some(self.keep_listening(listener.take()).await) } else { None };
+                    let trouble = listener.as_ref().and_then(|bound| bound.as_ref().err()).map(|text| Trouble::new("no-listener", text));
                     terminals.iter().for_each(|terminal| terminal.supervise(trouble.clone()));
                 }
-                Some((stream, peer)) = accept(listener.as_ref().ok()) => {
+                Some((stream, peer)) = accept(listener.as_ref().and_then(|bound| bound.as_ref().ok())) => {
                     let source = peer.ip().to_canonical();
                     let terminals = terminals.iter().filter(|terminal| terminal.source == source).cloned().collect();
                     let controllers = self.controllers.all().into_iter().filter(|controller| controller.source == source).collect();
@@ -90,6 +87,20 @@ impl Driver for ZktecoDriver {
                 () = reap(&mut requests) => {}
             }
         }
+    }
+}
+
+impl ZktecoDriver {
+    async fn keep_listening(&self, last: Option<Result<TcpListener, String>>) -> Result<TcpListener, String> {
+        let is_first = last.is_none();
+        if let Some(Ok(listener)) = last {
+            return Ok(listener);
+        }
+        let bound = TcpListener::bind(self.listen).await.map_err(|error| format!("cannot listen on {}: {error}", self.listen));
+        if is_first && let Err(problem) = &bound {
+            tracing::warn!(%problem, "ZKTeco devices cannot call this gateway; set another port as `devices.zkteco`");
+        }
+        bound
     }
 }
 

@@ -7,9 +7,13 @@ use spalla_broker::server::{BrokerConfig, Limits, TlsListener};
 use spalla_broker::tls::ServerTls;
 use spalla_broker::trusted_hosts::TrustedHosts;
 use spalla_service::pem;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+const SIA_PORT: u16 = 12_300;
+/// Not 8081, which the API of a second gateway on the same host has.
+const ZKTECO_PORT: u16 = 8_181;
 
 /// The listeners for devices. At least one address is required, here or in `tls`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -21,10 +25,10 @@ pub struct Devices {
     /// MQTT over WebSocket (subprotocol `mqtt`), without TLS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub websocket: Option<SocketAddr>,
-    /// The receiver for alarm panels (SIA DC-09), over TCP and UDP. Default: off.
+    /// The receiver for alarm panels (SIA DC-09), over TCP and UDP, while one is declared. Default: port 12300.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sia: Option<SocketAddr>,
-    /// Where ZKTeco terminals and access controllers call, over HTTP. Default: off.
+    /// Where ZKTeco terminals and access controllers call, over HTTP, while one is declared. Default: port 8181.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zkteco: Option<SocketAddr>,
     /// Accepts clients without user name and password. For test setups only: anyone who can reach the port can impersonate any device.
@@ -104,6 +108,20 @@ impl Devices {
             ("devices.tls.websocket", tls.and_then(|tls| tls.websocket)),
         ];
         all.into_iter().filter_map(|(setting, address)| Some((setting, address?))).collect()
+    }
+
+    pub fn sia_address(&self) -> SocketAddr {
+        self.sia.unwrap_or_else(|| self.beside_mqtt(SIA_PORT))
+    }
+
+    pub fn zkteco_address(&self) -> SocketAddr {
+        self.zkteco.unwrap_or_else(|| self.beside_mqtt(ZKTECO_PORT))
+    }
+
+    /// In no network that devices could not reach this gateway from before.
+    fn beside_mqtt(&self, port: u16) -> SocketAddr {
+        let widest = self.addresses().into_iter().map(|(_, address)| address.ip()).min_by_key(IpAddr::is_loopback);
+        SocketAddr::new(widest.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), port)
     }
 
     /// Whether other machines can connect without TLS.

@@ -62,8 +62,10 @@ workbooks = "workbooks"
 {plain}
 # The same over WebSocket (subprotocol `mqtt`).
 # websocket = "0.0.0.0:8083"
-# Alarm panels (SIA DC-09), over TCP and UDP.
+# Alarm panels (SIA DC-09, TCP and UDP) and ZKTeco devices. Each port is open only while such a device is declared.
+# Default: these ports, at the IP address of MQTT.
 # sia = "0.0.0.0:12300"
+# zkteco = "0.0.0.0:8181"
 # Accept clients without a password. Anyone who can reach the port can then impersonate any device.
 allow_anonymous = false
 
