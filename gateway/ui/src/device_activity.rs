@@ -28,11 +28,11 @@ pub fn routes() -> Router<Ui> {
 pub async fn read(client: &Client, site: &str, name: &str) -> Value {
     let id = format!("{site}/{name}");
     // A refused request would be recorded in the audit trail.
-    let is_engineer = client.me().await.is_ok_and(|me| me.permissions.contains(&Verb::Devices));
+    let sees_events = client.me().await.is_ok_and(|me| me.permissions.contains(&Verb::Devices) || me.permissions.contains(&Verb::Open));
     let curves = client.call(ShowDeviceCurves { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
     let commands = client.call(ListDeviceCommands { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
     let mut events = None;
-    if is_engineer {
+    if sees_events {
         events = client.call(ListDeviceEvents { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
     }
     let query = DeviceQuery { site: Some(site.into()), ids: Some(id.clone()), ..DeviceQuery::default() };

@@ -1,6 +1,6 @@
 //! What a device has measured and done recently.
 
-use crate::Access::Needs;
+use crate::Access::{Needs, NeedsEither};
 use crate::{Read, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::NodeId;
@@ -23,7 +23,7 @@ endpoints! {
         path: { site: String, name: String },
         response: Read<Vec<DeviceEvent>>,
         errors: { 404: "No such device" },
-        access: Needs(Verb::Devices, Scope::Site),
+        access: NeedsEither(Verb::Devices, Verb::Open, Scope::Site),
     }
 }
 

@@ -5,6 +5,7 @@ use super::states::DeviceView;
 use crate::Access::{Handler, Needs};
 use crate::{Data, Read, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
+use spalla_shared::card_format::CardFormat;
 use spalla_shared::id::{DeviceId, NodeId};
 use spalla_shared::resource::{Direction, Egress};
 use spalla_shared::verb::Verb;
@@ -72,6 +73,10 @@ pub struct NewDevice {
     #[schema(value_type = Option<String>)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub direction: Option<Direction>,
+    /// For a reader: as the key `card_format` of a device.
+    #[schema(value_type = Option<Object>)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub card_format: Option<CardFormat>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use spalla_api::devices::declared::{AddDevice, NewDevice, ShowDevice};
 use spalla_api::devices::installation::DeviceType;
+use spalla_shared::card_format::CardFormat;
 use spalla_shared::topic::is_level;
 use std::collections::BTreeMap;
 
@@ -32,6 +33,8 @@ struct DoorForm {
     reader: String,
     /// For a door of another access control system.
     connection: Option<String>,
+    /// The type of card, for a reader that reports raw bits. Empty: as in the building.
+    encoding: Option<String>,
     /// What the chosen types need to know. They appear when the form comes back.
     parameters: Vec<Parameter>,
     /// By field: the key of a message.
@@ -68,7 +71,9 @@ impl DoorForm {
                 (field.value, field.follows_door) = (typed.text(&format!("reader.{}", field.name)), true);
             }
         }
+        form.encoding = reader.filter(|reader| reader.protocol.as_deref() == Some("osdp")).map(|_| typed.text("encoding"));
         let checks = [
+            (form.encoding.as_ref().is_some_and(|name| !name.is_empty()) && form.card_format().is_none(), "encoding", "door-why-type"),
             (form.title.is_empty(), "title", "setup-why-name"),
             (!form.name.is_empty() && (!is_level(&form.name) || form.name.contains(char::is_whitespace)), "name", "door-why-name"),
             (form.connection.as_deref() == Some(""), "connection", "door-why-system"),
@@ -78,6 +83,10 @@ impl DoorForm {
         ];
         form.why = checks.into_iter().filter(|(fails, ..)| *fails).map(|(_, field, message)| (field, message)).collect();
         form
+    }
+
+    fn card_format(&self) -> Option<CardFormat> {
+        serde_json::from_value(json!({ "encoding": self.encoding })).ok()
     }
 
     fn parameters(&self, of: &str) -> Option<BTreeMap<String, String>> {
@@ -120,7 +129,7 @@ async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed
     if let Some(reader) = reader.map(|name| format!("{site}/{name}")) {
         let title = Some(translations::text(&client.language, "door-reader-title", &[("door", form.title.clone())]));
         let (profile, parameters) = (given(&form.reader), form.parameters("reader"));
-        let body = NewDevice { id: reader.clone(), profile, title, opens: Some(id), parameters, ..NewDevice::default() };
+        let body = NewDevice { id: reader.clone(), profile, title, opens: Some(id), parameters, card_format: form.card_format(), ..NewDevice::default() };
         match client.call(AddDevice { body }).await {
             Ok(added) => outcome.passwords.extend(added.data.password.map(|password| (reader, password))),
             // The door exists, and its password must be shown.
