@@ -39,6 +39,8 @@ struct Reconciler {
     jobs_max: usize,
     writing: BTreeSet<Holder>,
     is_comparing: bool,
+    /// The last comparison began before its time. If it fails too, the next one waits: it may be what overloads the system.
+    was_early: bool,
     /// When the next watched record is read. `None` during a read.
     watch_at: Option<Instant>,
     last_watched: u64,
@@ -87,6 +89,7 @@ pub(super) async fn run(session: Arc<Session>) {
         jobs_max: 1,
         writing: BTreeSet::new(),
         is_comparing: false,
+        was_early: false,
         watch_at: Some(Instant::now()),
         last_watched: 0,
         outage: None,
@@ -196,8 +199,10 @@ impl Reconciler {
                     now.since(last.at) >= if last.problem.is_some() { FAILED_COMPARISON_INTERVAL_MS } else { COMPARISON_INTERVAL_MS }
                 })
         });
-        if is_due && !self.is_comparing && self.outage.is_none() {
-            self.is_comparing = true;
+        let failed_at = self.session.ledger(|ledger| ledger.comparison.as_ref().filter(|last| last.problem.is_some()).map(|last| last.at));
+        let has_recovered = !self.was_early && failed_at.is_some() && self.session.recovered_at() > failed_at;
+        if (is_due || has_recovered) && !self.is_comparing && self.outage.is_none() {
+            (self.is_comparing, self.was_early) = (true, !is_due);
             let session = self.session.clone();
             self.jobs.spawn(async move {
                 compare(&session).await;

@@ -15,6 +15,7 @@ use spalla_engine::{Command, State};
 use spalla_shared::card_format::normalise_number;
 use spalla_shared::connector::{AccessRecord, IdRange};
 use spalla_shared::id::SiteId;
+use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +29,10 @@ pub trait Outside: Send + Sync {
     fn open(&self, state: &State, connection: &str, site: &SiteId) -> Result<Arc<dyn RecordStore>, String>;
     /// The short code or the PIN of a seed. `None`: this gateway cannot read their key.
     fn derive(&self, kind: Secret, seed: &str) -> Option<String>;
+    /// As [`Connections::recovered_at`].
+    fn recovered_at(&self, _connection: &str) -> Option<Timestamp> {
+        None
+    }
 }
 
 pub struct Vendors {
@@ -58,6 +63,10 @@ pub(super) enum Interrupted {
 }
 
 impl Outside for Vendors {
+    fn recovered_at(&self, connection: &str) -> Option<Timestamp> {
+        self.connections.recovered_at(connection)
+    }
+
     fn open(&self, state: &State, connection: &str, site: &SiteId) -> Result<Arc<dyn RecordStore>, String> {
         records::open(&self.connections, state, connection, site)
     }
@@ -99,6 +108,10 @@ impl Session {
 
     pub fn ledger<T>(&self, read: impl FnOnce(&Ledger) -> T) -> T {
         read(self.groups.site.state().read().ledgers.get(&self.connection).unwrap_or(&Ledger::default()))
+    }
+
+    pub fn recovered_at(&self) -> Option<Timestamp> {
+        self.outside.recovered_at(&self.connection)
     }
 
     pub fn ids(&self) -> Option<IdRange> {

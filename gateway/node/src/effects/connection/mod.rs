@@ -74,6 +74,9 @@ pub struct Activity {
     /// When the system last judged the login, and whether it refused it.
     #[serde(default)]
     pub login: Option<(Timestamp, bool)>,
+    /// The first response after a problem.
+    #[serde(skip)]
+    recovered_at: Option<Timestamp>,
     /// The system asked for a pause.
     #[serde(skip)]
     paused_until: Option<Instant>,
@@ -216,6 +219,11 @@ impl Connections {
         result
     }
 
+    /// When the system last began to respond again, or to accept the login again.
+    pub fn recovered_at(&self, connection: &str) -> Option<Timestamp> {
+        self.shared.lock().activity.get(connection)?.recovered_at
+    }
+
     /// A person asks this gateway to try a refused password once more.
     pub fn resume(&self, connection: &str) {
         self.shared.lock().gates.get(connection).inspect(|gate| gate.resume());
@@ -228,6 +236,9 @@ impl Connections {
         match &problem {
             Some(problem) => tracing::warn!(%connection, %problem, "another system cannot be reached"),
             None => activity.last_response_at = Some(wall_now()),
+        }
+        if activity.problem.is_some() && problem.is_none() {
+            activity.recovered_at = activity.last_response_at;
         }
         activity.problem = problem.map(|problem| (wall_now(), problem));
     }
