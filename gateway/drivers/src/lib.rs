@@ -18,6 +18,7 @@ mod crc;
 mod driver;
 pub mod memory;
 pub mod modbus;
+pub mod multipart;
 pub mod onvif;
 pub mod osdp;
 mod reporter;

@@ -78,7 +78,13 @@ pub fn badge(language: &str, visit: &GuestView) -> BadgeWords {
     let doors: Vec<&str> = visit.pass.iter().flat_map(|pass| pass.other_code.iter().chain(&pass.closed)).map(String::as_str).collect();
     let exceptions = if doors.is_empty() { String::new() } else { words(language, "pass-not-for", &[("doors", doors.join(", "))]) };
     let only_for = words(language, "pass-only-for", &[]);
-    BadgeWords { heading: words(language, "visit-badge-visitor", &[]).to_uppercase(), host, period: period(language, visit), exceptions, only_for }
+    BadgeWords {
+        heading: words(language, "visit-badge-visitor", &[]).to_uppercase(),
+        host,
+        period: period(language, visit),
+        exceptions,
+        only_for,
+    }
 }
 
 fn period(language: &str, visit: &GuestView) -> String {

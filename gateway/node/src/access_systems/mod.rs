@@ -7,7 +7,6 @@
 //! ```
 
 pub mod driver;
-mod multipart;
 pub mod records;
 mod session;
 mod streams;

@@ -1,11 +1,11 @@
 //! Reads the streams of a system until it is dropped. A position advances only after the events before it are committed, and is kept in
 //! memory: a new session reads the last day again, of which the log recognises what it has.
 
-use super::multipart::Documents;
 use super::session::{EVENT_AGE_MAX_S, Session};
 use super::system::text_of;
 use futures::future::join_all;
 use spalla_broker::clock::wall_now;
+use spalla_drivers::multipart::Documents;
 use spalla_shared::connector::{Answer, CompiledStream, Next, STATUS_STREAM, Transport};
 use spalla_shared::value::Value;
 use std::sync::Arc;

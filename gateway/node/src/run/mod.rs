@@ -166,8 +166,10 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
     let badge_key = BadgeKey::new(mesh_secrets.clone(), group.clone());
     let ingress = Ingress::with_badge_key(config.node, mesh.boot(), group.clone(), Some(site_group.clone()), Some(badge_key.clone()));
     let mut drivers = spalla_drivers::registered(config.devices.sia_address());
-    drivers
-        .push(Arc::new(spalla_drivers::zkteco::ZktecoDriver { listen: config.devices.zkteco_address(), controllers: connections.pushing.clone() }));
+    drivers.push(Arc::new(spalla_drivers::zkteco::ZktecoDriver {
+        listen: config.devices.zkteco_address(),
+        controllers: connections.pushing.clone(),
+    }));
     drivers.insert(0, ConnectionDriver::new(ingress.clone(), connections.clone()));
     let hub = DeviceHub::new(DeviceOptions { events_per_day, isolation_timeout }, ingress.clone(), drivers);
     let telemetry = hub.telemetry.clone();

@@ -2,8 +2,8 @@
 //! watch list, and no comment of the staff.
 
 use super::reception::{Reception, place_title};
-use crate::provisioning::passes::{self, Entry};
 use crate::effects::Connections;
+use crate::provisioning::passes::{self, Entry};
 use crate::provisioning::survey::Groups;
 use crate::provisioning::system_codes::SystemCodes;
 use spalla_api::Time;

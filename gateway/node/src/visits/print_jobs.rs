@@ -5,16 +5,15 @@
 //! ```
 //! The gateway that has the visitor's photo takes the job; otherwise the leader of the building does.
 
+use super::guest_view::{pass_view, system_codes};
 use super::photos::Photos;
 use super::printers::{JOB_TIME_MAX, Printers, can_print, printers_at};
 use super::reception::Reception;
 use super::register::Register;
-use super::guest_view::{pass_view, system_codes};
 use crate::effects::Connections;
 use crate::provisioning::survey::Groups;
 use crate::provisioning::system_codes::SystemCodes;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use tokio::time::{Instant, timeout, timeout_at};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use spalla_consensus::GroupRef;
@@ -30,6 +29,7 @@ use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// Between two looks at the visits: at least the first, and without a change of the log the second.
 const PAUSE: Duration = Duration::from_millis(250);

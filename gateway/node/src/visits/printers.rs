@@ -60,7 +60,8 @@ impl Printers {
         let (view, reception) = (guest_view(&mesh, visit, &self.organisation, now), Reception::of_visit(&mesh, visit));
         let settings = mesh.organisation.clone();
         drop(mesh);
-        let BadgeWords { heading, host, period, exceptions, only_for } = (self.write)(reception.as_ref().map_or("en", Reception::language), &view);
+        let BadgeWords { heading, host, period, exceptions, only_for } =
+            (self.write)(reception.as_ref().map_or("en", Reception::language), &view);
         let texts = [view.building.organisation, view.name, view.company.unwrap_or_default(), host];
         let [organisation, name, company, host] = texts.map(|text| unmark(&text).unwrap_or(text));
         let logo = settings.and_then(|settings| settings.logo_picture()).map(|logo| logo.bytes);

@@ -129,7 +129,15 @@ async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed
     if let Some(reader) = reader.map(|name| format!("{site}/{name}")) {
         let title = Some(translations::text(&client.language, "door-reader-title", &[("door", form.title.clone())]));
         let (profile, parameters) = (given(&form.reader), form.parameters("reader"));
-        let body = NewDevice { id: reader.clone(), profile, title, opens: Some(id), parameters, card_format: form.card_format(), ..NewDevice::default() };
+        let body = NewDevice {
+            id: reader.clone(),
+            profile,
+            title,
+            opens: Some(id),
+            parameters,
+            card_format: form.card_format(),
+            ..NewDevice::default()
+        };
         match client.call(AddDevice { body }).await {
             Ok(added) => outcome.passwords.extend(added.data.password.map(|password| (reader, password))),
             // The door exists, and its password must be shown.

@@ -10,7 +10,7 @@ use spalla_shared::value::Value;
 const DOCUMENT_LEN_MAX: usize = 256 * 1024;
 
 #[derive(Default)]
-pub(super) struct Documents {
+pub struct Documents {
     buffer: BytesMut,
     /// From the headers of the current part.
     content_len: usize,
@@ -58,6 +58,14 @@ impl Documents {
                 _ => {}
             }
         }
+    }
+}
+
+/// For fuzzing.
+pub fn read_anything(bytes: &[u8]) {
+    for len in [7, 4096] {
+        let mut documents = Documents::default();
+        _ = bytes.chunks(len).try_for_each(|chunk| documents.read(chunk).map(drop));
     }
 }
 
