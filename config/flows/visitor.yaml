@@ -312,12 +312,12 @@ do:
                       - expected: { then: prepareParking }
                 - prepareParking: { call: givePass }
                 - sendParkingPass:
-                    if: .credentialId != null and .vehicle != null and $context.sent != [ .space ]
+                    if: .credentialId != null and .vehicle != null and $context.sent != [ .space, .credentialId ]
                     try:
                       - send: { call: visit.notify, with: { about: pass } }
                     catch: { do: [ notSent: { set: { delivered: false } } ] }
                     output: { as: $input }
-                    export: { as: '$context + { sent: [ .space ] }' }
+                    export: { as: '$context + { sent: [ .space, .credentialId ] }' }
                 - awaitArrival:
                     call: visit.wait
                     with: { for: [ arrival, change ], revision: '${ $context.compared }' }
@@ -391,7 +391,7 @@ do:
                       - admitted: { then: changedMeanwhile }
 
                 - changedMeanwhile: { if: .revision != $context.compared, call: checkWatchList }
-                - pass: { call: givePass, metadata: { spalla/milestone: Pass } }
+                - pass: { call: givePass, export: { as: '$context + { sent: .credentialId }' }, metadata: { spalla/milestone: Pass } }
                 - stay:
                     fork:
                       branches:
@@ -434,7 +434,7 @@ do:
                               - isCovered:
                                   switch:
                                     - outdated: { when: .needsApproval == true, then: askAgain }
-                                    - covered: { then: awaitChange }
+                                    - covered: { then: sendNewPass }
                               - askAgain:
                                   fork:
                                     compete: true
@@ -443,8 +443,16 @@ do:
                                           call: askHost
                                           with: { question: '${ "The visit of " + $context.name + " has changed. Approve it?" }', choices: [ approve, reject ] }
                                       - changedAgain: { call: visit.wait, with: { for: [ change ], revision: '${ $context.compared }' } }
-                              - approvedPass: { if: .choice == "approve", call: givePass, then: awaitChange }
-                              - unchangedPass: { call: visit.wait, then: awaitChange }
+                              - approvedPass: { if: .choice == "approve", call: givePass }
+                              # The correction of an address has ended the earlier one.
+                              - sendNewPass:
+                                  if: .credentialId != null and .credentialId != $context.sent
+                                  try:
+                                    - send: { call: visit.notify, with: { about: pass } }
+                                  catch: { do: [ notSent: { set: { delivered: false } } ] }
+                                  output: { as: $input }
+                                  export: { as: '$context + { sent: .credentialId }' }
+                              - readAgain: { call: visit.wait, then: awaitChange }
 
   - close: { call: visit.wait, with: { for: [ end ] }, export: { as: '$context + { outcome: .state }' }, metadata: { spalla/milestone: End of the visit } }
   - addRow:

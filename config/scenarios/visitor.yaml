@@ -509,3 +509,24 @@ when:
   - visit: { action: check-out }
 expect:
   visit: { state: gone }
+---
+scenario: 'Reception corrects the address, before and after the check-in: each time, the pass ends and a new one is sent'
+given:
+  resources: [ ../flows/visitor.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  settings: { visitor: { entrances: [ main-entrance ], car_park: [ car-park ], approval: never, barrier_before_check_in: true } }
+when:
+  - visit: { action: invite, name: Vera, email: vra@example.org, host: anna@example.com, car: plain }
+  - wait: PT1M
+  - visit: { action: correct, email: vea@example.org }
+  - expect: { grants: 1, visit: { steps: '${ .[-4:] == [ "corrected", "pass-withdrawn", "pass-issued", "message-sent" ] }' } }
+  - visit: { action: check-in }
+  - wait: PT1M
+  - visit: { action: correct, email: vera@example.org }
+  - expect: { grants: 2, visit: { steps: '${ .[-4:] == [ "corrected", "pass-withdrawn", "pass-issued", "message-sent" ] }' } }
+  - wait: PT1M
+  - visit: { action: correct, company: Acme }
+  - expect: { visit: { steps: '${ .[-1] == "corrected" }' } }
+  - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
+expect:
+  deviceCommands: [ hq/turnstile-1 open ]

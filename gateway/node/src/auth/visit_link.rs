@@ -65,11 +65,7 @@ impl VisitLink {
 
 /// Whether an address was replaced or removed after this many corrections. A stranger may have what was sent until then.
 pub fn is_readdressed(visit: &Visit, corrections: usize) -> bool {
-    former(visit).iter().skip(corrections).any(|before| !keeps_addresses(before, &visit.visitor))
-}
-
-pub fn keeps_addresses(before: &Visitor, now: &Visitor) -> bool {
-    (before.email.is_none() || before.email == now.email) && (before.phone.is_none() || before.phone == now.phone)
+    former(visit).iter().skip(corrections).any(|before| !visit.visitor.keeps_addresses_of(before))
 }
 
 fn former(visit: &Visit) -> &[Visitor] {

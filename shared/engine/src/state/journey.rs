@@ -71,6 +71,11 @@ impl Visitor {
     pub fn details(&self) -> impl Iterator<Item = &Arc<str>> {
         [&self.email, &self.phone, &self.plate].into_iter().flatten()
     }
+
+    /// Whether no address or phone number of `before` was replaced or removed. Otherwise, a stranger may have what was sent.
+    pub fn keeps_addresses_of(&self, before: &Self) -> bool {
+        (before.email.is_none() || before.email == self.email) && (before.phone.is_none() || before.phone == self.phone)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,8 +212,10 @@ step_kinds! {
     /// Somebody asks to send the pass again.
     PassRequested "pass-requested",
     Changed "changed",
-    /// The name or another detail of the visitor, or the host.
+    /// The name or another detail of the visitor, or the host. Its subject lists which, separated by spaces.
     Corrected "corrected",
+    /// The pass has ended, because it may have gone to a wrong address.
+    PassWithdrawn "pass-withdrawn",
     Cancelled "cancelled",
     /// The building could not carry out a request of the mesh group.
     RequestRefused "request-refused",

@@ -257,3 +257,29 @@ fn a_pass_keeps_its_short_code_and_outlasts_a_failure_to_draw_one() {
     assert_eq!(visit(&groups.mesh, "v").1.pass.as_ref().unwrap().code_seed.as_deref(), Some("seed"));
     assert_eq!(trail(&groups.site, "v"), ["registered", "arrived", "admitted", "pass-issued", "no-short-code"]);
 }
+
+#[test]
+fn a_pass_ends_when_an_address_is_replaced_or_removed() {
+    let correct = |email: Option<&str>, phone: Option<&str>| VisitAction::Correct {
+        visitor: Visitor { name: "Vera".into(), email: email.map(Into::into), phone: phone.map(Into::into), ..Visitor::default() },
+        host: Some("anna".into()),
+    };
+    let cases = [(Some("b@x"), Some("1"), "email"), (Some("a@x"), Some("2"), "phone"), (None, None, "email phone")];
+    for (email, phone, fields) in cases {
+        for is_at_building in [true, false] {
+            let mut groups = groups();
+            walk_in(&mut groups.site, "v", "Vera").unwrap();
+            let is_valid = |site: &Harness| site.state.credentials.values().any(|pass| pass.revoked_at.is_none());
+            act(&mut groups.site, "v", correct(Some("a@x"), Some("1"))).unwrap();
+            assert!(is_valid(&groups.site), "nothing was sent before the first address");
+            groups.relay();
+            groups.advance(1);
+            act(if is_at_building { &mut groups.site } else { &mut groups.mesh }, "v", correct(email, phone)).unwrap();
+            groups.relay();
+            let (copy, journey) = visit(&groups.mesh, "v");
+            assert!(!is_valid(&groups.site) && copy.credential.is_none(), "{fields}");
+            let last: Vec<_> = journey.steps.iter().rev().take(2).map(|step| (step.kind, step.subject.as_deref())).collect();
+            assert_eq!(last, [(StepKind::PassWithdrawn, None), (StepKind::Corrected, Some(fields))]);
+        }
+    }
+}

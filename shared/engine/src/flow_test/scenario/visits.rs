@@ -47,6 +47,16 @@ pub fn command(world: &World, step: &Value, number: u64) -> Result<Command, Stri
         "change" => {
             VisitAction::Change(terms(step, visit.journey.as_deref().map(|journey| visit.terms_with(journey)).unwrap_or_default())?)
         }
+        "correct" => {
+            let before = visit.visitor.clone();
+            let visitor = Visitor {
+                name: text("name").unwrap_or(before.name),
+                company: text("company").or(before.company),
+                email: text("email").or(before.email),
+                ..before
+            };
+            VisitAction::Correct { visitor, host: text("host").or_else(|| visit.host.clone()) }
+        }
         "check-out" => VisitAction::CheckOut { returns: flag("returns") },
         _ => VisitAction::Cancel { reason: text("reason") },
     };

@@ -5,7 +5,7 @@ use super::proposals;
 use crate::api::access::systems;
 use crate::api::people::sessions;
 use crate::api::{App, Routes};
-use crate::auth::visit_link::{VisitLink, is_readdressed, keeps_addresses};
+use crate::auth::visit_link::{VisitLink, is_readdressed};
 use crate::visits::{Reception, guest_view};
 use spalla_api::access::visits::guests::{GuestResponse, GuestView, NewVisitorSignature, ShowGuestVisit, SignAsGuest};
 use spalla_api::access::visits::rows::{PassView, VisitChanged};
@@ -88,6 +88,6 @@ pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), Api
     let is_open =
         |other: &Visit| !other.state.has_ended() && other.journey.as_ref().is_some_and(|journey| journey.series.as_ref() == Some(&series));
     let open = app.visits().select(|id, other| is_open(other).then(|| (VisitLink::lasting(id, other), other.clone())));
-    let next = open.into_iter().filter(|(_, other)| keeps_addresses(&visit.visitor, &other.visitor)).min_by_key(|(_, other)| other.from);
+    let next = open.into_iter().filter(|(_, other)| other.visitor.keeps_addresses_of(&visit.visitor)).min_by_key(|(_, other)| other.from);
     Ok(next.unwrap_or((link, visit)))
 }
