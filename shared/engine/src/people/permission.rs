@@ -13,9 +13,10 @@ use std::fmt;
 use std::sync::Arc;
 
 /// The roles that every mesh has. Declaring a role with the same name replaces it.
-const DEFAULT_ROLES: [(&str, &str, &[Verb]); 9] = [
+const DEFAULT_ROLES: [(&str, &str, &[Verb]); 10] = [
     ("operator", "Operator", &Verb::ALL),
     ("guard", "Guard", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes, Verb::Open, Verb::Lockdown, Verb::Watchlist]),
+    ("fire-warden", "Fire warden", &[Verb::View, Verb::Approve]),
     ("reception", "Reception", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes]),
     ("host", "Host", &[Verb::Approve, Verb::Invite]),
     ("kiosk", "Tablet at the entrance", &[Verb::Kiosk]),

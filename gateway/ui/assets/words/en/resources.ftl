@@ -117,6 +117,7 @@ form-any-covered = Covered
 
 default-role-operator = Operator
 default-role-guard = Guard
+default-role-fire-warden = Fire warden
 default-role-reception = Reception
 default-role-host = Host
 default-role-kiosk = Tablet at the entrance

@@ -174,6 +174,7 @@ fn the_default_roles_are_those_of_semantics_3() {
         "author: view start approve flows",
         "display: view",
         "engineer: view approve devices",
+        "fire-warden: view approve",
         "guard: view start approve passes open lockdown watchlist",
         "host: approve invite",
         "kiosk: kiosk",
