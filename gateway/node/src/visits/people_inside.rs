@@ -3,19 +3,22 @@
 use spalla_engine::State;
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::Visit;
-use spalla_shared::id::{CredentialId, SiteId};
+use spalla_shared::id::{CredentialId, DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 const RECENT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 
 /// What one group knows about the people at a site.
+#[derive(Default)]
 pub struct Known {
     /// The last passage of each person, at any site.
     pub seen: BTreeMap<Arc<str>, LastSeen>,
     /// Visits at this site, by the person in `seen`.
     pub visits: BTreeMap<Arc<str>, Visit>,
+    /// Doors of other access control systems, which can admit a visitor who has checked out.
+    pub system_doors: BTreeSet<DeviceId>,
 }
 
 /// The guest may have come in without checking in.
@@ -25,13 +28,19 @@ pub fn is_due(visit: &Visit, now: Timestamp) -> bool {
 
 impl Known {
     pub fn of(state: &State, site: &SiteId) -> Self {
-        Self { seen: state.presence.clone(), visits: Self::visits_at(state, site, |_| true) }
+        Self::new(state, state.presence.clone(), Self::visits_at(state, site, |_| true))
     }
 
     /// Only what is about this person.
     pub fn of_person(state: &State, site: &SiteId, person: &Arc<str>) -> Self {
         let seen = state.presence.get(person).map(|seen| (person.clone(), seen.clone()));
-        Self { seen: seen.into_iter().collect(), visits: Self::visits_at(state, site, |other| other == person) }
+        Self::new(state, seen.into_iter().collect(), Self::visits_at(state, site, |other| other == person))
+    }
+
+    fn new(state: &State, seen: BTreeMap<Arc<str>, LastSeen>, visits: BTreeMap<Arc<str>, Visit>) -> Self {
+        let doors = visits.keys().filter_map(|visitor| state.devices.get(&seen.get(visitor)?.device));
+        let system_doors = doors.filter(|door| door.device.connection.is_some()).map(|door| door.device.id.clone()).collect();
+        Self { seen, visits, system_doors }
     }
 
     fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&Arc<str>) -> bool) -> BTreeMap<Arc<str>, Visit> {
@@ -57,14 +66,17 @@ impl Known {
             }
         }
         self.visits.extend(other.visits);
+        self.system_doors.extend(other.system_doors);
         self
     }
 
     /// Where the person was seen last, if that was on the way in at `site`.
     pub fn inside(&self, person: &str, site: &SiteId) -> Option<&LastSeen> {
+        let seen = self.seen.get(person).filter(|seen| seen.inside && seen.site == *site)?;
+        let is_let_in = |visit: &Visit| self.system_doors.contains(&seen.device) && visit.is_overtaken_by(seen);
         // A visitor who has passed only the barrier is not in the building.
-        let is_absent = self.visits.get(person).is_some_and(|visit| visit.journey.is_some() && !visit.state.is_present());
-        self.seen.get(person).filter(|seen| seen.inside && seen.site == *site && !is_absent)
+        let is_absent = self.visits.get(person).is_some_and(|visit| visit.journey.is_some() && !visit.state.is_present() && !is_let_in(visit));
+        (!is_absent).then_some(seen)
     }
 
     /// Whether a visitor has arrived and was not seen anywhere else since.

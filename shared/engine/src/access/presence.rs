@@ -203,11 +203,12 @@ pub(crate) fn reports_passages(state: &State, door: &DeviceId, reader: &DeviceId
     [door, reader].into_iter().filter_map(profile).any(|profile| profile.declares_event("passed"))
 }
 
-/// The person has left `site`, whether or not a door has seen it. Their next entry is allowed.
-pub(crate) fn record_absence(context: &mut ApplyContext, person: &Arc<str>, site: Option<&SiteId>) {
+/// The person has left `site` at `left_at`, whether or not a door has seen it. Their next entry is allowed.
+pub(crate) fn record_absence(context: &mut ApplyContext, person: &Arc<str>, site: Option<&SiteId>, left_at: Timestamp) {
     let at = context.now;
     if let Some(seen) = context.state.presence.get_mut(person).filter(|seen| site.is_none_or(|site| seen.site == *site)) {
-        (seen.inside, seen.at) = (false, at);
+        // The mesh group may learn of it late, and a later entry that follows must still count.
+        (seen.inside, seen.at) = (false, seen.at.max(left_at));
     }
     let passages = context.state.anti_passback.passages.values_mut().filter_map(|people| people.get_mut(person));
     passages.filter(|passage| passage.inside == Some(true)).for_each(|passage| *passage = Passage { inside: None, at });
@@ -290,7 +291,7 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
     };
     let mut people: BTreeSet<&Arc<str>> =
         context.state.presence.iter().filter(|(_, seen)| matches(seen)).map(|(person, _)| person).collect();
-    // The register knows better than the doors whether a visitor is in the building.
+    // The register knows better than the doors whether a visitor is in the building, but other systems open theirs without it.
     let visits = || {
         context
             .state
@@ -299,8 +300,11 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
     };
     let present: BTreeSet<&Arc<str>> =
         visits().filter(|(_, visit, _)| visit.state.is_present()).map(|(.., journey)| &journey.visitor_id).collect();
-    for (.., journey) in visits().filter(|(.., journey)| !present.contains(&journey.visitor_id)) {
-        people.remove(&journey.visitor_id);
+    let is_at_system = |seen: &LastSeen| context.state.devices.get(&seen.device).is_some_and(|door| door.device.connection.is_some());
+    for (_, visit, journey) in visits().filter(|(.., journey)| !present.contains(&journey.visitor_id)) {
+        if !context.state.presence.get(&journey.visitor_id).is_some_and(|seen| is_at_system(seen) && visit.is_overtaken_by(seen)) {
+            people.remove(&journey.visitor_id);
+        }
     }
     people.extend(present.into_iter().filter(|_| zone.is_none()));
     people.into_iter().cloned().map(Value::String).collect()

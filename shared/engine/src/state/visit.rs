@@ -4,6 +4,7 @@ use super::credential::Credential;
 use super::effect::Owner;
 pub use super::journey::Visitor;
 use super::journey::{Journey, KnownVisitor, Terms, VisitKind};
+use super::presence::LastSeen;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{CredentialId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -197,6 +198,12 @@ impl Visit {
 
     pub(crate) fn go_out(&mut self, journey: &mut Journey, at: Timestamp) {
         (self.state, self.left_at, journey.moved_at) = (VisitState::Away, Some(at), Some(at));
+    }
+
+    /// Whether this passage is after the check-out, if there was one, and not at the car park.
+    pub fn is_overtaken_by(&self, seen: &LastSeen) -> bool {
+        let pass = self.journey.as_ref().and_then(|journey| journey.pass.as_ref());
+        self.left_at.is_none_or(|left_at| left_at < seen.at) && pass.is_none_or(|pass| !pass.barriers.contains(&seen.device))
     }
 
     /// Inside for longer than booked.

@@ -303,7 +303,7 @@ pub(super) async fn commit(app: &App, site: &str, command: MusterCommand) -> Res
 mod tests {
     use super::*;
     use serde_json::json;
-    use std::collections::BTreeMap;
+    use spalla_engine::state::journey::{Journey, Pass};
 
     const SITE: &str = "hq";
 
@@ -323,7 +323,7 @@ mod tests {
     }
 
     fn known(seen: &[(&str, LastSeen)]) -> Known {
-        Known { seen: seen.iter().map(|(person, seen)| ((*person).into(), seen.clone())).collect(), visits: BTreeMap::new() }
+        Known { seen: seen.iter().map(|(person, seen)| ((*person).into(), seen.clone())).collect(), ..Known::default() }
     }
 
     fn marked(person: &str, state: Option<MarkState>, minute: i64) -> (Arc<str>, Mark) {
@@ -368,6 +368,20 @@ mod tests {
         let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), visit)).collect();
         let known = Known { visits, ..known(&[("left", seen("hq", false, 5)), ("again", seen("hq", false, 5))]) };
         assert_eq!(names(known, &RollCall::default()), ["again open", "waiting open"]);
+    }
+
+    #[test]
+    fn a_visitor_whom_another_system_lets_in_after_the_check_out_is_on_the_list() {
+        for state in [VisitState::Gone, VisitState::Away] {
+            for (minute, barrier, expected) in [(6, "hq/barrier", 1), (4, "hq/barrier", 0), (6, "hq/door", 0)] {
+                let journey = Journey { pass: Some(Pass { barriers: vec![barrier.into()], ..Pass::default() }), ..Journey::default() };
+                let visit = Visit { state, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
+                let mut known = known(&[("vera", seen("hq", true, minute))]);
+                known.visits.insert("vera".into(), visit);
+                known.system_doors.insert("hq/door".into());
+                assert_eq!(names(known, &RollCall::default()).len(), expected, "{state:?} {minute} {barrier}");
+            }
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Who holds a badge, and which credential a number stands for. Every lookup uses an index, and works on the state of the mesh and of a site.
 
+use crate::access::visit::recognition::name_key;
 use crate::state::State;
 use crate::state::credential::Credential;
 use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
@@ -177,17 +178,28 @@ pub fn text(data: &Value, key: &str) -> Option<Arc<str>> {
     }
 }
 
-/// The active person whose card a controller reports. Opens nothing, so a number without separators also finds one with them.
+/// The person whose card a controller reports. Opens nothing, so a number without separators also finds one with them.
 pub fn reported_holder(state: &State, device: &DeviceId, data: &Value, now: Timestamp) -> Option<Arc<str>> {
     let number = read_card(state, device, data)?.ok()?;
     if let Some(claim) = find(state, &BadgeKind::Card.id(&number), now) {
-        return claim.holder.filter(|holder| is_active(state, holder));
+        return claim.holder.filter(|holder| is_active(state, holder) || is_leaver_meant(state, holder, data));
     }
     let is_whole = |card: &str| normalise_number(card).is_some_and(|card| !card.contains('-'));
     let has_whole =
         |person: &Person| person.cards.iter().any(|card| is_whole(card) && without_separators(card) == without_separators(&number));
     let mut similar = listing_similar(state, &number).filter(|person| is_whole(&number) || has_whole(person));
     similar.next().filter(|_| similar.next().is_none()).map(|person| person.id.clone())
+}
+
+/// The card of somebody who has left may have been passed on, so a reported name must be theirs, though it can be abbreviated. Without a
+/// name, it is theirs while they count as inside: the roll call would have two rows for one card.
+fn is_leaver_meant(state: &State, leaver: &str, data: &Value) -> bool {
+    let Some(person) = state.people.get(leaver) else { return false };
+    let Some(name) = text(data, "name") else { return state.presence.get(leaver).is_some_and(|seen| seen.inside) };
+    let (own, reported) = (name_key(&person.name), name_key(&name));
+    let abbreviates =
+        |short: &str, long: &str| !short.is_empty() && short.split(' ').all(|start| long.split(' ').any(|word| word.starts_with(start)));
+    abbreviates(&reported, &own) || abbreviates(&own, &reported)
 }
 
 fn format_of(state: &State, reader: &DeviceId) -> Option<CardFormat> {

@@ -281,3 +281,18 @@ fn giving_a_badge_needs_a_second_person_and_ending_one_never_does() {
     }
     assert_eq!(asking(Change::Deletion(ResourceKey::new(ResourceKind::Badge, BadgeKind::Card.id("12-345")))), "eyes lobby");
 }
+
+#[test]
+fn a_controller_that_reports_the_card_of_a_leaver_means_them_unless_it_has_another_name() {
+    let mut mesh = mesh();
+    declare(&mut mesh, "{ kind: person, id: lea, name: Lea Müller, cards: [ '77' ], active: false }").unwrap();
+    let is_hers = |mesh: &Harness, name: &str| {
+        let data = json(&format!(r#"{{"card":"77","name":"{name}"}}"#));
+        lookup::reported_holder(&mesh.state, &"hq/door-1".into(), &data, mesh.at).is_some()
+    };
+    let names = ["MUELLER, Lea", "L. Müller", "Lea Müller (old)", "Lea Brandt", ""];
+    assert_eq!(names.map(|name| is_hers(&mesh, name)), [true, true, true, false, false]);
+    let seen = crate::state::presence::LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/door-1".into(), at: mesh.at };
+    mesh.state.presence.insert("lea".into(), seen);
+    assert_eq!(names.map(|name| is_hers(&mesh, name)), [true, true, true, false, true]);
+}
