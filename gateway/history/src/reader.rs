@@ -448,10 +448,21 @@ fn add_decision_conditions(conditions: &mut Where, filter: &DecisionFilter) {
             "coalesce(data ->> 'at', iif(data ->> 'decidedBy' IS NULL, NULL, data ->> 'presentedAt'))"
         };
     }
+    /// The notes with which the ready flows end an opening by hand that has, or may have, taken place.
+    macro_rules! or_by_hand {
+        ($decisions:literal) => {
+            concat!(
+                "(",
+                $decisions,
+                " OR action = 'note' AND (data ->> 'flow' GLOB 'spalla/open-door:*' OR data ->> 'flow' GLOB 'spalla/open-for-responders:*') \
+                 AND (data ->> 'text' GLOB 'opened *' OR data ->> 'text' GLOB 'opening not confirmed: *'))"
+            )
+        };
+    }
     conditions.text.push(match filter.is_granted {
-        Some(true) => "action IN ('access.granted', 'access.admitted')",
+        Some(true) => or_by_hand!("action IN ('access.granted', 'access.admitted')"),
         Some(false) => "action IN ('access.denied', 'access.refused')",
-        None => "action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused')",
+        None => or_by_hand!("action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused')"),
     });
     let sites = filter.sites.as_ref().map(|sites| serde_json::json!(sites).to_string());
     conditions.and("substr(subject, 1, instr(subject, '/') - 1) IN (SELECT value FROM json_each(?))", sites);

@@ -53,7 +53,7 @@ pub struct AuditFilter {
     /// Only the records of a case: the ids of its instance, visit and pass.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub case: Vec<String>,
-    /// Only `access.granted` and `access.denied` of gateways, and `access.admitted` and `access.refused` of controllers.
+    /// Only `access.granted` and `access.denied` of gateways, `access.admitted` and `access.refused` of controllers, and openings by hand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub decisions: Option<DecisionFilter>,
 }

@@ -196,6 +196,9 @@ pub struct PassageRow {
     pub is_exit: bool,
     /// A controller or lock has decided by itself. `reason` is then its own text, and so is `person` unless it has reported a known card.
     pub by_controller: bool,
+    /// `person` has opened the door by hand, and has given this reason. Only gateways of the door's building know these openings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub opened_for: Option<String>,
     pub door: Titled,
     pub site: Titled,
     /// A person or a visitor. Null if the credential is unknown.

@@ -13,7 +13,7 @@ use spalla_engine::State;
 use spalla_engine::access::badges::lookup;
 use spalla_engine::people::permission::{Place, Sites};
 use spalla_history::{AuditFilter, AuditRow, DecisionFilter, HistoryError};
-use spalla_shared::id::{DeviceId, GroupId, SiteId};
+use spalla_shared::id::{DeviceId, GroupId, InstanceId, SiteId};
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -73,6 +73,9 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
     };
     for (passage, record) in rows.iter_mut().zip(&records) {
         passage.opening_problem = opening_problem(&app, record).await?;
+        if record.action == "note" {
+            describe_opening_by_hand(&app, record, passage).await?;
+        }
     }
     name_visitors(&app, &principal, rows.iter_mut().filter_map(|row| row.person.as_mut()).collect());
     let total = total.max(rows.len());
@@ -161,10 +164,24 @@ fn row(mesh: &State, record: &AuditRow) -> PassageRow {
             .map(|holder| titles::person(mesh, holder.strip_prefix("user:").unwrap_or(holder))),
         badge: ["badge", "credentialId", "numberId"].into_iter().find_map(text).map(str::to_owned),
         number: None,
+        opened_for: None,
         opening_problem: None,
         reason: text("reason").or_else(|| text("warning")).map(str::to_owned),
         rule: text("rule").map(|name| titles::rule(mesh, name)),
     }
+}
+
+/// The text of the note is the outcome, a colon, and the reason. Whoever has started its flow has opened the door.
+async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut PassageRow) -> Result<(), ApiError> {
+    let (outcome, reason) = note.data.get("text").and_then(Value::as_str).and_then(|text| text.split_once(": ")).unwrap_or_default();
+    passage.granted = true;
+    passage.opened_for = Some(reason.to_owned());
+    passage.opening_problem = (!outcome.starts_with("opened ")).then(|| "unknown-outcome".to_owned());
+    let id = InstanceId::new(note.actor.as_str().trim_start_matches("flow:"));
+    let instance = app.history.instance(id).await.map_err(internal)?;
+    let person = instance.as_ref().and_then(|instance| instance.started_by.as_str().strip_prefix("user:"));
+    passage.person = person.map(|person| titles::person(&app.group.state().read(), person));
+    Ok(())
 }
 
 /// The trail of the mesh repeats the decisions of buildings, but not the results of their commands.
