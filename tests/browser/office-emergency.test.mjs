@@ -129,3 +129,19 @@ test("a mistyped address loses its link, and no one is told to go in while the e
   assert.equal(await tablet.locator(".pass svg").count(), 0, "the stranger has this code too");
   await nina.shows("Entrance not connected");
 });
+
+test("a pass that went to a wrong address is replaced", async () => {
+  const page = office.operator;
+  const old = await office.mailbox.read("yara@client.example", /pass/i);
+  await page.open("/visits");
+  await page.follow("Edit: Yara Silva");
+  await page.fill("side-panel #email", "silva@client.example");
+  await page.click("side-panel button.primary");
+  const fresh = await office.mailbox.read("silva@client.example", /pass/i);
+  assert.ok(fresh.qrCode && old.qrCode && fresh.qrCode !== old.qrCode);
+  await page.open("/visits");
+  await page.open(await page.getByRole("link", { name: "Yara Silva", exact: true }).getAttribute("href"));
+  assert.match(await page.textContent("main"), /Pass withdrawn[^]*Corrected: E-mail/);
+  await page.open("/setup");
+  await page.shows("not on a phone");
+});

@@ -271,7 +271,16 @@ async fn passages(client: &Client, args: PassageArgs, json: bool) -> Result<()> 
         ("PERSON", |row| cell(&row.person.as_ref().map(|person| &person.title))),
         ("BADGE", |row| cell(&row.number.as_ref().or(row.badge.as_ref()))),
         ("RESULT", |row| [["refused", "admitted"], ["exit refused", "let out"]][usize::from(row.is_exit)][usize::from(row.granted)].into()),
-        ("BY", |row| if row.by_controller { "controller" } else if row.opened_for.is_some() { "hand" } else { "gateway" }.into()),
+        ("BY", |row| {
+            if row.by_controller {
+                "controller"
+            } else if row.opened_for.is_some() {
+                "hand"
+            } else {
+                "gateway"
+            }
+            .into()
+        }),
         ("REASON", |row| cell(&row.reason.as_ref().or(row.opened_for.as_ref()))),
         ("RULE", |row| id(&row.rule)),
     ];

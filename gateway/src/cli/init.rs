@@ -73,7 +73,9 @@ pub fn run(args: InitArgs, json: bool) -> Result<ExitCode> {
         outln!("Copy {} to the devices. They verify their gateway with it.", report.devices_ca.display());
     }
     if let Some(site) = report.sites.first() {
-        outln!("After the start, create your account in a browser: {}/login?code={}", site.api_url, report.setup_code);
+        // As in the links of messages: a browser has separate sessions for the two names.
+        let pages = site.api_url.replace("//127.0.0.1:", "//localhost:");
+        outln!("After the start, create your account in a browser: {pages}/login?code={}", report.setup_code);
         outln!("or in a terminal: spalla login --code {} --person YOU@EXAMPLE.COM", report.setup_code);
     }
     outln!("Copy the folder of each site to its machine. Store {} in a safe place, not on a gateway.", report.authority.display());

@@ -190,7 +190,13 @@ mod tests {
             visit("tomorrow", VisitState::Expected, 99),
         ];
         let mut audience = Audience::default();
-        audience.add_building(&staff(), "site:hq", &"hq".into(), &Known { seen: BTreeMap::new(), visits: visits.into(), ..Known::default() }, Timestamp(10));
+        audience.add_building(
+            &staff(),
+            "site:hq",
+            &"hq".into(),
+            &Known { seen: BTreeMap::new(), visits: visits.into(), ..Known::default() },
+            Timestamp(10),
+        );
         assert_eq!(list(&audience), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");
     }
 

@@ -75,7 +75,8 @@ impl Known {
         let seen = self.seen.get(person).filter(|seen| seen.inside && seen.site == *site)?;
         let is_let_in = |visit: &Visit| self.system_doors.contains(&seen.device) && visit.is_overtaken_by(seen);
         // A visitor who has passed only the barrier is not in the building.
-        let is_absent = self.visits.get(person).is_some_and(|visit| visit.journey.is_some() && !visit.state.is_present() && !is_let_in(visit));
+        let is_absent =
+            self.visits.get(person).is_some_and(|visit| visit.journey.is_some() && !visit.state.is_present() && !is_let_in(visit));
         (!is_absent).then_some(seen)
     }
 

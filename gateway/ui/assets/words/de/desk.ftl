@@ -108,7 +108,6 @@ milestone-room-next = Raum
 milestone-left-next = Abreise
 milestone-sent = An den Besucher gesendet
 milestone-unasked = Keine Zustimmung nötig
-milestone-answer-approve = „Heraufschicken“
 milestone-answer-coming = „Ich komme“
 milestone-from = gebucht für { $time }
 milestone-until = bis { $time }

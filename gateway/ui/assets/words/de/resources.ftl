@@ -117,7 +117,7 @@ form-any-covered = Überdacht
 
 default-role-operator = Betreiber
 default-role-guard = Wachdienst
-default-role-fire-warden = Räumungshelfer
+default-role-fire-warden = Brandschutzhelfer
 default-role-reception = Empfang
 default-role-host = Gastgeber
 default-role-kiosk = Tablet am Eingang

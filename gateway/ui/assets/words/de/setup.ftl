@@ -94,7 +94,7 @@ setup-visitors-entrances = Jeder Pass öffnet diese Türen.
 setup-visitors-rooms = Gastgeber können einen davon zum Pass hinzufügen.
 setup-visitors-approval = Gastgeber erhalten eine Nachricht und antworten vom Handy.
 setup-visitors-reception = Sie springen ein, wenn der Gastgeber nicht antwortet. Ohne Empfang wählen Sie Gastgeber: Dann werden Kollegen gefragt.
-setup-visitors-host-minutes = Danach wird auch der Empfang gefragt.
+setup-visitors-host-minutes = Danach erhält auch der Empfang eine Nachricht. Antworten kann er von Anfang an.
 setup-visitors-agreement-text = Hausordnung oder Vertraulichkeitserklärung. Lassen Sie das Feld leer, wenn nichts zu unterschreiben ist.
 setup-visitors-no-doors = Dieses Gebäude hat noch keine Tür. Gäste werden zugelassen, und jemand lässt sie herein.
 setup-visitors-more = Parken, Ausweise und die Sprache der Nachrichten:
@@ -107,6 +107,7 @@ setup-tablet-password = Wählen Sie dort ein Passwort für das Tablet.
 setup-tablet-place = Stellen Sie es an den Eingang.
 setup-tablet-once = Der Code gilt einmal, bis { $until }.
 setup-tablet-local = Dieses Gateway zeigt seine Seiten nur auf dem eigenen Rechner. Ein Tablet kann diesen Link deshalb noch nicht öffnen.
+setup-links-local = Links in E-Mails und SMS funktionieren nur auf dem Rechner dieses Gateways, nicht auf einem Telefon. Geben Sie dem Gateway eine Adresse in Ihrem Netz, bevor Sie jemanden einladen.
 
 # A further building
 building-add = Gebäude hinzufügen

@@ -215,7 +215,7 @@ visit-others = { $count ->
     [one] 1 weiterer Besuch dieses Gastes
    *[other] { $count } weitere Besuche dieses Gastes
 }
-visit-also-asked = Auch gefragt: { $who }. Die erste Antwort zählt.
+visit-also-asked = Ebenfalls antworten kann: { $who }. Die erste Antwort zählt.
 visit-unassigned = Keine aktive Person kann das beantworten.
 visit-instance-suspended = Der Vorgang dieses Besuchs ist angehalten. Es geht erst weiter, wenn er fortgesetzt wird.
 visit-instance-cancelled = Der Vorgang dieses Besuchs wurde abgebrochen.

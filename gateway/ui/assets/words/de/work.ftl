@@ -22,5 +22,7 @@ done-work-completed = Danke. Ihre Antwort ist gespeichert.
 approval-title = Eine Frage an Sie
 approval-locked = Das Gebäude ist seit { $time } abgeriegelt. Der Besucher kann erst danach herein.
 approval-answered = Das ist beantwortet
+approval-approved = Freigegeben
+approval-declined = Abgelehnt
 approval-withdrawn = Das hat sich erledigt
 approval-withdrawn-help = Jemand anderes hat geantwortet, oder der Gast ist gegangen. Sie können diese Seite schließen.

@@ -108,7 +108,6 @@ milestone-room-next = Room
 milestone-left-next = Departure
 milestone-sent = Sent to the visitor
 milestone-unasked = No approval needed
-milestone-answer-approve = “Send them up”
 milestone-answer-coming = “I am coming”
 milestone-from = booked for { $time }
 milestone-until = by { $time }

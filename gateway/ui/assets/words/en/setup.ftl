@@ -94,7 +94,7 @@ setup-visitors-entrances = Every pass opens these doors.
 setup-visitors-rooms = A host can add one of these to a pass.
 setup-visitors-approval = The host gets a message, and answers from the phone.
 setup-visitors-reception = They step in if the host does not answer. Without a reception, choose Host: then colleagues are asked.
-setup-visitors-host-minutes = After that, reception is asked too.
+setup-visitors-host-minutes = After that, reception gets a message too. It can answer from the start.
 setup-visitors-agreement-text = House rules or a confidentiality agreement. Leave it empty if there is nothing to sign.
 setup-visitors-no-doors = This building has no door yet. Visitors are admitted, and somebody lets them in.
 setup-visitors-more = Parking, identity documents and the language of messages:
@@ -107,6 +107,7 @@ setup-tablet-password = Choose a password for the tablet there.
 setup-tablet-place = Put it at the entrance.
 setup-tablet-once = The code works once, until { $until }.
 setup-tablet-local = This gateway shows its pages only on its own machine, so a tablet cannot open this link yet.
+setup-links-local = Links in e-mails and text messages work only on the machine of this gateway, not on a phone. Give the gateway an address in your network before you invite anybody.
 
 # A further building
 building-add = Add a building

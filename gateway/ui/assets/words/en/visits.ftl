@@ -215,7 +215,7 @@ visit-others = { $count ->
     [one] 1 other visit of this visitor
    *[other] { $count } other visits of this visitor
 }
-visit-also-asked = Also asked: { $who }. The first answer counts.
+visit-also-asked = Can also answer: { $who }. The first answer counts.
 visit-unassigned = No active person can answer this.
 visit-instance-suspended = The process of this visit is paused. Nothing goes on until it is resumed.
 visit-instance-cancelled = The process of this visit was cancelled.

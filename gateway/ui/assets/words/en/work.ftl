@@ -22,5 +22,7 @@ done-work-completed = Thank you. Your answer was recorded.
 approval-title = A question for you
 approval-locked = The building has been locked down since { $time }. The visitor cannot come in until the lockdown ends.
 approval-answered = This has already been answered
+approval-approved = Approved
+approval-declined = Declined
 approval-withdrawn = This is no longer needed
 approval-withdrawn-help = The question was answered by somebody else, or the visitor has left. You can close this page.
