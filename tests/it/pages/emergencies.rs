@@ -144,6 +144,10 @@ async fn a_lockdown_names_the_doors_that_have_not_confirmed_it(gus: &Browser, fr
     assert!(String::from_utf8_lossy(&command.payload).contains("\"unlock\""), "{command:?}");
     front.acknowledge(&command).await;
     wait_for(gus, &opening, "Front door has opened.").await;
+    wait_for(gus, "/doors", "Opened by hand").await;
+    let passages = gus.page("/access/passages").await;
+    assert!(passages.contains("Guard: Opened by hand") && passages.contains("Police"), "{passages}");
+    assert_eq!(passages.matches("Opened by hand").count(), 1);
 }
 
 /// Area and end of each lockdown in force.
