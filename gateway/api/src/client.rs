@@ -34,6 +34,8 @@ enum Transport {
 }
 
 impl Client {
+    pub const USER_AGENT: &str = "spalla";
+
     /// `base`: scheme, host and port, without `/api/v1`.
     pub fn http(http: reqwest::Client, base: &str) -> Self {
         Self {
@@ -89,6 +91,7 @@ impl Client {
         let authorization = self.token.as_ref().map(|token| (header::AUTHORIZATION, format!("Bearer {token}")));
         let content_type = media_type.map(|media_type| (header::CONTENT_TYPE, media_type.to_owned()));
         let mut headers = HeaderMap::new();
+        headers.insert(header::USER_AGENT, HeaderValue::from_static(Self::USER_AGENT));
         for (name, value) in self.headers.iter().cloned().chain(authorization).chain(content_type) {
             headers.insert(name, HeaderValue::try_from(value).map_err(invalid)?);
         }

@@ -33,7 +33,10 @@ pub fn extend_output(mut output: serde_json::Value) -> serde_json::Value {
     let added: Fields = match command(&arguments).map(|position| word(&arguments, position)) {
         ["status", _] => fields::STATUS,
         ["mesh", "status" | "transfer"] => fields::MESH,
-        ["area", _] => fields::AREAS,
+        ["area", _] => {
+            fields::add(&mut output, fields::ANTI_PASSBACK);
+            fields::AREAS
+        }
         ["client", _] => fields::CLIENTS,
         ["device", "show"] => fields::DEVICE,
         ["instance", "show"] => fields::TRACE,
@@ -45,6 +48,12 @@ pub fn extend_output(mut output: serde_json::Value) -> serde_json::Value {
     };
     fields::add(&mut output, added);
     output
+}
+
+/// Adds the old fields to an event of a stream, as `--json` prints it.
+pub fn extend_event(mut event: serde_json::Value) -> serde_json::Value {
+    fields::add(&mut event, fields::STREAM_EVENT);
+    event
 }
 
 fn translate(mut arguments: Vec<OsString>) -> Result<Vec<OsString>, &'static str> {

@@ -33,9 +33,9 @@ const TEST_KEYS: &[Key] = &[
     ("scenario", "when/*/device/is", "answering", "responding"),
 ];
 
-/// Translates resources. Any other text, also invalid YAML, stays as it is.
+/// Translates resources and flows. Any other text, also invalid YAML, stays as it is.
 pub fn resources(text: String) -> String {
-    translate(text, RESOURCE_KEYS)
+    crate::flows::translate_text(translate(text, RESOURCE_KEYS))
 }
 
 /// Translates the files of flow tests: resources, scenarios and stubs.

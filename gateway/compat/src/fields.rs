@@ -32,7 +32,11 @@ pub(crate) const MESH: Fields = &[
     ("missing_history/*", &[("audit_records", "links")]),
     ("", &[("missing_history", "history_lost"), ("duration_ms", "took_ms")]),
 ];
-/// Without the old key of `anti_passback`: clients read that object as a declaration, which must have no unknown key.
+const WHEN_SPLIT: &[(&str, &str)] = &[("when_unreachable", "when_split")];
+/// Not for today's clients: they read that object as a declaration, which must have no unknown key.
+pub(crate) const ANTI_PASSBACK: Fields =
+    &[("anti_passback", WHEN_SPLIT), ("*/anti_passback", WHEN_SPLIT), ("areas/*/anti_passback", WHEN_SPLIT)];
+pub(crate) const STREAM_EVENT: Fields = &[("", &[("event", "what"), ("decoded", "understood")])];
 pub(crate) const AREAS: Fields = &[("", &[("unreachable_sites", "out_of_reach")]), ("*", &[("unreachable_sites", "out_of_reach")])];
 pub(crate) const CLIENTS: Fields = &[("", &[("publish_as", "speaks_for")]), ("*", &[("publish_as", "speaks_for")])];
 pub(crate) const DEVICE: Fields =
@@ -52,7 +56,10 @@ pub(crate) const FLOW_TEST: Fields = &[
 
 /// Adds `fields` to a body, or to the `data` in it.
 pub(crate) fn add(body: &mut Value, fields: Fields) {
-    let body = if body.get("data").is_some() { &mut body["data"] } else { body };
+    add_at_top(if body.get("data").is_some() { &mut body["data"] } else { body }, fields);
+}
+
+pub(crate) fn add_at_top(body: &mut Value, fields: Fields) {
     for (path, names) in fields {
         for pointer in pointers(body, path) {
             let Some(Value::Object(object)) = body.pointer_mut(&pointer) else { continue };
@@ -61,6 +68,17 @@ pub(crate) fn add(body: &mut Value, fields: Fields) {
                     object.entry(*old).or_insert(value);
                 }
             }
+        }
+    }
+}
+
+/// Like [`add`] for the `data` in a body, and removes the current names.
+pub(crate) fn replace(body: &mut Value, fields: Fields) {
+    add(body, fields);
+    for (path, names) in fields {
+        for pointer in pointers(body, &format!("data/{path}")) {
+            let Some(Value::Object(object)) = body.pointer_mut(&pointer) else { continue };
+            object.retain(|key, _| crate::lookup(names, key).is_none());
         }
     }
 }

@@ -2,15 +2,16 @@
 
 use crate::fields::{self, Fields};
 use axum::body::{Body, Bytes, to_bytes};
-use axum::extract::{FromRequest, Request};
+use axum::extract::{FromRequest, Request, State};
 use axum::http::{Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures::TryStreamExt;
 use serde_json::Value;
 use spalla_api::{ApiError, ErrorCode};
 
-/// Translates the path and extends the response. Must run before a route is chosen.
-pub async fn routes(mut request: Request, next: Next) -> Response {
+/// Translates the path and extends the response. Must run before a route is chosen. The state is [`crate::uses_old_names`].
+pub async fn routes(State(uses_old_names): State<bool>, mut request: Request, next: Next) -> Response {
     if request.headers().contains_key("x-spalla-actor") {
         let message = "X-Spalla-Actor is refused, because no one may act in another's name; log in as that person with \
             POST /api/v1/login or `spalla login`, or use a token from `spalla token create`";
@@ -18,14 +19,24 @@ pub async fn routes(mut request: Request, next: Next) -> Response {
     }
     let uri = request.uri().clone();
     let steps = steps(uri.path());
+    // Pages use a cookie, and today's commands name themselves.
+    let is_old_client = uses_old_names
+        && request.headers().contains_key(header::AUTHORIZATION)
+        && request.headers().get(header::USER_AGENT).is_none_or(|agent| agent != spalla_api::Client::USER_AGENT);
+    let mut query = uri.query().unwrap_or_default().to_owned();
     let current = match steps[..] {
+        // `site` chose the trail of that building; today it filters the trail of the mesh.
+        ["audit"] if is_old_client && !query.contains("group=") => {
+            query = format!("&{query}").replace("&site=", "&group=site:").split_off(1);
+            Some("audit".to_owned())
+        }
         ["tasks"] => Some("work-items".to_owned()),
         ["tasks", id, "complete"] => Some(format!("work-items/{id}/complete")),
         ["instances", id, "picture"] => Some(format!("instances/{id}/diagram")),
         ["flows", namespace, name, version, "picture"] => Some(format!("flows/{namespace}/{name}/{version}/diagram")),
         _ => None,
     };
-    if let Some(Ok(current)) = current.map(|path| format!("/api/v1/{path}?{}", uri.query().unwrap_or_default()).parse()) {
+    if let Some(Ok(current)) = current.map(|path| format!("/api/v1/{path}?{query}").parse()) {
         *request.uri_mut() = current;
     }
     let added: Fields = match steps[..] {
@@ -39,9 +50,18 @@ pub async fn routes(mut request: Request, next: Next) -> Response {
         ["audit", "verify"] => fields::VERIFICATION,
         _ => &[],
     };
+    let replaced: Fields = match steps[..] {
+        ["areas" | "resources"] | ["areas", _] if is_old_client => fields::ANTI_PASSBACK,
+        _ => &[],
+    };
     let response = next.run(request).await;
+    if is_old_client && response.status().is_success() && matches!(steps[..], ["devices", "watch"] | ["instances", _, "trace", "stream"]) {
+        // Each chunk is one event.
+        let translate = |chunk: Bytes| edit_text(chunk, |text| crate::streams::translate(&text));
+        return response.map(|body| Body::from_stream(body.into_data_stream().map_ok(translate)));
+    }
     let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
-    let is_extended = uri.path() == "/metrics" || is_json && !added.is_empty();
+    let is_extended = uri.path() == "/metrics" || is_json && !(added.is_empty() && replaced.is_empty());
     if !is_extended || !response.status().is_success() {
         return response;
     }
@@ -51,8 +71,14 @@ pub async fn routes(mut request: Request, next: Next) -> Response {
         Err(error) => return ApiError::internal(error.to_string()).into_response(),
     };
     parts.headers.remove(header::CONTENT_LENGTH);
-    let bytes =
-        if is_json { edit_json(bytes, |body| fields::add(body, added)) } else { edit_text(bytes, |text| fields::add_metrics(&text)) };
+    let bytes = if is_json {
+        edit_json(bytes, |body| {
+            fields::add(body, added);
+            fields::replace(body, replaced);
+        })
+    } else {
+        edit_text(bytes, |text| fields::add_metrics(&text))
+    };
     Response::from_parts(parts, Body::from(bytes))
 }
 

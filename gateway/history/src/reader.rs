@@ -385,8 +385,9 @@ fn audit_conditions(filter: &AuditFilter) -> Where {
     conditions.and("grp = ?", Some(group.as_str().to_owned()));
     conditions.and("actor = ?", filter.actor.clone());
     if let Some(action) = &filter.action {
-        conditions.text.push("(action = ? OR substr(action, 1, length(?)) = ?)");
-        conditions.values.extend([action.clone(), format!("{action}."), format!("{action}.")].map(Sql::from));
+        conditions.text.push("(action = ? OR substr(action, 1, length(?)) = ? OR action IN (SELECT value FROM json_each(?)))");
+        let aliases = serde_json::json!(filter.action_aliases).to_string();
+        conditions.values.extend([action.clone(), format!("{action}."), format!("{action}."), aliases].map(Sql::from));
     }
     conditions.and("subject = ?", filter.subject.clone());
     conditions.and("at >= ?", filter.from.map(Timestamp::millis));

@@ -26,6 +26,9 @@ pub struct AuditFilter {
     pub actor: Option<String>,
     /// The whole action, or its first parts: `access` matches `access.granted`.
     pub action: Option<String>,
+    /// Whole actions that count as `action`, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub action_aliases: Vec<String>,
     pub subject: Option<String>,
     /// Id of a person who did it, or who is named in the record.
     pub person: Option<String>,

@@ -130,6 +130,7 @@ impl FilterArgs {
             group: self.group.as_deref().map(GroupId::new),
             limit: self.limit,
             after_seq: self.after,
+            action_aliases: spalla_compat::audit::aliases(self.action.as_deref()),
             action: self.action.clone(),
             subject: self.subject.clone(),
             actor: self.by.clone(),

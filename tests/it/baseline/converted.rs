@@ -27,6 +27,7 @@ async fn a_data_folder_is_converted_and_the_old_names_work() {
     assert_eq!(run(node, &["apply", "-f", &resources, "--dry-run"])["changed"], json!([]));
     assert_eq!(run(node, &["task", "list"])["data"].as_array().map(Vec::len), Some(2));
     assert!(run(node, &["area", "show", "lobby"]).to_string().contains("out_of_reach"));
+    assert_eq!(node.api.get("/audit?limit=1&site=hq").await.data()[0]["group"], "site:hq");
     let refused = node.cli(&["task", "list", "--as", "anna@example.com"]);
     assert!(refused.status.code() == Some(2) && String::from_utf8_lossy(&refused.stderr).contains("spalla login"), "{refused:?}");
     let forgiven = node.api.post_with_retry("/areas/lobby/forgive", &json!({ "everybody": true })).await;
@@ -37,6 +38,11 @@ async fn a_data_folder_is_converted_and_the_old_names_work() {
             assert!(response.data().pointer(pointer).is_some(), "{path} lacks {pointer}: {}", response.text);
         }
     }
+    let file = |name: &str| folder(0).join(name).display().to_string();
+    run(node, &["apply", "-f", &file("flows/fire-release.yaml"), "--dry-run"]);
+    let (flow, stub) = (file("flows/old-values.yaml"), file("old-values.stub.yaml"));
+    let ran = run(node, &["flow", "run", &flow, "--stub", &stub, "--input", r#"{"status":"delivered"}"#]);
+    assert_eq!(ran["output"], json!({ "plain": true, "ownWord": false, "member": "transported" }));
     finish_the_visits(node, &expected).await;
 }
 
@@ -111,6 +117,10 @@ async fn finish_the_visits(node: &mut Node, expected: &Value) {
             (shown.data()["status"] == "completed").then(|| shown.data()["output"].clone())
         });
         assert_eq!(output.await, json!({ "desk": "Nobody", "what": "transported" }), "data of users keeps its words");
+        let stream = node.api.get(&format!("/instances/{instance}/trace/stream")).await.text;
+        assert!(stream.contains("event: line\n") && !stream.contains("event: entry\n"), "{stream}");
+        let followed = node.cli(&["instance", "show", instance, "--follow", "--json"]);
+        assert!(followed.status.success(), "{followed:?}");
     }
     for group in ["mesh", "site:hq"] {
         let verified = node.api.get(&format!("/audit/verify?group={group}")).await;

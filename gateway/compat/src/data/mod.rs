@@ -56,6 +56,7 @@ pub fn convert_folder(data: &Path, node: NodeId) -> Result<()> {
             move_files(data, &original)?;
             rename(&converted, &installing)?;
         }
+        File::create(data.join(crate::OLD_NAMES_FILE))?;
         move_files(&installing, data)?;
         Ok(fs::remove_dir_all(&installing)?)
     };
@@ -80,7 +81,8 @@ pub fn backup_semantics(program: &str, semantics: u32) -> u32 {
 }
 
 /// Converts the snapshot of a group in a backup if the first release wrote it, and otherwise returns it as it is. Blocks.
-pub fn convert_snapshot(bytes: Vec<u8>) -> Result<Vec<u8>> {
+/// `data`: the folder into which it is restored.
+pub fn convert_snapshot(bytes: Vec<u8>, data: &Path) -> Result<Vec<u8>> {
     // Spares all other backups the memory for a second form of their state.
     if !bytes.windows(10).any(|window| window == b"gatherings") {
         return Ok(bytes);
@@ -89,7 +91,8 @@ pub fn convert_snapshot(bytes: Vec<u8>) -> Result<Vec<u8>> {
         let mut snapshot = EncodedSnapshot::check(bytes.into()).map_err(Error::msg)?;
         let old = envelope::decode(&snapshot.state())?;
         if names::is_old_state(&old) {
-            snapshot = EncodedSnapshot::new(&snapshot.meta(), &state::read(old)?.to_bytes());
+            snapshot = EncodedSnapshot::new(&snapshot.meta(), &state::translate_flows(state::read(old)?)?.to_bytes());
+            File::create(data.join(crate::OLD_NAMES_FILE))?;
         }
         Ok(snapshot.bytes().to_vec())
     })

@@ -92,28 +92,6 @@ pub fn command(command: &mut Value, declared_index: u64) {
     visit(command, "Member/StartIncarnation/incarnation", &mut incarnation);
 }
 
-/// Actions in the audit trail. Old records keep theirs, because their hashes cover them.
-pub const ACTIONS: &[(&str, &str)] = &[
-    ("client.commanded", "device-command.sent"),
-    ("crossing.refused", "relay.rejected"),
-    ("denied.login", "login.denied"),
-    ("denied.publish", "publish.denied"),
-    ("denied.subscribe", "subscribe.denied"),
-    ("gateway.forgotten", "gateway.removed"),
-    ("instance.refused", "instance.start-rejected"),
-    ("site.begun", "site.incarnation-started"),
-    ("site.level", "site.caught-up"),
-    ("site.lost", "site.unreachable"),
-];
-
-/// Values in outputs and events that a flow may compare with.
-pub const VALUES: &[(&str, &str)] = &[
-    ("transported", "delivered"),
-    ("anti-passback-split", "anti-passback-unreachable"),
-    ("from-the-future", "time-in-future"),
-    ("offline-lease", "offline-lease-expired"),
-];
-
 const OWNERS: &[(&str, &str)] = &[("Member", "GroupMember"), ("Elsewhere", "RemoteToken"), ("Nobody", "Detached")];
 const STAGES: &[(&str, &str)] = &[("transported", "delivered")];
 

@@ -9,6 +9,7 @@ use spalla_consensus::parts::{
     Change, EntryPayload, Log, LogStorage, LogStore, Membership, Proposal, RaftEntry, RawBytes, SnapshotMeta, SnapshotStore, decode_meta,
     encode_snapshot,
 };
+use spalla_engine::command::SiteCommand;
 use spalla_engine::record::{AuditRecord, RecordBody};
 use spalla_engine::state::audit::{AuditChain, to_event};
 use spalla_engine::{ApplyOutput, Command, Effect, Entry, Record, Request, State, apply};
@@ -16,6 +17,7 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::Bound;
 use spalla_shared::envelope;
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
+use spalla_shared::resource::Resource;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::path::Path;
@@ -50,11 +52,10 @@ pub fn convert_group(data: &Path, log: &Log, history: &Connection, group: &Group
         }
     }
     if let Some(last) = meta.last_log_id {
-        state = state::normalize(&state)?;
+        state = state::translate_flows(state::normalize(&state)?)?;
         snapshots.write(last.index, &encode_snapshot(&meta, &state.to_bytes()))?;
         snapshots.delete_before(last.index)?;
     }
-    state::warn_of_old_values(&state);
 
     // The rest stays in the log, and Raft decides whether it is committed.
     let is_alone = meta.last_membership.nodes().all(|(member, _)| *member == node.0);
@@ -87,7 +88,16 @@ fn translate(state: &State, index: u64, proposal: &Proposal) -> Result<Entry> {
 /// Translates an entry that this gateway has not applied. Unless it `is_first` to do so, another gateway may have applied it with the first
 /// release, and both must still reach the same state.
 fn unapplied(state: &mut State, index: u64, proposal: &Proposal, is_first: bool) -> Result<Command> {
-    let entry = translate(state, index, proposal)?;
+    let mut entry = translate(state, index, proposal)?;
+    if let Command::Deploy { resources, .. } | Command::Site(SiteCommand::Mirror { resources, .. }) = &mut entry.command {
+        for resource in resources {
+            if let Resource::Flow(flow) = resource
+                && let Some(document) = crate::flows::translate(&flow.document)
+            {
+                flow.document = document;
+            }
+        }
+    }
     if let Command::Deploy { resources, by, .. } = &entry.command
         && let Err(rejection) = spalla_engine::declare::validation::deploy(state, resources.clone(), by.clone())
     {
@@ -173,7 +183,7 @@ fn restore_outbox(state: &mut State, newest_seq: u64, recorded: &[AuditRecord]) 
 fn actions<'a>(records: impl IntoIterator<Item = &'a AuditRecord>) -> Vec<String> {
     let known = records.into_iter().filter(|record| !NEW_ACTIONS.contains(&&*record.action));
     known
-        .map(|record| match crate::lookup(names::ACTIONS, &record.action).unwrap_or(&record.action) {
+        .map(|record| match crate::lookup(crate::audit::ACTIONS, &record.action).unwrap_or(&record.action) {
             action @ "semantics.enabled" => action.to_owned(),
             action => format!("{action} {}", record.subject),
         })

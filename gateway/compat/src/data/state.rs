@@ -51,12 +51,18 @@ pub fn normalize(state: &State) -> Result<State> {
     Ok(state)
 }
 
-/// The same word may be a user's own, so flows are not rewritten.
-pub fn warn_of_old_values(state: &State) {
-    for (key, flow) in &state.flows {
+/// Must follow the replay, which compares with the steps of the flows as they were. Tasks keep their places, so instances continue.
+pub fn translate_flows(mut state: State) -> Result<State> {
+    for (key, flow) in &mut state.flows {
         let text = flow.document.to_json();
-        for (old, new) in names::VALUES.iter().filter(|(old, _)| text.contains(&format!("\"{old}"))) {
-            tracing::warn!(flow = %key, old, new, "this flow names a value that gateways now report differently; check it");
+        for old in crate::flows::REASONS.iter().map(|(old, _)| *old).chain(["transported"]).filter(|old| text.contains(old)) {
+            tracing::warn!(flow = %key, old, "this flow names a renamed value; direct comparisons keep working, but check other uses");
+        }
+        if let Some(document) = crate::flows::translate(&flow.document) {
+            flow.hash = spalla_shared::flow::hash(&document);
+            flow.document = document;
         }
     }
+    state.rebuild_plans(VERSION).map_err(Error::msg)?;
+    Ok(state)
 }

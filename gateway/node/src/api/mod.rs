@@ -126,6 +126,7 @@ fn routes() -> Routes {
 pub fn router(app: App, pages: Pages) -> Router {
     let hosts = trusted_hosts::known_hosts(&app.config);
     let has_tls = app.config.api.tls.is_some();
+    let compat = middleware::from_fn_with_state(spalla_compat::uses_old_names(&app.config.data), spalla_compat::http::routes);
     let api = routes()
         .into_router()
         .nest("/scim/v2", people::scim::routes())
@@ -139,13 +140,10 @@ pub fn router(app: App, pages: Pages) -> Router {
     let pages = pages(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
     let routes = api.merge(pages).fallback(errors::unknown_path);
     // As one service: a router keeps a copy of each layer for every route.
-    limit_bodies(
-        Router::new().fallback_service(routes).layer(middleware::from_fn(spalla_compat::http::routes)),
-        ApplyResources::DECLARATION,
-    )
-    .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
-    // Also for errors of the layers above.
-    .layer(middleware::map_response(errors::normalize_error))
+    limit_bodies(Router::new().fallback_service(routes).layer(compat), ApplyResources::DECLARATION)
+        .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
+        // Also for errors of the layers above.
+        .layer(middleware::map_response(errors::normalize_error))
 }
 
 /// The OpenAPI document of a gateway.

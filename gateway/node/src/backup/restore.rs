@@ -94,7 +94,7 @@ async fn extract_files(config: &Config, backup: &BackupFile, erasures: Vec<Erasu
         let part = config.data.join("restored.part");
         backup.extract(entry.group.as_str(), &part)?;
         let fail = |error| BackupError::File { path: part.clone(), error };
-        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?);
+        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?, &config.data);
         let mut snapshot = snapshot.map_err(|error| BackupError::Refused(format!("{error:#}")))?.into();
         if !erasures.is_empty() {
             let erasures = erasures.clone();

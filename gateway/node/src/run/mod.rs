@@ -419,6 +419,7 @@ fn start_uplinks(
         now: Arc::new(spalla_broker::clock::wall_now),
         certificate_expires_at: certificate_expires_at.clone(),
         requests: cloud.requests.then(|| requests.clone()),
+        uses_old_names: spalla_compat::uses_old_names(&config.data),
     };
     let peers = Arc::new(summaries::PeerSummaryCollector { mesh: Arc::downgrade(mesh), config: config.clone() });
     let site_maker = summaries::summary_maker(config, site_group, groups, telemetry);

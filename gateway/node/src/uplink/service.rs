@@ -48,6 +48,7 @@ pub struct Uplink {
     publisher: Publisher,
     /// The newest acknowledgement received. It is used only if this gateway holds the lease and it names this incarnation.
     ack: Option<EventAck>,
+    gap: Option<spalla_compat::uplink::Gap>,
     newest_alarm: NewestAlarm,
     next_summary_check: Instant,
     /// After a failure, nothing is published before this instant.
@@ -130,6 +131,7 @@ impl Uplink {
             connected: false,
             held_epoch: None,
             ack: None,
+            gap: None,
             newest_alarm: NewestAlarm::default(),
             next_summary_check: Instant::now(),
             not_before: None,
@@ -151,7 +153,8 @@ impl Uplink {
     /// The topic filters that the link subscribes to with QoS 1.
     pub fn subscriptions(options: &UplinkOptions) -> Vec<String> {
         let request = options.requests.as_ref().map(|_| CloudTopic::Command);
-        [CloudTopic::Ack].into_iter().chain(request).map(|topic| options.namespace.topic(&topic)).collect()
+        let gap = options.uses_old_names.then(|| spalla_compat::uplink::gap_topic(&options.namespace.topic(&CloudTopic::Ack)));
+        [CloudTopic::Ack].into_iter().chain(request).map(|topic| options.namespace.topic(&topic)).chain(gap).collect()
     }
 
     /// Runs until `stop` becomes true, then releases the lease and informs the cloud. Also ends when the link or the group is
@@ -278,6 +281,7 @@ impl Uplink {
     /// Every connected gateway reports its presence and role.
     fn queue_role(&mut self, is_leader: bool) {
         let role = match (self.held_epoch, is_leader) {
+            (Some(_), _) if self.options.uses_old_names => spalla_compat::uplink::LEASE_HOLDER,
             (Some(_), _) => "lease-holder",
             (None, true) => "leader",
             (None, false) => "follower",
@@ -336,7 +340,9 @@ impl Uplink {
 
     fn send_batches(&mut self, epoch: u64, incarnation: &str, now: Instant) {
         while self.publisher.has_batch_capacity() {
-            let batch = self.window.next_batch(&self.group.state().read().outbox, now, (self.options.now)());
+            let requested = self.requested_batch(incarnation);
+            let is_in_turn = requested.is_none();
+            let batch = requested.or_else(|| self.window.next_batch(&self.group.state().read().outbox, now, (self.options.now)()));
             let Some(Batch { acknowledged_seq, after_seq, historical, mut items }) = batch else { return };
             // The hashes of audit records cover their text as it is stored.
             items.iter_mut().filter(|item| item.class != OutboxClass::Audit).for_each(|item| item.event.edit_texts(&unmark));
@@ -352,9 +358,18 @@ impl Uplink {
             if self.lease.valid_epoch(Instant::now()) != Some(epoch) {
                 return;
             }
-            self.window.mark_sent(&body.items, now);
+            if is_in_turn {
+                self.window.mark_sent(&body.items, now);
+            }
             self.publisher.publish_batch(payload);
         }
+    }
+
+    fn requested_batch(&mut self, incarnation: &str) -> Option<Batch> {
+        let gap = self.gap.take()?;
+        let state = self.group.state().read();
+        let items = gap.answer(incarnation, &state.outbox);
+        Some(Batch { acknowledged_seq: state.outbox.acknowledged_seq, after_seq: items.first()?.seq - 1, historical: true, items })
     }
 
     fn on_published(&mut self, result: PublishResult) {
@@ -397,6 +412,9 @@ impl Uplink {
         // All gateways receive it, and one of them answers.
         if topic == Some(CloudTopic::Command) && self.held_epoch.is_some() {
             self.answer(decode(message)?);
+        }
+        if spalla_compat::uplink::is_gap_topic(&message.topic) && self.held_epoch.is_some() {
+            self.gap = Some(decode(message)?);
         }
         if topic == Some(CloudTopic::Ack) {
             let ack: EventAck = decode(message)?;

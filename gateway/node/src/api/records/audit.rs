@@ -89,6 +89,7 @@ fn filter_of(app: &App, principal: &Principal, query: &AuditQuery) -> Result<Aud
         terms: terms.iter().map(|texts| texts.iter().map(|text| text.to_ascii_lowercase()).collect()).collect(),
         group: Some(group),
         action: query.action.clone(),
+        action_aliases: spalla_compat::audit::aliases(query.action.as_deref()),
         subject: query.subject.clone(),
         actor: query.actor.clone(),
         person: query.person.clone(),
