@@ -57,12 +57,13 @@ mod secrets;
 mod shutdown;
 mod site_groups;
 mod snapshots;
-mod stub_system;
 mod tidy;
 mod traces;
 mod typed_client;
 mod web_api;
 mod webhooks;
+
+use spalla_tests::stub_system;
 
 /// The gateway binary, built together with these tests.
 const PROGRAM: &str = env!("CARGO_BIN_EXE_gateway");

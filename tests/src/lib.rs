@@ -20,6 +20,7 @@ pub mod postgres;
 pub mod raw_client;
 pub mod smtp_server;
 pub mod stats;
+pub mod stub_system;
 pub mod tools;
 pub mod wait;
 pub mod wire;

@@ -98,23 +98,24 @@ pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> 
     verdict
 }
 
-struct World {
-    mesh: Mesh,
+/// Three gateways, with the links and machines that faults act on.
+pub(crate) struct World {
+    pub mesh: Mesh,
     /// By (from, to), as indices into `mesh.nodes`. All links to a gateway that replaced another one are the same link.
     links: BTreeMap<(usize, usize), Arc<FaultyLink>>,
     /// One per gateway, in the order of `mesh.nodes`.
     machines: Vec<Machine>,
     /// Incorrect behaviour of gateways during the run.
-    violations: Vec<String>,
+    pub violations: Vec<String>,
     /// Bytes of the Raft logs that power cuts discarded.
     lost_bytes: u64,
     /// Number of gateways that were removed and replaced.
     replaced: usize,
-    deaths: Vec<Death>,
+    pub deaths: Vec<Death>,
 }
 
 impl World {
-    async fn start(program: &str, cloud: &TestCloud) -> Self {
+    pub async fn start(program: &str, cloud: &TestCloud) -> Self {
         let mut mesh = Mesh::init(program, &SITES);
         let links = faulty_link::connect_through_links(&mesh).await.into_iter().map(|(ends, link)| (ends, Arc::new(link))).collect();
         for index in 0..SITES.len() {
@@ -149,7 +150,7 @@ impl World {
         (sensors, doors)
     }
 
-    async fn run_step(&mut self, step: &Step) {
+    pub async fn run_step(&mut self, step: &Step) {
         for fault in &step.faults {
             self.start_fault(fault).await;
         }

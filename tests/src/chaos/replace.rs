@@ -92,6 +92,11 @@ impl World {
         let mut node = self.mesh.invite_and_join(inviter, &site, &["--site", &site], ports).await;
         std::mem::swap(&mut node, &mut self.mesh.nodes[index]);
         self.violations.extend(node.panics());
+        let secrets = self.mesh.nodes[index].config.with_file_name("secrets");
+        std::fs::create_dir_all(&secrets).expect("a folder");
+        for file in std::fs::read_dir(node.config.with_file_name("secrets")).into_iter().flatten().flatten() {
+            std::fs::copy(file.path(), secrets.join(file.file_name())).expect("a copy of the secret");
+        }
         // The load keeps its API clients, so the new gateway takes over the token.
         self.mesh.nodes[index].api = node.api.clone();
         let ids: Vec<(usize, u64)> = self.mesh.nodes.iter().map(|node| node.id).enumerate().collect();

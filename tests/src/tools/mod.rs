@@ -5,6 +5,7 @@
 mod chaos;
 mod decade;
 mod doors;
+mod endurance;
 mod failover;
 mod fleet;
 mod freeze;
@@ -26,6 +27,7 @@ enum Tool {
     Chaos(chaos::Args),
     Decade(decade::Args),
     Doors(doors::Args),
+    Endurance(endurance::Args),
     Failover(failover::Args),
     Fleet(fleet::Args),
     Freeze(freeze::Args),
@@ -49,6 +51,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Chaos(args) => chaos::run(args),
         Tool::Decade(args) => decade::run(args),
         Tool::Doors(args) => doors::run(args),
+        Tool::Endurance(args) => endurance::run(args),
         Tool::Failover(args) => failover::run(args),
         Tool::Fleet(args) => fleet::run(args),
         Tool::Freeze(args) => freeze::run(args),

@@ -75,6 +75,10 @@ impl Company {
         Self { people, groups, departments, sites: (0..doors).map(site).collect(), rules: (0..rules).map(rule).collect() }
     }
 
+    pub fn person_id(person: usize) -> String {
+        format!("person-{person}@example.com")
+    }
+
     pub fn card(person: usize) -> String {
         (FIRST_CARD + person).to_string()
     }
@@ -128,7 +132,7 @@ impl Company {
         doors.into_iter().cycle().take(count).enumerate().filter_map(draw).collect()
     }
 
-    fn verdict(&self, person: usize, door: usize) -> Verdict {
+    pub fn verdict(&self, person: usize, door: usize) -> Verdict {
         let groups = self.groups_of(person);
         let names_person = |rule: &&Rule| match rule.who {
             Who::Everybody => true,
@@ -160,7 +164,7 @@ impl Company {
         let groups: Vec<String> = self.groups_of(person).iter().map(|group| format!("group-{group}")).collect();
         json!({
             "kind": "person",
-            "id": format!("person-{person}@example.com"),
+            "id": Self::person_id(person),
             "name": format!("Employee {person}"),
             "cards": [Self::card(person)],
             "department": format!("Department {}", person % self.departments),
@@ -168,7 +172,7 @@ impl Company {
         })
     }
 
-    fn door_id(&self, door: usize) -> String {
+    pub fn door_id(&self, door: usize) -> String {
         format!("{}/door-{door}", SITES[self.sites[door]])
     }
 

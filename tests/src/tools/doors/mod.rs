@@ -3,7 +3,7 @@
 //!
 //! Prints one JSON object; progress goes to stderr. Exits with 1 if a door has missed a command, or has received a wrong one.
 
-mod company;
+pub(super) mod company;
 mod devices;
 mod pages;
 

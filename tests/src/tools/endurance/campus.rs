@@ -1,0 +1,228 @@
+//! The three buildings with their equipment, and the single steps that people take there. Each step is entered in the model.
+
+use super::equipment::{Equipment, Publisher, STORE, State, contractor};
+use super::model::{Check, Employment, Fact, Mode, OPENING_DELAY_MAX, Presentation, Violation};
+use crate::mesh::profile;
+use crate::tools::doors::company::{Company, SITES};
+use crate::{Api, ApiResponse, Login, Mesh, lobby, until};
+use serde_json::{Value, json};
+use spalla_api::devices::declared::{AddDevice, NewDevice};
+use spalla_demo::hikvision::Hikvision;
+use spalla_shared::resource::BadgeKind;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::sync::MutexGuard;
+use std::time::{Duration, Instant};
+
+pub const RETRY_INTERVAL: Duration = Duration::from_millis(400);
+const DOOR_POLL_INTERVAL: Duration = Duration::from_millis(20);
+const DEPLOY_LEN: usize = 250;
+
+pub struct Campus {
+    pub company: Company,
+    pub people: usize,
+    /// In the order of `SITES`.
+    pub apis: Vec<Api>,
+    /// The turnstiles of each site. The first one is its entrance.
+    pub doors: Vec<Vec<usize>>,
+    pub controller: Hikvision,
+    /// When steps give up.
+    pub deadline: Cell<Instant>,
+    pub violations: RefCell<Vec<Violation>>,
+    /// What was completed, by kind.
+    pub done: RefCell<BTreeMap<&'static str, usize>>,
+    equipment: Equipment,
+    /// Both by door.
+    readers: BTreeMap<String, Publisher>,
+    turnstiles: BTreeMap<String, Publisher>,
+    last_id: Cell<u64>,
+}
+
+pub struct Badge {
+    pub holder: String,
+    /// As an opening names it.
+    pub id: String,
+    /// What the reader reports.
+    pub data: Value,
+}
+
+impl Badge {
+    pub fn card(holder: String, card: &str) -> Self {
+        Self { holder, id: BadgeKind::Card.id(card).to_string(), data: json!({ "card": card }) }
+    }
+}
+
+impl Campus {
+    pub async fn declare(mesh: &Mesh, people: usize, doors: usize, contractors: usize) -> Self {
+        let (api, equipment) = (&mesh.nodes[0].api, Equipment::default());
+        let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
+        let of_site = |site: usize| (0..doors).filter(|door| company.sites[*door] == site).collect::<Vec<usize>>();
+        let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(of_site).collect();
+        until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+        for name in ["turnstile", "card-reader"] {
+            api.declare(&profile(name)).await;
+        }
+        for chunk in company.resources(spalla_broker::clock::wall_now()).chunks(DEPLOY_LEN) {
+            api.declare(&chunk.iter().map(Value::to_string).collect::<Vec<_>>().join("\n---\n")).await;
+        }
+        equipment.state().hrms = vec![Employment::Active; contractors];
+        let ids = (0..people).map(Company::person_id).chain((0..contractors).map(|number| contractor(number).0));
+        equipment.state().model.people = ids.map(|id| (id, Employment::Active)).collect();
+        let (controller, relay, hrms) = (lobby::connect(mesh).await, equipment.start_relay().await, equipment.start_hrms().await);
+        let entrances: Vec<String> = by_site.iter().map(|doors| company.door_id(doors[0])).collect();
+        let resources =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tools/endurance/resources.yaml")).expect("a file");
+        api.declare(&resources.replace("ENTRANCES", &json!(entrances).to_string()).replace("RELAY", &relay).replace("HRMS", &hrms)).await;
+
+        let ports: Vec<u16> = mesh.nodes.iter().map(|node| node.devices_port).collect();
+        let id = format!("{STORE}-reader");
+        let body = NewDevice { id: id.clone(), profile: Some("card-reader".into()), opens: Some(STORE.into()), ..NewDevice::default() };
+        let password = api.expect(|| AddDevice { body: body.clone() }).await.data.password.expect("a password");
+        for node in &mesh.nodes {
+            let path = format!("/devices/{id}");
+            until("each gateway has all devices", async || (node.api.try_get(&path).await?.status == 200).then_some(())).await;
+        }
+        let mut readers = BTreeMap::from([(STORE.to_owned(), equipment.connect(Login { id, password, port: ports[2] }).await)]);
+        let mut turnstiles = BTreeMap::new();
+        for [door, reader] in (0..doors).map(|door| company.logins(door, &ports)) {
+            equipment.state().modes.insert(door.id.clone(), Mode::Normal);
+            readers.insert(door.id.clone(), equipment.connect(reader).await);
+            turnstiles.insert(door.id.clone(), equipment.connect(door).await);
+        }
+        Self {
+            company,
+            people,
+            apis: mesh.nodes.iter().map(|node| node.api.clone()).collect(),
+            doors: by_site,
+            controller,
+            deadline: Cell::new(Instant::now()),
+            violations: RefCell::default(),
+            done: RefCell::default(),
+            equipment,
+            readers,
+            turnstiles,
+            last_id: Cell::new(0),
+        }
+    }
+
+    pub fn state(&self) -> MutexGuard<'_, State> {
+        self.equipment.state()
+    }
+
+    pub fn entrance(&self, site: usize) -> String {
+        self.company.door_id(self.doors[site][0])
+    }
+
+    pub fn count(&self, what: &'static str) {
+        *self.done.borrow_mut().entry(what).or_default() += 1;
+    }
+
+    pub fn fail(&self, check: Check, text: String) {
+        self.violations.borrow_mut().push((check, text));
+    }
+
+    /// Repeats `attempt` until it succeeds. At the deadline, its last error becomes a violation.
+    pub async fn retry<T>(&self, what: &str, mut attempt: impl AsyncFnMut() -> Result<T, String>) -> Option<T> {
+        let mut last = String::from("no response");
+        while let Some(left) = self.deadline.get().checked_duration_since(Instant::now()) {
+            match tokio::time::timeout(left, attempt()).await {
+                Ok(Ok(value)) => return Some(value),
+                Ok(Err(error)) => last = error,
+                Err(_) => {}
+            }
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+        self.fail(Check::Progress, format!("{what}: {last}"));
+        None
+    }
+
+    pub async fn get(&self, site: usize, path: &str) -> Result<Value, String> {
+        body_of(path, self.apis[site].try_get(path).await)
+    }
+
+    pub async fn post(&self, site: usize, path: &str, body: &Value) -> Result<Value, String> {
+        body_of(path, self.apis[site].try_post(path, body).await)
+    }
+
+    /// Returns whether the door has opened; `None` if the model forbids that, which is checked at the end.
+    pub async fn present(&self, door: &str, badge: &Badge, is_entitled: bool) -> Option<bool> {
+        let (id, key) = (self.new_id(), (door.to_owned(), if door == STORE { String::new() } else { badge.id.clone() }));
+        // Only some: after a jump of the clocks, cards with a time open nothing for hours.
+        let has_time = fastrand::Rng::with_seed(id).u8(..8) == 0;
+        let mut event = json!({ "id": format!("event-{id}"), "data": badge.data });
+        if has_time {
+            event["time"] = json!(spalla_broker::clock::wall_now().to_rfc3339());
+        }
+        let mut shown = Presentation { holder: badge.holder.clone(), is_entitled, has_time, at: Instant::now(), acknowledged_at: None };
+        let (index, openings) = {
+            let mut state = self.state();
+            let uses = state.model.uses.entry(key.clone()).or_default();
+            uses.presentations.push(shown.clone());
+            (uses.presentations.len() - 1, uses.openings.len())
+        };
+        let reader = &self.readers[door];
+        shown.acknowledged_at = self.retry(door, async || reader.publish("presented", &event).await).await.map(|()| Instant::now());
+        self.state().model.uses.entry(key.clone()).or_default().presentations[index] = shown.clone();
+        if !self.state().model.may_open(door, &shown) {
+            self.count(if is_entitled { "cards_in_a_ban" } else { "cards_without_a_rule" });
+            return None;
+        }
+        let (began, has_opened) = (Instant::now(), || self.state().model.uses[&key].openings.len() > openings);
+        while !has_opened() && began.elapsed() < OPENING_DELAY_MAX {
+            tokio::time::sleep(DOOR_POLL_INTERVAL).await;
+        }
+        self.count(if has_opened() { "doors_opened" } else { "doors_stayed_shut" });
+        Some(has_opened())
+    }
+
+    pub fn set_position(&self, site: usize, holder: &str, is_inside: Option<bool>) {
+        self.state().model.positions.insert(holder.into(), Fact { site: SITES[site], value: is_inside, at: Instant::now() });
+    }
+
+    /// The turnstile reports a passage.
+    pub async fn pass(&self, door: usize, holder: &str, is_entry: bool) {
+        let (id, direction) = (self.company.door_id(door), if is_entry { "in" } else { "out" });
+        let event = json!({ "id": format!("event-{}", self.new_id()), "direction": direction, "holder": holder });
+        let acknowledged = self.retry(&id, async || self.turnstiles[&id].publish("passed", &event).await).await;
+        self.set_position(self.company.sites[door], holder, acknowledged.map(|()| is_entry));
+    }
+
+    /// With the ready flows. The key keeps a delayed request from undoing a later one.
+    pub async fn set_lockdown(&self, site: usize, is_locked: bool) -> Option<()> {
+        let (name, flow) = (SITES[site], if is_locked { "spalla/lockdown" } else { "spalla/end-lockdown" });
+        for ban in self.state().model.bans.entry(name.into()).or_default() {
+            ban.until.get_or_insert_with(Instant::now);
+        }
+        let start = json!({ "flow": flow, "input": { "site": name, "reason": "drill" }, "key": format!("mode-{}", self.new_id()) });
+        self.retry(&format!("{flow} at {name}"), async || {
+            self.post(site, "/instances", &start).await?;
+            let modes = self.get(site, &format!("/door-modes/{name}?limit=1")).await?;
+            let lockdowns = modes.pointer("/data/modes/lockdowns").and_then(Value::as_array);
+            require(lockdowns.is_some_and(|all| all.is_empty() != is_locked), &modes)
+        })
+        .await?;
+        if is_locked {
+            self.state().model.ban(name, Instant::now());
+        }
+        Some(())
+    }
+
+    fn new_id(&self) -> u64 {
+        self.last_id.set(self.last_id.get() + 1);
+        self.last_id.get()
+    }
+}
+
+/// `found` becomes the error.
+pub fn require(holds: bool, found: &Value) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(found.to_string()) }
+}
+
+pub fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
+
+fn body_of(path: &str, response: Option<ApiResponse>) -> Result<Value, String> {
+    let response = response.ok_or_else(|| format!("no response to {path}"))?;
+    if response.status < 300 { Ok(response.body) } else { Err(format!("{path}: {}", response.text)) }
+}

@@ -1,0 +1,166 @@
+//! `cargo run --profile dist -p spalla-tests -- endurance`: the work of a month in a large company, under the faults of the chaos run.
+//!
+//! ```text
+//! Activity -> Campus -> gateways -> Equipment        FaultPlan -> gateways
+//!               '------> Model <-------'             Inspection compares the model with both
+//! ```
+//!
+//! Logs each fault to stderr and prints one JSON object. Exits with 1, and keeps the folders of the gateways, if a check fails.
+
+mod activity;
+mod campus;
+mod equipment;
+mod inspection;
+mod model;
+
+use crate::chaos::World;
+use crate::chaos::fault::FaultPlan;
+use activity::{Activity, Plan};
+use campus::Campus;
+use inspection::Inspection;
+use model::Check;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use serde_json::json;
+use spalla_cloud::TestCloud;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::time::{Duration, Instant};
+
+/// Of each check.
+const PRINTED_VIOLATIONS_MAX: usize = 20;
+
+/// Runs cards, visits, leavers, lockdowns, erasures and backups under random faults, and compares the outcome with a model.
+#[derive(clap::Args)]
+pub struct Args {
+    /// Seed of the faults and of who goes to which door; random by default.
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Real time for the work and the faults.
+    #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..=720))]
+    minutes: u64,
+    /// Days whose work is done in that time.
+    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=60))]
+    days: u32,
+    /// Employees. The numbers of passages, visits, leavers and rules follow from it.
+    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(12..=40_000))]
+    people: u32,
+    /// Turnstiles, each with a reader. Three of five are in the first building.
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(3..=5_000))]
+    doors: u32,
+    /// Seconds that the mesh gets for each step before the first fault and after the last.
+    #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    settle_s: u64,
+    /// The gateway to test. Default: this build.
+    #[arg(long, value_name = "FILE", value_parser = existing_file)]
+    program: Option<PathBuf>,
+}
+
+fn existing_file(path: &str) -> Result<PathBuf, String> {
+    Path::new(path).canonicalize().ok().filter(|path| path.is_file()).ok_or_else(|| "no such file".to_owned())
+}
+
+pub fn run(args: Args) -> ExitCode {
+    let (_, open_files_max) = getrlimit(Resource::RLIMIT_NOFILE).expect("a limit of open files");
+    setrlimit(Resource::RLIMIT_NOFILE, open_files_max, open_files_max).expect("the limit can be raised");
+    let program = args.program.clone().unwrap_or_else(|| std::env::current_exe().expect("this program has a path"));
+    let run = Run { seed: args.seed.unwrap_or_else(|| fastrand::u64(..1_000_000)), program, args, started: Instant::now() };
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
+    if runtime.block_on(Box::pin(run.passes())) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+struct Run {
+    args: Args,
+    seed: u64,
+    program: PathBuf,
+    started: Instant,
+}
+
+impl Run {
+    async fn passes(&self) -> bool {
+        let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
+        let mut world = World::start(&self.program.display().to_string(), &cloud).await;
+        world.mesh.folder.disable_cleanup(true);
+        self.log(&format!("seed {}; the gateways' folders are in {}", self.seed, world.mesh.folder.path().display()));
+        let (people, patience) = (self.args.people as usize, Duration::from_secs(self.args.settle_s));
+        let plan = Plan::new(people, self.args.days as usize);
+        let campus = Campus::declare(&world.mesh, people, self.args.doors as usize, 2 * plan.leavers).await;
+        let inspection = Inspection { campus: &campus, patience };
+        self.log("the company is declared");
+        inspection.gateways().await;
+        inspection.admissions().await;
+        campus.done.borrow_mut().clear();
+        let is_set_up = campus.violations.borrow().is_empty();
+        if is_set_up {
+            self.work(&mut world, &inspection, &plan).await;
+        }
+        let done = campus.done.take();
+        if is_set_up {
+            self.log("comparing the gateways and the doors with the model");
+            inspection.gateways().await;
+            inspection.modes().await;
+            inspection.admissions().await;
+            campus.deadline.set(Instant::now() + patience);
+            for node in &world.mesh.nodes {
+                campus.retry("a backup", async || self.back_up(&node.config).await).await;
+            }
+        }
+        let mut violations = campus.violations.take();
+        violations.extend(campus.state().model.check_openings());
+        let panics = world.mesh.nodes.iter().flat_map(|node| node.panics());
+        violations.extend(panics.chain(world.violations.iter().cloned()).map(|text| (Check::Process, text)));
+        let mut by_check: BTreeMap<Check, Vec<&String>> = BTreeMap::new();
+        for (check, text) in &violations {
+            by_check.entry(*check).or_default().push(text);
+        }
+        by_check.values_mut().for_each(|texts| texts.truncate(PRINTED_VIOLATIONS_MAX));
+        println!("{}", json!({ "seed": self.seed, "planned": plan, "done": done, "violations": violations.len(), "first": by_check }));
+        cloud.stop().await;
+        world.mesh.folder.disable_cleanup(!violations.is_empty());
+        violations.is_empty()
+    }
+
+    async fn work(&self, world: &mut World, inspection: &Inspection<'_>, plan: &Plan) {
+        let (campus, began, duration) = (inspection.campus, Instant::now(), Duration::from_secs(self.args.minutes * 60));
+        campus.deadline.set(began + duration + inspection.patience);
+        let faults = async {
+            let (mut steps, mut backups) = (FaultPlan::new(self.seed, world.mesh.nodes.len()), 0_u32);
+            while began.elapsed() < duration {
+                let step = steps.step();
+                self.log(&step.to_string());
+                let config = world.mesh.nodes[backups as usize % world.mesh.nodes.len()].config.clone();
+                // One that a fault breaks is repeated during the next.
+                let backup = async {
+                    if began.elapsed() >= duration * backups / self.args.days && self.back_up(&config).await.is_ok() {
+                        backups += 1;
+                        campus.count("backups");
+                    }
+                };
+                tokio::join!(world.run_step(&step), backup);
+                campus.state().model.deaths.clone_from(&world.deaths);
+                campus.count("fault_steps");
+            }
+            self.log("no more faults; waiting for the work that has begun");
+            campus.deadline.set(Instant::now() + inspection.patience);
+        };
+        let activity = Activity { campus, seed: self.seed, began, duration };
+        tokio::join!(Box::pin(faults), Box::pin(activity.run(plan)));
+        for what in ["doors_opened", "cards_in_a_ban", "cards_without_a_rule", "visitors_admitted", "erasures", "lockdowns"] {
+            if !campus.done.borrow().contains_key(what) {
+                campus.fail(Check::Progress, format!("the run had no {what}"));
+            }
+        }
+    }
+
+    /// The command verifies the audit trails in the backup against its state.
+    async fn back_up(&self, config: &Path) -> Result<(), String> {
+        let (folder, mut command) = (tempfile::tempdir().expect("a folder"), Command::new(&self.program));
+        command.args(["backup", "--out"]).arg(folder.path().join("mesh.backup")).arg("--config").arg(config);
+        let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("the command line runs");
+        if output.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).into_owned()) }
+    }
+
+    fn log(&self, line: &str) {
+        eprintln!("{:>8.1} s  {line}", self.started.elapsed().as_secs_f32());
+    }
+}
