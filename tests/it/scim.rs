@@ -129,6 +129,8 @@ async fn a_user_stays_one_person_through_renames(provider: &Api, operator: &Api)
         send(provider, "PATCH", address, replacement(&json!({ "userName": "0123tom@example.com", "Active": "False" }))).await;
     assert_eq!((status, &left["id"], &left["active"]), (200, &json!("Tom@example.com"), &json!(false)), "{left}");
     assert_eq!(found(provider, "/Users", r#"userName eq "tom@example.com""#).await, json!([]));
+    let reused = replacement(&json!({ "displayName": "Tina Berg", "active": true }));
+    assert_eq!(send(provider, "PATCH", address, reused).await.0, 409, "the card of the leaver would open again");
 
     let successor = send(provider, "POST", "/Users", user("tom@example.com")).await.1;
     assert_eq!((&successor["id"], &successor["active"]), (&json!("tom~2@example.com"), &json!(true)), "{successor}");
@@ -157,6 +159,7 @@ async fn a_group_keeps_its_role_and_takes_only_what_it_gave(provider: &Api, oper
         if method == "DELETE" {
             let filter = r#"displayName eq "Nights" and externalId eq "e1" and members[value eq "member"]"#;
             assert_eq!(found(provider, "/Groups", filter).await, json!(["Night-shift"]));
+            assert_eq!(operator.get("/resources/role/Night-shift").await.data()["title"], "Nights");
             assert_eq!(create("Night shift").await.1["id"], "Night-shift~2");
         }
         let (status, group) = send(provider, method, address, body.clone()).await;
@@ -171,9 +174,11 @@ async fn an_hrms_that_knows_only_addresses_reports_on_the_same_people(provider: 
             let user = json!({ "userName": format!("{name}-{who}"), "emails": [{ "value": format!("{who}@{name}.example") }] });
             assert_eq!(send(provider, "POST", "/Users", Some(user)).await.0, 201);
         }
+        operator.declare(&format!("{{ kind: person, id: nora-{name}, name: Nora {name} }}")).await;
         let records = json!([
             { "number": 1, "id": format!("Stays@{name}.example"), "name": "From HR" },
             { "number": 2, "id": format!("Leaves@{name}.example"), "left": true },
+            { "number": 3, "name": format!("{name}, Nora"), "left": true },
         ]);
         let address = stub_system::start(move |_| Some(records.clone())).await;
         let runs = "every: PT5M, full_sync_every: P1D, max_deletions_percent: 20";
@@ -183,6 +188,8 @@ async fn an_hrms_that_knows_only_addresses_reports_on_the_same_people(provider: 
         let user = async |id: String| send(provider, "GET", &format!("/Users/{id}"), None).await;
         until("the leaver has left", async || (user(format!("{name}-leaves")).await.1["active"] == false).then_some(())).await;
         assert_eq!(user(format!("{name}-stays")).await.1["displayName"], "From HR");
+        let tasks = operator.get("/work-items").await.text;
+        assert!(tasks.contains(&format!("a leaver named like Nora {name}")), "{tasks}");
         assert_eq!(user(format!("stays@{name}.example")).await.0, 404);
     }
 }
@@ -215,6 +222,9 @@ async fn an_identity_provider_creates_deactivates_and_deletes_a_person() {
     a_group_for_a_building_declares_no_role(&api, &node.api).await;
     node.api.declare("{ kind: person, id: q3, active: false }").await;
     assert!(node.api.apply("{ kind: person, id: q3, active: true }").await.text.contains("q3 had left, and is declared as active again"));
+    node.api.declare("{ kind: person, id: q3, valid_until: '2001-01-01' }").await;
+    let extended = node.api.apply("{ kind: person, id: q3, active: true, valid_until: '2090-01-01' }").await.text;
+    assert!(extended.contains("q3 had left, and is declared as active again"), "{extended}");
     assert_eq!(json_output(&node.cli(&["person", "reactivate", "p1", "--json"]))["active"], true);
     json_output(&node.cli(&["person", "change", "p1", "--contact", "phone=1", "--json"]));
     let fields = json_output(&node.cli(&["person", "show", "p1", "--json"]))["data"]["fields"].clone();

@@ -25,6 +25,7 @@ mod entry_budget;
 pub mod flow_test;
 pub mod flows;
 pub mod local_time;
+mod operator_task;
 pub mod mesh;
 mod outside_commands;
 pub mod people;

@@ -39,6 +39,8 @@ impl PageContext {
 pub struct FeedPage {
     pub records: Vec<FeedRecord>,
     pub skipped: Vec<SkippedRecord>,
+    /// The id, which can be empty, and the full name of each person who has left.
+    pub leavers: Vec<(Arc<str>, Arc<str>)>,
     /// An address, or the next value for `$page`. Null: this was the last page.
     pub next: Value,
     /// The greatest cursor of the page, or the token for the next run. Null: none.
@@ -126,6 +128,7 @@ impl CompiledFeed {
         }
         let mut page = FeedPage { next: self.next(answer, &variables)?, ..FeedPage::default() };
         for record in &records {
+page.leavers.extend(self.leaver(record, &variables));
             match self.record(record, &variables).and_then(|record| if has_bookings { booking::in_utc(record, &zone) } else { Ok(record) })
             {
                 Ok(record) => {

@@ -45,6 +45,14 @@ impl FeedRecord {
 }
 
 impl CompiledFeed {
+    /// The id, which can be empty, and the full name, if the record is that of a person who has left.
+    pub(super) fn leaver(&self, record: &Value, variables: &Variables<'static>) -> Option<(Arc<str>, Arc<str>)> {
+        let deleted = self.deleted.as_ref().filter(|_| self.feed.into.is_some())?;
+        evaluate("deleted", deleted, record, variables).ok().filter(Value::is_truthy)?;
+        let data = evaluate("map", self.map.as_ref()?, record, variables).ok()?;
+        Some((data.get("id").and_then(identifier).unwrap_or_default(), identifier(data.get("name")?)?))
+    }
+
     pub(super) fn record(&self, record: &Value, variables: &Variables<'static>) -> Result<FeedRecord, SkippedRecord> {
         let is_person = self.feed.into.is_some();
         let value = |what, expression: &Option<Expression>| {

@@ -278,7 +278,11 @@ impl Run {
         if let Some(first) = page.skipped.first().filter(|_| self.group.state().read().semantics < CONNECTOR_RULES) {
             return Err(Stop::Problem(format!("a record cannot be read: {}", first.problem)));
         }
-        let mut parts = split(changes(&feed.feed, &known, is_full, page.records, page.skipped)).into_iter().peekable();
+        let mut all = changes(&feed.feed, &known, is_full, page.records, page.skipped);
+        if self.group.state().read().semantics >= CONNECTOR_RULES {
+            all.extend(page.leavers.into_iter().map(|(id, name)| spalla_engine::FeedChange::Leaver { id, name }));
+        }
+        let mut parts = split(all).into_iter().peekable();
         // While they are shared, each entry would copy all of them.
         drop((std::mem::take(&mut known.records), std::mem::take(&mut known.keys)));
         loop {

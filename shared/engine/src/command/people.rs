@@ -89,6 +89,11 @@ pub enum FeedChange {
         id: Arc<str>,
         problem: Arc<str>,
     },
+    /// The full name in the record of somebody who has left, which may be all that identifies them. `id` can be empty.
+    Leaver {
+        id: Arc<str>,
+        name: Arc<str>,
+    },
 }
 
 impl FeedChange {
@@ -96,6 +101,7 @@ impl FeedChange {
     pub fn name(&self) -> &Arc<str> {
         match self {
             Self::Keyed { key, .. } => key,
+Self::Leaver { name, .. } => name,
             Self::Unchanged { id }
             | Self::Changed { id, .. }
             | Self::Deleted { id }
@@ -108,7 +114,7 @@ impl FeedChange {
     pub fn since(&self) -> u32 {
         match self {
             Self::Unchanged { .. } | Self::Changed { .. } | Self::Deleted { .. } => spalla_shared::semantics::CONNECTIONS,
-            Self::Keyed { .. } | Self::Closed { .. } | Self::Skipped { .. } => spalla_shared::semantics::CONNECTOR_RULES,
+            Self::Keyed { .. } | Self::Closed { .. } | Self::Skipped { .. } | Self::Leaver { .. } => spalla_shared::semantics::CONNECTOR_RULES,
         }
     }
 }

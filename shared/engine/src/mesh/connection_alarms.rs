@@ -5,23 +5,20 @@ use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::connection_alarm::{Cause, ConnectionAlarm};
-use crate::state::effect::Owner;
+use crate::operator_task;
 use crate::state::feed::feed_key;
-use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{CONNECTION_ALARM_ENDED, Event};
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::Actor;
 use spalla_shared::semantics::CONNECTOR_RULES;
 use spalla_shared::value::Value;
-
-const RECIPIENTS: &str = "role:operator";
 
 /// Rejected with `unsupported`.
 pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_raised: bool) -> Reply {
     semantics::require(context.state, CONNECTOR_RULES)?;
     match context.state.connection_alarms.iter().position(|(known, _)| known == alarm) {
         None if is_raised => {
-            let task = create_task(context, &alarm.text());
+            let task = operator_task::create(context, &alarm.text());
             context.state.connection_alarms.push((alarm.clone(), task));
             if !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }) {
                 publish(context, OutboxClass::Alarm, &format!("spalla.{}", alarm.cause.kind()), alarm);
@@ -38,26 +35,6 @@ pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_rai
     }
     context.changed(Topic::Resources);
     Ok(Accepted::Applied)
-}
-
-fn create_task(context: &mut ApplyContext, title: &str) -> WorkItemId {
-    let id = WorkItemId::new(context.new_id("work-item"));
-    let record = Value::object([("kind", "task"), ("to", RECIPIENTS), ("text", title)].map(|(key, text)| (key, Value::from(text))));
-    context.audit(Actor::system(), "work-item.created", id.as_str(), record);
-    let item = WorkItem {
-        id: id.clone(),
-        owner: Owner::Detached,
-        to: RECIPIENTS.into(),
-        kind: WorkItemKind::Task { title: title.into(), checklist: Vec::new(), form: Value::Null },
-        data: Value::empty_object(),
-        created_at: context.now,
-        claimed_by: None,
-        votes: Vec::new(),
-        handed_links: Vec::new(),
-        handling: Default::default(),
-    };
-    context.state.work_items.insert(id.clone(), item);
-    id
 }
 
 fn publish(context: &mut ApplyContext, class: OutboxClass, kind: &str, alarm: &ConnectionAlarm) {

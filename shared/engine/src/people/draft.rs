@@ -8,7 +8,7 @@
 //! | feed | what no other feed has set | its own values | itself, and a feed that only misses the person |
 //! | single sign-on | roles | its own roles | none |
 
-use super::last_day;
+use super::{doubts, last_day};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
@@ -143,6 +143,9 @@ impl Draft {
             let mut duplicate = Self::new(context.state, &id, self.source.clone());
             duplicate.deactivate(is_missing);
             duplicate.commit_alone(context, by);
+        }
+        if let Some(before) = &self.before {
+            doubts::check_rename(context, before, &self.person.name, &self.source);
         }
         let (id, timer) = (self.person.id.clone(), last_day::timer(context.state, &self.person));
         let is_changed = self.commit_alone(context, by);

@@ -8,6 +8,7 @@
 
 mod keys;
 mod losses;
+mod names;
 mod records;
 mod released;
 
@@ -63,6 +64,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
             if *is_last {
                 losses::settle(&feed, context);
                 feed.complete(context);
+names::check_leavers(context, &feed.key);
             }
             Ok(Accepted::Applied)
         }
@@ -232,7 +234,7 @@ impl Declared {
                 }
                 FeedChange::Skipped { id, problem } => skipped.push((id, problem)),
                 // Only people have keys.
-                FeedChange::Keyed { .. } => {}
+                FeedChange::Keyed { .. } | FeedChange::Leaver { .. } => {}
                 FeedChange::Deleted { id } => {
                     // Someone who has left before the first run must lose their access, too.
                     if self.is_people() && !records.contains_key(id) && people.get(id).is_some_and(Person::is_active) {

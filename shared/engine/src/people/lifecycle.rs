@@ -1,7 +1,7 @@
 //! People: their declaration and deletion, and what ends when someone leaves.
 
 use super::draft::{self, Draft};
-use super::{identity, last_day, permission};
+use super::{doubts, identity, last_day, permission};
 use crate::access::badges::changes as badges;
 use crate::access::blocks;
 use crate::access::rules::members;
@@ -88,6 +88,9 @@ pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
         blocks::await_confirmation(context.state, Revoked::Person(person.clone()));
         if context.state.semantics >= GOVERNANCE {
             identity::end_logins(context, person, by);
+            if context.state.group.site().is_none() {
+                doubts::check_leaver(context, person);
+            }
         } else {
             end_logins_before_governance(context, person);
         }

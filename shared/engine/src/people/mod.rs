@@ -1,5 +1,6 @@
 //! People: their records, logins and permissions, the feeds that report them, and their erasure.
 
+pub mod doubts;
 pub mod draft;
 pub mod edits;
 pub mod erasure;

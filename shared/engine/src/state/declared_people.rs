@@ -79,17 +79,22 @@ impl DeclaredPeople {
                 && has_full_name(other)
                 && (full_names_agree(&person.name, &other.name) || last_names_agree(&person.name, &other.name))
         };
-        let mut ids = BTreeSet::new();
+        let is_duplicate = |other: &&Person| is_same(other.user_name(), person.user_name()) || is_namesake(other);
+        self.sharing_a_name(person).into_iter().filter(is_duplicate).map(|other| other.id.clone()).collect()
+    }
+
+    /// The others who have the user name or the address of this person today.
+    pub(crate) fn sharing_a_name(&self, person: &Person) -> Vec<&Person> {
+        let mut others = BTreeMap::new();
         for name in std::iter::once(person.user_name()).chain(person.email()).filter(|name| self.named(name).nth(DUPLICATES_MAX).is_none())
         {
             for other in self.named(name).filter(|other| other.id != person.id) {
-                let has_it_today = is_same(other.user_name(), name) || other.email().is_some_and(|own| is_same(own, name));
-                if is_same(other.user_name(), person.user_name()) || has_it_today && is_namesake(other) {
-                    ids.insert(other.id.clone());
+                if is_same(other.user_name(), name) || other.email().is_some_and(|own| is_same(own, name)) {
+                    others.insert(&other.id, other);
                 }
             }
         }
-        ids
+        others.into_values().collect()
     }
 
     pub fn get<Q: Ord + ?Sized>(&self, id: &Q) -> Option<&Person>

@@ -74,6 +74,9 @@ pub struct FeedState {
     /// By key or id: the last run that could not read the record, and why.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub skipped: BTreeMap<Arc<str>, (u64, Arc<str>)>,
+    /// Digests of the word pairs in the names of reported leavers, until the run is complete.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub leaver_names: BTreeSet<u64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -212,6 +215,11 @@ impl FeedState {
         if self.skipped.len() < SKIPPED_MAX {
             self.skipped.insert(name.clone(), (self.run, problem.clone()));
         }
+    }
+
+    /// Whether the end of the run, or a confirmation, deactivates the person.
+    pub(crate) fn is_leaving(&self, id: &str) -> bool {
+        self.missing.contains(id) || self.losses.get(id).into_iter().flatten().any(|one| one.loss == Loss::Access)
     }
 
     pub(crate) fn retain_losses_of(&mut self, id: &str, is_kept: impl Fn(&PendingLoss) -> bool) {

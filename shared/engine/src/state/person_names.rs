@@ -52,6 +52,23 @@ pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
     one.is_some() && one == other
 }
 
+pub(crate) fn share_a_word(one: &str, other: &str) -> bool {
+    let other = words(other);
+    words(one).iter().any(|word| other.contains(word))
+}
+
+/// Each two words of a full name, or its only one. Names with a common pair are alike, whatever their order, titles and middle names.
+pub(crate) fn word_pairs(name: &str) -> Vec<String> {
+    /// The pairs grow with its square.
+    const WORDS_MAX: usize = 6;
+    let mut words: Vec<String> = words(name).into_iter().take(WORDS_MAX).collect();
+    words.sort();
+    if words.len() == 1 {
+        return words;
+    }
+    words.iter().enumerate().flat_map(|(at, one)| words.iter().skip(at + 1).map(move |other| format!("{one} {other}"))).collect()
+}
+
 /// Systems write `Müller` as `Mueller` or `Muller`.
 fn words(name: &str) -> Vec<String> {
     let plain = any_ascii::any_ascii(name).to_ascii_lowercase().replace("ae", "a").replace("oe", "o").replace("ue", "u");

@@ -6,10 +6,10 @@ use super::person_field::Field;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Ids that are remembered without a person. At the limit, a tenth is forgotten: first those that were never declared, then the oldest.
@@ -24,6 +24,12 @@ pub struct Provenance {
     /// By the name of their role.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<Arc<str>, ProvidedGroup>,
+    /// Digests of what operators were asked about the records of feeds.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) asked: BTreeSet<u64>,
+    /// The tasks that ask whether somebody has left. Some may be completed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) tasks: Vec<WorkItemId>,
 }
 
 /// What the identity provider calls a role. Flows and policies refer to the name of the role, so that never changes.
@@ -133,7 +139,7 @@ pub fn departures(state: &State, id: &str) -> Vec<Departure> {
 
 impl Provenance {
     pub fn is_empty(&self) -> bool {
-        self.people.is_empty() && self.absent.is_empty() && self.groups.is_empty()
+        self.people.is_empty() && self.absent.is_empty() && self.groups.is_empty() && self.asked.is_empty() && self.tasks.is_empty()
     }
 
     pub fn version(&self, id: &str) -> u64 {
@@ -243,6 +249,6 @@ impl Departure {
     }
 }
 
-fn digest(id: &str) -> u64 {
+pub(crate) fn digest(id: &str) -> u64 {
     Sha256::digest(id.to_ascii_lowercase()).iter().take(8).fold(0, |digest, byte| (digest << 8) | u64::from(*byte))
 }

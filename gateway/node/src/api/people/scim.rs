@@ -27,6 +27,7 @@ use axum::routing::{any, get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
+use spalla_engine::people::doubts::{has_other_name, holds_access};
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::Source;
@@ -299,6 +300,11 @@ async fn change_user(app: &App, principal: &Principal, known: &Person, document:
     }
     // A request that repeats `active: true` must not undo a deactivation that runs at the same time.
     edit.active = edit.active.filter(|active| *active && !known.is_active());
+    // Providers take a new employee for the leaver who has had their user name.
+    let name = edit.values.iter().find(|(field, _)| *field == Field::Name).and_then(|(_, name)| name.as_deref()).unwrap_or_default();
+    if edit.active.is_some() && has_other_name(known, name) && holds_access(&app.group.state().read(), known) {
+        return Err(taken(format!("`{}` has left, and has another name; delete that person in Spalla, or correct their name", known.id)));
+    }
     if !edit.is_empty() {
         check_pending(&change(app, principal, vec![edit]).await?)?;
     }

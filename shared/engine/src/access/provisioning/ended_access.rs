@@ -50,3 +50,33 @@ fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
         || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, event.time))
         || blocks::find(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::event;
+    use crate::state::State;
+    use spalla_shared::id::GroupId;
+    use spalla_shared::resource::Person;
+
+    #[test]
+    fn an_entry_on_the_last_day_is_no_alarm_if_it_is_reported_later() {
+        let at = |text: &str| Timestamp::parse_rfc3339(text).unwrap();
+        let now = at("2027-04-01T08:00:00Z");
+        for (last_day, entry, is_alarm) in [
+            ("2027-03-31", "2027-03-31T23:59:59Z", false),
+            ("2027-03-31", "2027-04-01T00:00:00Z", true),
+            // Dismissed before the last day.
+            ("2027-06-30", "2027-03-31T23:59:59Z", true),
+        ] {
+            let mut state = State::new(GroupId::mesh());
+            (state.semantics, state.clock) = (DOORS, now);
+            let (cards, valid_until) = (vec!["7".into()], Some(last_day.into()));
+            let person = Person { id: "kai".into(), cards, valid_until, active: Some(false), ..Person::default() };
+            state.index.badges.set_person(&person, true);
+            state.people.insert("kai".into(), person);
+            let admitted = event("spalla.device.admitted", "/devices/hq/door", at(entry), r#"{"card":"7"}"#);
+            assert_eq!(has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted), is_alarm, "{entry}");
+        }
+    }
+}

@@ -2,17 +2,23 @@
 
 use crate::command::FeedChange;
 use crate::state::State;
-use crate::state::feed::{FeedState, Loss};
-use crate::state::person_names::full_names_agree;
-use crate::state::record_keys::{KeyedRecord, RENAMED};
+use crate::state::feed::FeedState;
+use super::names::{self, Match, OTHER_NAME};
+use crate::context::ApplyContext;
+use crate::state::record_keys::KeyedRecord;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// What the record means for people. `content`: its digest and data, unless it was deleted.
-pub(super) fn resolve(state: &mut State, feed: &str, key: &Arc<str>, id: &Arc<str>, content: Option<(u64, &Value)>) -> Vec<FeedChange> {
-    let named = declared_person(state, feed, id, content.map(|(_, data)| data));
-    let is_successor = named.as_ref().zip(content).is_some_and(|(person, (_, data))| is_successor(state, feed, person, key, data));
-    let Some(feed) = state.feeds.get_mut(feed) else { return Vec::new() };
+pub(super) fn resolve(context: &mut ApplyContext, feed: &str, key: &Arc<str>, id: &Arc<str>, content: Option<(u64, &Value)>) -> Vec<FeedChange> {
+    let named = declared_person(context.state, feed, id, content.map(|(_, data)| data));
+    let is_new = |person: &&Arc<str>| {
+        let known = context.state.feeds.get(feed).and_then(|feed| feed.keys.get(key));
+        known.is_none_or(|known| known.id != *id && known.person != **person)
+    };
+    let unproven = named.as_ref().filter(is_new).zip(content);
+    let is_successor = unproven.is_some_and(|(person, content)| names::compare(context, feed, person, content, true) != Match::Same);
+    let Some(feed) = context.state.feeds.get_mut(feed) else { return Vec::new() };
     let known = feed.keys.get(key).cloned();
     let Some((digest, data)) = content else {
         let person = named.unwrap_or_else(|| id.clone());
@@ -31,7 +37,7 @@ pub(super) fn resolve(state: &mut State, feed: &str, key: &Arc<str>, id: &Arc<st
         }
         None if id.is_empty() => return vec![skipped("it has no id")],
         _ if was_given_up(feed, id) => return vec![skipped("its id is the former id of another person, who keeps it here")],
-        _ if is_successor => return vec![skipped("its id belongs to a person with another name")],
+        _ if is_successor => return vec![skipped(OTHER_NAME)],
         _ => {
             changes.extend(release(feed, key));
             (named.unwrap_or_else(|| id.clone()), id.clone())
@@ -65,15 +71,6 @@ fn declared_person(state: &State, feed: &str, id: &Arc<str>, data: Option<&Value
             || feed.keys.of(person).iter().filter_map(|key| feed.keys.get(key)).any(|record| record.id == *id)
     };
     found.filter(|person| is_free(&person.id)).or_else(|| people.find_id(id)).map(|person| person.id.clone())
-}
-
-/// A new employee with the address of a leaver must not get their cards, in whichever order the two records arrive.
-fn is_successor(state: &State, feed: &str, person: &Arc<str>, key: &Arc<str>, data: &Value) -> bool {
-    let Some((feed, known)) = state.feeds.get(feed).zip(state.people.get(person)) else { return false };
-    let is_leaving = feed.missing.contains(person) || feed.losses.get(person).into_iter().flatten().any(|one| one.loss == Loss::Access);
-    let has_other_record = feed.keys.of(person).iter().any(|own| own != key && !own.starts_with(RENAMED));
-    (!known.is_active() || is_leaving || has_other_record)
-        && !full_names_agree(&known.name, data.get("name").and_then(Value::as_str).unwrap_or_default())
 }
 
 /// The record no longer counts for its person, who leaves with the last one.
