@@ -54,6 +54,7 @@ record-person-added = { $who } hat { $what } angelegt
 record-person-updated = { $who } hat { $what } geändert
 record-person-deactivated = { $who } hat jeden Zugang von { $what } beendet
 record-role-group-named = { $who } hat die Gruppe der Rolle { $what } geändert
+record-person-check-needed = Es ist zu prüfen, ob { $what } ausgeschieden ist
 record-person-reactivated = { $who } hat { $what } wieder Zugang gegeben
 record-resource-allocated = { $what } wurde reserviert
 record-resource-released = { $what } ist wieder frei

@@ -54,6 +54,7 @@ record-person-added = { $who } added { $what }
 record-person-updated = { $who } changed { $what }
 record-person-deactivated = { $who } ended all access of { $what }
 record-role-group-named = { $who } changed the group of the role { $what }
+record-person-check-needed = Operators were asked whether { $what } has left
 record-person-reactivated = { $who } gave { $what } access again
 record-resource-allocated = { $what } was reserved
 record-resource-released = { $what } is free again
