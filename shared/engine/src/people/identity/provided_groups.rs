@@ -4,6 +4,7 @@ use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::semantics;
+use crate::state::changes::Topic;
 use crate::state::provenance::ProvidedGroup;
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::GOVERNANCE;
@@ -16,13 +17,23 @@ const GROUPS_MAX: usize = 10_000;
 pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&ProvidedGroup>, by: &Actor) -> Reply {
     semantics::require(context.state, GOVERNANCE)?;
     let groups = &mut context.state.provenance.groups;
-    match group {
+    let before = match group {
         Some(_) if groups.len() >= GROUPS_MAX && !groups.contains_key(role) => {
             return Err(Rejection::new("limit", format!("at most {GROUPS_MAX} groups are possible; assign fewer to the application")));
         }
         Some(group) => groups.insert(role.clone(), group.clone()),
         None => groups.remove(role),
     };
+    // A title that an operator has chosen stays.
+    let old_name = before.map_or_else(|| role.clone(), |before| before.name);
+    if let Some((declared, group)) = context.state.roles.get_mut(role).zip(group)
+        && declared.title == old_name
+        && group.name != old_name
+    {
+        declared.title = group.name.clone();
+        context.state.declared_index = context.index;
+        context.changed(Topic::Resources);
+    }
     let name = group.map_or(Value::Null, |group| Value::String(group.name.clone()));
     context.audit(by.clone(), "role.group-named", format!("role:{role}"), Value::object([("group", name)]));
     Ok(Accepted::Applied)
