@@ -140,6 +140,20 @@ impl Expression {
         self.inner.term.ignores_input()
     }
 
+    /// Whether `=` stands where a condition has `==`. Its result is the changed input, which counts as true.
+    pub fn tests_an_assignment(&self) -> bool {
+        fn check(term: &syntax::Term) -> bool {
+            match &term.kind {
+                syntax::Kind::Assign(syntax::Assignment::Set, _) => true,
+                syntax::Kind::And(pair) | syntax::Kind::Or(pair) | syntax::Kind::Alternative(pair) => check(&pair.0) || check(&pair.1),
+                syntax::Kind::Pipe(stages) => stages.last().is_some_and(check),
+                syntax::Kind::If(branches, _) => branches.iter().any(|(condition, _)| check(condition)),
+                _ => false,
+            }
+        }
+        check(&self.inner.term)
+    }
+
     /// Returns all outputs in order. Consumes `budget`, but no more than [`Budget::per_evaluation`].
     pub fn eval_all(&self, input: &Value, variables: &Variables, budget: &mut Budget) -> Result<Vec<Value>, EvalError> {
         let mut outputs = Vec::new();

@@ -2,6 +2,7 @@
 
 pub mod apply;
 pub mod change_effect;
+mod conditions;
 pub mod declarations;
 pub mod deletions;
 mod floor_pictures;
