@@ -97,11 +97,14 @@ do:
                 - prepareRoom:
                     if: $context.room != null
                     try:
+                      - localStart:
+                          call: visit.localTime
+                          with: { time: '${ $context.booking.from }', site: '${ $settings.building }' }
                       - orderRoom:
                           metadata: { spalla/milestone: Room }
                           call: tickets.create
                           timeout: { after: { minutes: 1 } }
-                          with: { title: '${ "Prepare the room " + $context.room + " for " + $context.booking.name + ", " + $context.booking.from }' }
+                          with: { title: '${ "Prepare the room " + $context.room + " for " + $context.booking.name + ", " + .date + " " + .time[0:5] + " (" + .zone + ")" }' }
                     catch:
                       do:
                         - noTicket:

@@ -107,6 +107,7 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
         ),
         "access.holders" => (Kind::Access, vec!["finds who has access".into()]),
         "access.findPerson" => (Kind::Access, vec!["finds a person".into()]),
+        "visit.localTime" => (Kind::Access, vec!["finds the local time".into()]),
         "access.lastUse" => (Kind::Access, vec!["finds when people were last admitted".into()]),
         "access.addMember" => (Kind::Access, vec!["adds a person to an access group".into()]),
         "access.removeMember" => (Kind::Access, vec!["removes a person from an access group".into()]),

@@ -46,7 +46,7 @@ pub enum CallOutcome {
 type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
 
 /// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
-const FUNCTIONS: [(&str, Function); 39] = [
+const FUNCTIONS: [(&str, Function); 40] = [
     ("access.addMember", access_group::add),
     ("access.endLockdown", door_mode::end_lockdown),
     ("access.endRelease", door_mode::end_release),
@@ -78,6 +78,7 @@ const FUNCTIONS: [(&str, Function); 39] = [
     ("sheet.findRow", external::find_row),
     ("visit.change", visit_booking::change),
     ("visit.invite", visit_booking::invite),
+    ("visit.localTime", visit_booking::in_local_time),
     ("visit.notify", journey::notify),
     ("visit.open", visit_booking::open),
     ("visit.park", visit_pass::park),

@@ -89,6 +89,16 @@ pub fn change(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     output(context, &id)
 }
 
+/// An instant with the fields of `$local`, for texts that people read.
+pub fn in_local_time(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let zone = match short_text(with, "site")? {
+        Some(site) => local_time::of_site(context.state, &SiteId::new(site)),
+        None => local_time::of_instance(context.state, &caller.instance),
+    };
+    let at = with.local_instant("time", &zone.rules)?.ok_or_else(|| invalid_argument("time", "is missing"))?;
+    Ok(CallOutcome::Done(Ok(local_time::clock_value(&zone.name, &zone.rules, at))))
+}
+
 fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flow: Arc<str>) -> Result<Booking, Problem> {
     let site = site.map(SiteId::new).or_else(|| context.state.group.default_site());
     let rules =
