@@ -102,9 +102,13 @@ impl Default for Outbox {
 
 impl Outbox {
     /// Sends the deferred messages through the server that is in force by then. Runs until dropped; spawn it once.
-    /// What waits at that time is kept in `folder` for the next run.
+    /// What waits is kept in `folder` for the next run.
     pub async fn run(self, folder: PathBuf, mailer: impl Fn() -> Option<Mailer>) {
-        let _file = QueueFile::open(folder, self.queue.clone(), SystemTime::now());
+        let file = Arc::new(QueueFile::open(folder, self.queue.clone(), SystemTime::now()));
+        tokio::join!(file.keep_current(), self.send_due(mailer));
+    }
+
+    async fn send_due(&self, mailer: impl Fn() -> Option<Mailer>) {
         loop {
             let due = self.queue.lock().due(Instant::now());
             let Some(((to, Queued { id, letter, .. }), mailer)) = due.and_then(|due| Some((due, mailer()?))) else {

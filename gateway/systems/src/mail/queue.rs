@@ -7,6 +7,7 @@ use lettre::Address;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// Several times the usual five minutes of greylisting. An alarm or a question that is older does more harm than good.
@@ -21,6 +22,8 @@ pub(super) struct Queue {
     /// None is empty.
     recipients: BTreeMap<Address, Line>,
     len: usize,
+    /// Notified when a message is added, prolonged or removed.
+    pub changed: Arc<Notify>,
 }
 
 struct Line {
@@ -63,6 +66,7 @@ impl Queue {
         } else {
             return false;
         }
+        self.changed.notify_one();
         true
     }
 
@@ -72,6 +76,7 @@ impl Queue {
             while let Some(old) = line.messages.pop_front_if(|message| now > message.until) {
                 tracing::warn!(id = old.id, answer = line.answer, "a deferred mail is too old, and is given up");
                 self.len -= 1;
+self.changed.notify_one();
             }
             !line.messages.is_empty()
         });
@@ -84,6 +89,7 @@ impl Queue {
         let Some(line) = self.recipients.get_mut(to) else { return };
         let Some(failure) = failure.filter(|failure| failure.is_temporary()) else {
             self.len -= usize::from(line.messages.pop_front().is_some());
+self.changed.notify_one();
             if line.messages.is_empty() {
                 self.recipients.remove(to);
             }
