@@ -36,6 +36,9 @@ pub struct SheetRow {
     /// The positions at which a workbook has a number, and not a text.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub numeric: Vec<usize>,
+    /// It is hidden or struck through.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_marked: bool,
 }
 
 /// Something in a list that was guessed, or has no effect.
@@ -56,6 +59,7 @@ pub enum ListRemarkKind {
     StillDeactivated,
     MissingOperators,
     MarkedRows,
+    OtherNames,
 }
 
 impl ListRemark {
@@ -78,7 +82,8 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::IgnoredSheets => "ignored sheets",
             ListRemarkKind::Encoding => "the encoding was guessed; if this word is wrong, use --encoding, or save the list as CSV UTF-8",
             ListRemarkKind::UnknownRoles => "roles that are not declared, and only receive work items and messages",
-            ListRemarkKind::MarkedRows => "rows that are hidden or struck through, and count like all others",
+            ListRemarkKind::MarkedRows => "rows that are hidden or struck through",
+ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
             ListRemarkKind::StillDeactivated => "in the list without a status, and still deactivated",
             ListRemarkKind::MissingOperators => "operators who are not in the list, and stay active",

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use serde_json::json;
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::lists::{ListRemarkKind, Sheet};
-use spalla_api::people::import::{COLUMNS, Effect, Import, Names, Plan, Planned, RefusedRow, documents, refused_rows};
+use spalla_api::people::import::{COLUMNS, Effect, Import, MarkedRows, Names, Plan, Planned, RefusedRow, documents, refused_rows};
 use spalla_api::people::sessions::{ListRoles, WhoAmI};
 use spalla_api::resources::apply::{AppliedResources, ApplyQuery, ApplyResources, DeclaredPerson, ListResources};
 use spalla_api::{ApiError, ErrorCode, PageQuery};
@@ -38,6 +38,9 @@ pub struct ImportArgs {
     /// Import nothing if more people are missing. Default: a tenth of the rows, at least 5.
     #[arg(long, value_name = "COUNT", requires = "prune")]
     prune_max: Option<usize>,
+    /// What to do with rows that are hidden or struck through. Without it, a workbook that has any is refused.
+    #[arg(long, value_name = "CHOICE", value_parser = ["skip", "read", "deactivate"])]
+    marked_rows: Option<String>,
 }
 
 fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
@@ -52,7 +55,7 @@ fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
 /// Rows that cannot be read are listed, and nothing is applied.
 pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<ExitCode> {
     let (list, dry_run) = (&args.list, args.list.dry_run);
-    let plan = plan(client, &read(args)?, args.prune).await?;
+    let plan = plan(client, &read(args)?, args.prune, args.marked_rows.as_deref().and_then(MarkedRows::parse)).await?;
     if !plan.problems.is_empty() {
         bail!(refusal(list, ErrorCode::Invalid, 0, &describe(&plan.problems)));
     }
@@ -103,7 +106,7 @@ fn read(ImportArgs { list, column, prune, .. }: &ImportArgs) -> Result<Sheet, Cl
     }
 }
 
-async fn plan(client: &Client, sheet: &Sheet, prunes: bool) -> Result<Plan> {
+async fn plan(client: &Client, sheet: &Sheet, prunes: bool, marked_rows: Option<MarkedRows>) -> Result<Plan> {
     let declared = client.call(ListResources {}).await?.data;
     if prunes && declared.people_of_systems.is_none() {
         bail!(CliError::new(ErrorCode::Unsupported, "--prune needs the permission `people`, and a gateway newer than 0.1.0"));
@@ -121,13 +124,13 @@ async fn plan(client: &Client, sheet: &Sheet, prunes: bool) -> Result<Plan> {
     let me: serde_json::Value = client.call_as(WhoAmI {}).await?;
     let caller = me["data"]["person"].as_str();
     let now = Timestamp(std::time::UNIX_EPOCH.elapsed()?.as_millis().try_into()?);
-    Ok(Import { declared: &declared, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, now }.plan(sheet))
+    Ok(Import { declared: &declared, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }.plan(sheet))
 }
 
 fn print_plan(plan: &Plan, prunes: bool) {
     let line = |one: &Planned| {
         let detail = match one.effect {
-            Effect::Comes if one.person.active == Some(false) => "deactivated".into(),
+            Effect::Inactive => "added as deactivated".into(),
             Effect::Goes if one.row.is_none() => "not in the list".into(),
             _ => one.changes.join(", "),
         };

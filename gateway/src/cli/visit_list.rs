@@ -10,6 +10,7 @@ use spalla_api::ErrorCode;
 use spalla_api::access::visits::booking::{CreateVisit, NewVisit};
 use spalla_api::access::visits::import::{ListedVisit, PreviewVisitList, VisitListQuery};
 use spalla_api::content::File;
+use spalla_api::lists::ListRemarkKind;
 use std::process::ExitCode;
 
 #[derive(clap::Args)]
@@ -22,12 +23,16 @@ pub struct ImportArgs {
     /// What is first in dates such as 3/4/2027.
     #[arg(long, value_parser = ["day", "month"])]
     order: Option<String>,
+    /// What to do with rows that are hidden or struck through. Without it, a workbook that has any is refused.
+    #[arg(long, value_name = "CHOICE", value_parser = ["skip", "read"])]
+    marked_rows: Option<String>,
 }
 
 /// Rows that cannot be read are listed, and nothing is registered.
-pub async fn import(client: &Client, ImportArgs { list, site, order }: ImportArgs, as_json: bool) -> Result<ExitCode> {
+pub async fn import(client: &Client, ImportArgs { list, site, order, marked_rows }: ImportArgs, as_json: bool) -> Result<ExitCode> {
     let month_first = order.map(|order| order == "month");
-    let query = VisitListQuery { site, month_first, sheet: list.sheet.clone(), encoding: list.encoding.clone() };
+let read_marked = marked_rows.map(|choice| choice == "read");
+    let query = VisitListQuery { site, read_marked, month_first, sheet: list.sheet.clone(), encoding: list.encoding.clone() };
     let preview = client.call(PreviewVisitList { query, body: File(list.read()?.into()) }).await?.data;
     if !preview.missing.is_empty() {
         bail!(list.unreadable(format!(
@@ -35,6 +40,9 @@ pub async fn import(client: &Client, ImportArgs { list, site, order }: ImportArg
             preview.missing.join("`, `"),
             preview.headings.join(", ")
         )));
+    }
+    if let Some(remark) = preview.remarks.iter().find(|remark| read_marked.is_none() && remark.kind == ListRemarkKind::MarkedRows) {
+        bail!(list.unreadable(format!("it has {remark}; choose with --marked-rows skip or read")));
     }
     let problems: Vec<String> = preview.rows.iter().filter_map(problem).collect();
     if !problems.is_empty() {

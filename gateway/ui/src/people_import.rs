@@ -18,7 +18,7 @@ use sha2::{Digest, Sha256};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
 use spalla_api::lists::Sheet;
-use spalla_api::people::import::{self, COLUMNS, Effect, Import, Names, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX};
+use spalla_api::people::import::{self, COLUMNS, Effect, Import, MarkedRows, Names, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX};
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources, ListResources};
 use spalla_api::{BODY_SIZE_MAX, ErrorCode};
 use spalla_shared::time::Timestamp;
@@ -44,7 +44,7 @@ async fn file_page(client: &Client, guide: &Guide, why: Option<String>) -> Resul
     client.page("pages/people_import.html", values).await
 }
 
-/// Fields: `file`, or `sheet` with `column.POSITION`, `role`, `prune`, `previewed` and `action`.
+/// Fields: `file`, or `sheet` with `column.POSITION`, `role`, `prune`, `marked`, `previewed` and `action`.
 async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> Result<Response, PageError> {
     let form = Upload::read(form).await?;
     let (sheet, role) = match (form.file("file"), serde_json::from_str::<Sheet>(&form.text("sheet"))) {
@@ -67,9 +67,10 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
         .map(|column| COLUMNS.iter().map(|(field, _)| *field).find(|field| column.field.as_deref() == Some(field)))
         .collect();
     let (why, prunes) = (mapping_problem(&fields), !form.text("prune").is_empty());
-    let mut plan = if why.is_none() { plan(&client, &sheet, &role, prunes).await? } else { Plan::default() };
+    let marked = form.text("marked");
+    let mut plan = if why.is_none() { plan(&client, &sheet, &role, prunes, MarkedRows::parse(&marked)).await? } else { Plan::default() };
     // Only what was previewed is imported, and only those go who were named.
-    let choices = hex::encode(Sha256::digest(json!([fields, role, prunes.then_some(&plan.missing)]).to_string()));
+    let choices = hex::encode(Sha256::digest(json!([fields, role, marked, prunes.then_some(&plan.missing)]).to_string()));
     let is_confirmed = form.text("action") == "import" && form.text("previewed") == choices;
     let (mut problem, mut findings) = (Value::Null, Vec::new());
     if !plan.people.is_empty() && plan.problems.is_empty() {
@@ -91,7 +92,7 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
     let values = json!({
         "sheet": json!(sheet).to_string(), "columns": columns, "fields": COLUMNS.map(|(field, _)| field), "role": role, "previewed": choices,
         "roles": person_roles::known(&client).await?, "why": why, "problem": problem, "plan": summary(plan, &client.language),
-        "is_outdated": form.text("action") == "import" && !is_confirmed,
+        "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": marked,
         "prunes": prunes, "findings": findings, "query": guide.query(), "guide": guide.values(&client, Step::People).await,
     });
     client.page("pages/people_import_preview.html", values).await
@@ -116,7 +117,7 @@ fn mapping_problem(fields: &[Option<&str>]) -> Option<&'static str> {
     }
 }
 
-async fn plan(client: &Client, sheet: &Sheet, role: &str, prunes: bool) -> Result<Plan, ApiRefusal> {
+async fn plan(client: &Client, sheet: &Sheet, role: &str, prunes: bool, marked_rows: Option<MarkedRows>) -> Result<Plan, ApiRefusal> {
     let declared = client.call(ListResources {}).await?.data;
     let roles = Names::new(person_roles::known(client).await?.into_iter().map(|role| (role.name, role.title)));
     let groups =
@@ -124,7 +125,7 @@ async fn plan(client: &Client, sheet: &Sheet, role: &str, prunes: bool) -> Resul
     let groups = Names::new(client.all(groups).await?.data.into_iter().map(|group| (group.name, group.title)));
     let (me, usual_role) = (client.me().await?.person, Some(role).filter(|role| !role.is_empty()));
     let now = Timestamp(jiff::Timestamp::now().as_millisecond());
-    Ok(Import { declared: &declared, roles, groups, caller: me.as_deref(), usual_role, accepts_unknown_roles: false, prunes, now }
+    Ok(Import { declared: &declared, roles, groups, caller: me.as_deref(), usual_role, accepts_unknown_roles: false, prunes, marked_rows, now }
         .plan(sheet))
 }
 
@@ -137,7 +138,7 @@ fn summary(Plan { people, missing, problems, remarks }: Plan, language: &str) ->
     let listed = || people.iter().filter(|one| one.row.is_some());
     listed().flat_map(|one| &one.person.roles).for_each(|role| *roles.entry(role).or_default() += 1);
     let problem = |one: &RefusedRow| json!({ "row": one.row, "who": one.who, "message": in_words(language, one.problem.clone()) });
-    let groups = [Effect::Goes, Effect::Changes, Effect::Comes, Effect::Stays].map(group);
+    let groups = [Effect::Goes, Effect::Changes, Effect::Comes, Effect::Inactive, Effect::Stays].map(group);
     json!({
         "total": listed().count(), "groups": groups, "roles": roles, "missing": missing.len(), "remarks": remarks,
         "problems": problems.iter().take(PROBLEMS_LEN).map(problem).collect::<Vec<_>>(), "problem_count": problems.len(),
@@ -158,6 +159,7 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::UnknownRole(role) => ("import-row-role", role),
         RowProblem::UnknownGroup(group) => ("import-row-group", group),
         RowProblem::Refused(message) => return message,
+RowProblem::Marked => ("import-row-marked", String::new()),
         RowProblem::Total => ("import-row-total", String::new()),
         RowProblem::Twice(row) => ("import-row-twice", row.to_string()),
     };

@@ -36,6 +36,8 @@ struct Cells {
     cells: String,
     /// `day` or `month`: what is first in 3/4/2026. Empty: not chosen.
     order: String,
+    /// `skip` or `read`: for the hidden and struck rows of a file. Empty: not chosen.
+    marked: String,
     /// The building of all rows, in whose time they are.
     site: String,
     /// The digest of the visits that the person has seen. A form without it is registered at once.
@@ -50,7 +52,7 @@ async fn preview(client: Client, upload: Multipart) -> Result<Response, PageErro
     let upload = Upload::read(upload).await?;
     // Not trimmed: the first cell can be empty.
     let cells = String::from_utf8_lossy(&upload.file("cells").unwrap_or_default()).into_owned();
-    let mut form = Cells { cells, order: upload.text("order"), site: upload.text("site"), previewed: None };
+    let mut form = Cells { cells, order: upload.text("order"), marked: upload.text("marked"), site: upload.text("site"), previewed: None };
     let mut list = read(&client, &mut form, upload.file("file")).await;
     if let Some(list) = list.as_mut().ok().filter(|list| upload.file("file").is_some() && !list.rows.is_empty()) {
         form.cells = into_field(list);
@@ -94,7 +96,8 @@ async fn read(client: &Client, form: &mut Cells, file: Option<Bytes>) -> Result<
         form.site = visit_form::buildings(client).await?.first().map(|one| one.building.name.clone()).unwrap_or_default();
     }
     let month_first = given(&form.order).map(|order| order == "month");
-    let query = VisitListQuery { site: given(&form.site), month_first, ..VisitListQuery::default() };
+let read_marked = given(&form.marked).map(|choice| choice == "read");
+    let query = VisitListQuery { site: given(&form.site), month_first, read_marked, ..VisitListQuery::default() };
     Ok(client.call(PreviewVisitList { query, body: File(file.unwrap_or_else(|| form.cells.clone().into())) }).await?.data)
 }
 

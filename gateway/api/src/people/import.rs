@@ -56,6 +56,25 @@ pub const COLUMNS: [(&str, &str); 13] = [
     ("valid_until", "Valid until|Valid to|Gültig bis|Last day|End date|Termination date|Leaving date|Contract end|Austritt|Austrittsdatum"),
 ];
 
+/// What a hidden or struck row means. People mark leavers so, but a filter hides rows too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MarkedRows {
+    Skip,
+    Read,
+    Deactivate,
+}
+
+impl MarkedRows {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
+            "skip" => Some(Self::Skip),
+            "read" => Some(Self::Read),
+            "deactivate" => Some(Self::Deactivate),
+            _ => None,
+        }
+    }
+}
+
 /// What the mesh has, and what the person who imports has chosen.
 pub struct Import<'a> {
     pub declared: &'a DeclaredResources,
@@ -69,6 +88,8 @@ pub struct Import<'a> {
     pub accepts_unknown_roles: bool,
     /// The list is complete: those who are missing have left.
     pub prunes: bool,
+    /// `None`: such rows are refused.
+    pub marked_rows: Option<MarkedRows>,
     /// For the preview of whose last day is over. The mesh decides that by its own clock.
     pub now: Timestamp,
 }
@@ -101,6 +122,8 @@ pub enum Effect {
     Goes,
     Changes,
     Comes,
+    /// Not known yet, and has left already.
+    Inactive,
     Stays,
 }
 
@@ -113,15 +136,23 @@ pub struct RefusedRow {
 
 impl Import<'_> {
     pub fn plan(&self, sheet: &Sheet) -> Plan {
-        let rows = || sheet.rows.iter().filter_map(|row| sheet.row(row));
+        let marked: HashSet<usize> = sheet.rows.iter().filter(|row| row.is_marked).map(|row| row.number).collect();
+        let choice = |number: usize| if marked.contains(&number) { self.marked_rows } else { Some(MarkedRows::Read) };
+        let rows = || sheet.rows.iter().filter(|row| choice(row.number) != Some(MarkedRows::Skip)).filter_map(|row| sheet.row(row));
         let reader = row::Reader::new(&self.declared.people, rows());
         let (mut plan, mut listed) = (Plan { remarks: sheet.all_remarks(), ..Plan::default() }, HashMap::new());
-        let (mut unknown_roles, mut deactivated) = (BTreeSet::new(), Vec::new());
+        let (mut unknown_roles, mut deactivated, mut renamed) = (BTreeSet::new(), Vec::new(), Vec::new());
         let month_first = last_days::order(rows().filter_map(|row| row.cell("valid_until")));
         // In the time zone where a day ends last.
         let today = format!("{:.10}", Timestamp(self.now.0 - 12 * 3_600_000).to_rfc3339());
         for row in rows() {
-            let planned = reader.person(&row).and_then(|(mut person, before)| {
+            let planned = choice(row.number).ok_or(RowProblem::Marked).and_then(|choice| {
+                let (mut person, before) = reader.person(&row)?;
+                if choice == MarkedRows::Deactivate {
+                    person.active = Some(false);
+                }
+                let other = before.filter(|known| !row::names_agree(&known.name, &person.name));
+                renamed.extend(other.map(|known| format!("{} → {}", known.name, person.name)));
                 if let Some(first) = listed.insert(person.id.clone(), row.number) {
                     return Err(RowProblem::Twice(first));
                 }
@@ -142,7 +173,12 @@ impl Import<'_> {
                 );
                 let goes = is_over && person.valid_until.is_some() && before.is_some_and(|before| !has_left(before));
                 let planned = Planned::new(Some(row.number), person, before);
-                Ok(if goes { Planned { effect: Effect::Goes, ..planned } } else { planned })
+                let effect = match planned.effect {
+                    Effect::Comes if leaves => Effect::Inactive,
+                    _ if goes => Effect::Goes,
+                    other => other,
+                };
+                Ok(Planned { effect, ..planned })
             });
             match planned {
                 Ok(planned) => plan.people.push(planned),
@@ -153,6 +189,7 @@ impl Import<'_> {
         }
         plan.remarks.extend(ListRemark::of(ListRemarkKind::UnknownRoles, unknown_roles));
         plan.remarks.extend(ListRemark::of(ListRemarkKind::StillDeactivated, deactivated));
+plan.remarks.extend(ListRemark::of(ListRemarkKind::OtherNames, renamed));
         if plan.problems.is_empty() && !listed.is_empty() {
             self.add_duplicates(&mut plan, &reader, &mut listed);
             self.add_missing(&mut plan, &listed);

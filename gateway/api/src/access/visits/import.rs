@@ -38,6 +38,8 @@ pub struct VisitListQuery {
     pub sheet: Option<String>,
     /// Of a file that is not Unicode, such as `windows-1250`. Default: it is guessed.
     pub encoding: Option<String>,
+    /// Whether rows that are hidden or struck through count. Without it, a workbook that has any gives the remark `marked-rows`, and no rows.
+    pub read_marked: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]

@@ -34,6 +34,8 @@ pub enum RowProblem {
     UnknownRole(String),
     UnknownGroup(String),
     Total,
+    /// Hidden or struck through, and what that means was not chosen.
+    Marked,
     /// The number of the other row.
     Twice(usize),
     /// The message of the gateway.
@@ -57,6 +59,7 @@ impl fmt::Display for RowProblem {
             Self::UnknownRole(role) => write!(out, "there is no role `{role}`"),
             Self::UnknownGroup(group) => write!(out, "there is no access group `{group}`; declare it first"),
             Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter an e-mail address and a name"),
+Self::Marked => write!(out, "it is hidden or struck through; choose with --marked-rows skip, read or deactivate"),
             Self::Twice(first) => write!(out, "this person is also in row {first}; remove one of them"),
             Self::Refused(message) => write!(out, "{message}"),
         }
@@ -210,7 +213,7 @@ fn is_among(words: &str, cell: &str) -> bool {
 }
 
 /// Whether one name has all words of the other.
-fn names_agree(one: &str, other: &str) -> bool {
+pub(super) fn names_agree(one: &str, other: &str) -> bool {
     let words = |name: &str| -> BTreeSet<String> {
         name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
     };

@@ -3,6 +3,11 @@ use crate::lists::{SheetColumn, SheetRow};
 
 /// `lines`: the fields, then the rows, with `|` between cells.
 fn plan(lines: &[&str], prunes: bool) -> Plan {
+    plan_at(lines, prunes, None, "2027-01-15T12:00:00Z")
+}
+
+/// A row that ends with `|~` is struck through.
+fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &str) -> Plan {
     let person = |id: &str, role: &str| json!({ "id": id, "name": id, "roles": [role] });
     let people = json!([
         { "id": "Anna", "name": "Anna", "roles": ["guard"], "cards": ["7"], "contact": { "email": "anna@example.com" } },
@@ -12,7 +17,7 @@ fn plan(lines: &[&str], prunes: bool) -> Plan {
     ]);
     let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "people_of_systems": ["fed", "u7"] });
     let column = |name: &str| SheetColumn { heading: name.into(), field: (name != "Remark").then(|| name.into()) };
-    let row = |(number, line): (usize, &&str)| SheetRow { number, cells: line.split('|').map(Into::into).collect(), numeric: Vec::new() };
+    let row = |(number, line): (usize, &&str)| SheetRow { number, cells: line.split('|').map(Into::into).collect(), numeric: Vec::new(), is_marked: line.ends_with("|~") };
     let sheet =
         Sheet { columns: lines[0].split('|').map(column).collect(), rows: (2..).zip(&lines[1..]).map(row).collect(), remarks: vec![] };
     let import = Import {
@@ -23,7 +28,8 @@ fn plan(lines: &[&str], prunes: bool) -> Plan {
         usual_role: None,
         accepts_unknown_roles: false,
         prunes,
-        now: Timestamp::parse_rfc3339("2027-01-15T12:00:00Z").unwrap(),
+marked_rows,
+        now: Timestamp::parse_rfc3339(now).unwrap(),
     };
     import.plan(&sheet)
 }
@@ -111,4 +117,34 @@ fn the_column_shows_the_order_of_day_and_month_and_the_plan_whose_last_day_is_ov
     let people = plan(&["id|valid_until", "anna|1/2/2027", "ben|1/15/2027"], false).people;
     let read: Vec<_> = people.iter().map(|one| (one.person.valid_until.as_deref(), one.effect)).collect();
     assert_eq!(read, [(Some("2027-01-02"), Effect::Goes), (Some("2027-01-15"), Effect::Changes)]);
+}
+
+fn effects_of(plan: &Plan) -> Vec<Effect> {
+    plan.people.iter().map(|one| one.effect).collect()
+}
+
+#[test]
+fn a_last_day_is_over_when_it_has_ended_in_every_time_zone() {
+    for (now, expected) in [("2027-01-16T11:59:59Z", [Effect::Changes, Effect::Comes]), ("2027-01-16T12:00:00Z", [Effect::Goes, Effect::Inactive])] {
+        assert_eq!(effects_of(&plan_at(&["id|valid_until", "anna|2027-01-15", "nina|2027-01-15"], false, None, now)), expected);
+    }
+}
+
+#[test]
+fn a_struck_row_gives_access_only_by_choice() {
+    for (choice, problems, expected) in [
+        ("", 2, &[Effect::Comes][..]),
+        ("skip", 0, &[Effect::Comes]),
+        ("read", 0, &[Effect::Comes, Effect::Stays, Effect::Comes]),
+        ("deactivate", 0, &[Effect::Comes, Effect::Goes, Effect::Inactive]),
+    ] {
+        let plan = plan_at(&["id", "vera", "anna|~", "nina|~"], false, MarkedRows::parse(choice), "2027-01-15T12:00:00Z");
+        assert_eq!((plan.problems.len(), effects_of(&plan).as_slice()), (problems, expected), "{choice}");
+    }
+}
+
+#[test]
+fn a_plan_names_who_gets_another_name() {
+    let remarks = plan(&["id|name", "anna|Arno", "tom|Tom Berg"], false).remarks;
+    assert_eq!(remarks.last(), Some(&ListRemark { kind: ListRemarkKind::OtherNames, about: "Anna → Arno".into() }));
 }

@@ -52,7 +52,8 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
     let today = jiff::Timestamp::from_millisecond(app.group.now().millis()).unwrap_or_default().to_zoned(zone.clone()).date();
     let reader = MomentReader { zone, today: Some(today), month_first: query.month_first };
     let (missing, mut rows, mut earlier) = (import_row::missing_columns(&sheet), Vec::new(), Vec::new());
-    for source in sheet.rows.iter().filter(|_| missing.is_empty()) {
+    let is_readable = missing.is_empty() && (query.read_marked.is_some() || sheet.rows.iter().all(|row| !row.is_marked));
+    for source in sheet.rows.iter().filter(|row| is_readable && (!row.is_marked || query.read_marked == Some(true))) {
         let Some(row) = sheet.row(source) else { continue };
         let name = import_row::visitor(&row).name;
         let mut listed = ListedVisit { number: row.number, cells: source.cells.clone(), name, visit: None, host_name: None, problem: None };
