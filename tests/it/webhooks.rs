@@ -28,12 +28,6 @@ async fn a_call_of_another_system_continues_a_flow_once() {
     let api = &mesh.nodes[0].api;
     // Rejected until the log has the gateway of the site.
     until("the resources are applied", async || (api.apply(RESOURCES).await.status == 200).then_some(())).await;
-    for (when, warnings) in [(".a = 1", 2), (".a == 1 and .b = 2", 2), (".a == \"=\"", 0), (".a = 1 | .a >= .b", 0)] {
-        let other = RESOURCES.replace("visit", "other").replace("data: .name", &format!("when: '{when}'"));
-        let other = other.replace("listen:", &format!("if: '${{ {when} }}', listen:"));
-        let checked = api.send(api.request("POST", "/apply?dry_run=true").body(other)).await.expect("a response");
-        assert_eq!((checked.status, checked.text.matches("compare with `==`").count()), (200, warnings), "{}", checked.text);
-    }
     let id = api.start_flow("it/visit", &json!({})).await;
     for (event, token, status, outcome) in [
         ("1", "wrong", 401, None),
@@ -54,6 +48,12 @@ async fn a_call_of_another_system_continues_a_flow_once() {
     assert_eq!(output, json!(["1", "2"]));
     let webhooks = api.get("/webhooks").await;
     assert_eq!((&webhooks.data()[0]["accepted"], &webhooks.data()[0]["refused"]), (&json!(3), &json!(1)), "{}", webhooks.text);
+    for (when, warnings) in [(".a = 1", 2), (".a == 1 and .b = 2", 2), (".a == \"=\"", 0), (".a = 1 | .a >= .b", 0)] {
+        let other = RESOURCES.replace("visit", &format!("with-{}", when.len())).replace("data: .name", &format!("when: '{when}'"));
+        let other = other.replace("listen:", &format!("if: '${{ {when} }}', listen:"));
+        let checked = api.apply(&other).await;
+        assert_eq!((checked.status, checked.text.matches("compare with `==`").count()), (200, warnings), "{}", checked.text);
+    }
 }
 
 const SENDERS: &str = r#"kind: webhook

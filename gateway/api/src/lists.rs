@@ -83,7 +83,7 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::Encoding => "the encoding was guessed; if this word is wrong, use --encoding, or save the list as CSV UTF-8",
             ListRemarkKind::UnknownRoles => "roles that are not declared, and only receive work items and messages",
             ListRemarkKind::MarkedRows => "rows that are hidden or struck through",
-ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",
+            ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
             ListRemarkKind::StillDeactivated => "in the list without a status, and still deactivated",
             ListRemarkKind::MissingOperators => "operators who are not in the list, and stay active",

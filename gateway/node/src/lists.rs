@@ -13,7 +13,10 @@ pub fn read(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> Resul
     let marked = ListRemark::of(ListRemarkKind::MarkedRows, rows.iter().filter(|row| marked_rows.contains(&row.number)).map(who));
     Ok(Sheet {
         columns: headings.into_iter().map(|(heading, field)| SheetColumn { heading, field: field.map(Into::into) }).collect(),
-        rows: rows.into_iter().map(|GridRow { number, cells, numeric }| SheetRow { number, cells, numeric, is_marked: marked_rows.contains(&number) }).collect(),
+        rows: rows
+            .into_iter()
+            .map(|GridRow { number, cells, numeric }| SheetRow { number, cells, numeric, is_marked: marked_rows.contains(&number) })
+            .collect(),
         remarks: encoding.into_iter().chain(ListRemark::of(ListRemarkKind::IgnoredSheets, ignored_sheets)).chain(marked).collect(),
     })
 }

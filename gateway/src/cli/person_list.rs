@@ -124,7 +124,8 @@ async fn plan(client: &Client, sheet: &Sheet, prunes: bool, marked_rows: Option<
     let me: serde_json::Value = client.call_as(WhoAmI {}).await?;
     let caller = me["data"]["person"].as_str();
     let now = Timestamp(std::time::UNIX_EPOCH.elapsed()?.as_millis().try_into()?);
-    Ok(Import { declared: &declared, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }.plan(sheet))
+    Ok(Import { declared: &declared, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }
+        .plan(sheet))
 }
 
 fn print_plan(plan: &Plan, prunes: bool) {

@@ -31,7 +31,7 @@ pub struct ImportArgs {
 /// Rows that cannot be read are listed, and nothing is registered.
 pub async fn import(client: &Client, ImportArgs { list, site, order, marked_rows }: ImportArgs, as_json: bool) -> Result<ExitCode> {
     let month_first = order.map(|order| order == "month");
-let read_marked = marked_rows.map(|choice| choice == "read");
+    let read_marked = marked_rows.map(|choice| choice == "read");
     let query = VisitListQuery { site, read_marked, month_first, sheet: list.sheet.clone(), encoding: list.encoding.clone() };
     let preview = client.call(PreviewVisitList { query, body: File(list.read()?.into()) }).await?.data;
     if !preview.missing.is_empty() {

@@ -18,7 +18,9 @@ use sha2::{Digest, Sha256};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
 use spalla_api::lists::Sheet;
-use spalla_api::people::import::{self, COLUMNS, Effect, Import, MarkedRows, Names, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX};
+use spalla_api::people::import::{
+    self, COLUMNS, Effect, Import, MarkedRows, Names, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
+};
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources, ListResources};
 use spalla_api::{BODY_SIZE_MAX, ErrorCode};
 use spalla_shared::time::Timestamp;
@@ -125,8 +127,18 @@ async fn plan(client: &Client, sheet: &Sheet, role: &str, prunes: bool, marked_r
     let groups = Names::new(client.all(groups).await?.data.into_iter().map(|group| (group.name, group.title)));
     let (me, usual_role) = (client.me().await?.person, Some(role).filter(|role| !role.is_empty()));
     let now = Timestamp(jiff::Timestamp::now().as_millisecond());
-    Ok(Import { declared: &declared, roles, groups, caller: me.as_deref(), usual_role, accepts_unknown_roles: false, prunes, marked_rows, now }
-        .plan(sheet))
+    Ok(Import {
+        declared: &declared,
+        roles,
+        groups,
+        caller: me.as_deref(),
+        usual_role,
+        accepts_unknown_roles: false,
+        prunes,
+        marked_rows,
+        now,
+    }
+    .plan(sheet))
 }
 
 fn summary(Plan { people, missing, problems, remarks }: Plan, language: &str) -> Value {
@@ -159,7 +171,7 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::UnknownRole(role) => ("import-row-role", role),
         RowProblem::UnknownGroup(group) => ("import-row-group", group),
         RowProblem::Refused(message) => return message,
-RowProblem::Marked => ("import-row-marked", String::new()),
+        RowProblem::Marked => ("import-row-marked", String::new()),
         RowProblem::Total => ("import-row-total", String::new()),
         RowProblem::Twice(row) => ("import-row-twice", row.to_string()),
     };

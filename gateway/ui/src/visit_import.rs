@@ -96,7 +96,7 @@ async fn read(client: &Client, form: &mut Cells, file: Option<Bytes>) -> Result<
         form.site = visit_form::buildings(client).await?.first().map(|one| one.building.name.clone()).unwrap_or_default();
     }
     let month_first = given(&form.order).map(|order| order == "month");
-let read_marked = given(&form.marked).map(|choice| choice == "read");
+    let read_marked = given(&form.marked).map(|choice| choice == "read");
     let query = VisitListQuery { site: given(&form.site), month_first, read_marked, ..VisitListQuery::default() };
     Ok(client.call(PreviewVisitList { query, body: File(file.unwrap_or_else(|| form.cells.clone().into())) }).await?.data)
 }

@@ -27,4 +27,3 @@ pub(crate) fn create(context: &mut ApplyContext, title: &str) -> WorkItemId {
     context.state.work_items.insert(id.clone(), item);
     id
 }
-

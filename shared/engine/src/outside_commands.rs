@@ -147,7 +147,7 @@ impl Texts for FeedChange {
                 [key, id].into_iter().for_each(|text| text.edit_texts(edit));
                 data.iter_mut().for_each(|data| data.edit_texts(edit));
             }
-Self::Leaver { id, name } => [id, name].into_iter().for_each(|text| text.edit_texts(edit)),
+            Self::Leaver { id, name } => [id, name].into_iter().for_each(|text| text.edit_texts(edit)),
             Self::Skipped { id, problem } => [id, problem].into_iter().for_each(|text| text.edit_texts(edit)),
         }
     }

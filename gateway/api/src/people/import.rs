@@ -189,7 +189,7 @@ impl Import<'_> {
         }
         plan.remarks.extend(ListRemark::of(ListRemarkKind::UnknownRoles, unknown_roles));
         plan.remarks.extend(ListRemark::of(ListRemarkKind::StillDeactivated, deactivated));
-plan.remarks.extend(ListRemark::of(ListRemarkKind::OtherNames, renamed));
+        plan.remarks.extend(ListRemark::of(ListRemarkKind::OtherNames, renamed));
         if plan.problems.is_empty() && !listed.is_empty() {
             self.add_duplicates(&mut plan, &reader, &mut listed);
             self.add_missing(&mut plan, &listed);

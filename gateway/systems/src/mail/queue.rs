@@ -76,7 +76,7 @@ impl Queue {
             while let Some(old) = line.messages.pop_front_if(|message| now > message.until) {
                 tracing::warn!(id = old.id, answer = line.answer, "a deferred mail is too old, and is given up");
                 self.len -= 1;
-self.changed.notify_one();
+                self.changed.notify_one();
             }
             !line.messages.is_empty()
         });
@@ -89,7 +89,7 @@ self.changed.notify_one();
         let Some(line) = self.recipients.get_mut(to) else { return };
         let Some(failure) = failure.filter(|failure| failure.is_temporary()) else {
             self.len -= usize::from(line.messages.pop_front().is_some());
-self.changed.notify_one();
+            self.changed.notify_one();
             if line.messages.is_empty() {
                 self.recipients.remove(to);
             }

@@ -101,7 +101,7 @@ impl FeedChange {
     pub fn name(&self) -> &Arc<str> {
         match self {
             Self::Keyed { key, .. } => key,
-Self::Leaver { name, .. } => name,
+            Self::Leaver { name, .. } => name,
             Self::Unchanged { id }
             | Self::Changed { id, .. }
             | Self::Deleted { id }
@@ -114,7 +114,9 @@ Self::Leaver { name, .. } => name,
     pub fn since(&self) -> u32 {
         match self {
             Self::Unchanged { .. } | Self::Changed { .. } | Self::Deleted { .. } => spalla_shared::semantics::CONNECTIONS,
-            Self::Keyed { .. } | Self::Closed { .. } | Self::Skipped { .. } | Self::Leaver { .. } => spalla_shared::semantics::CONNECTOR_RULES,
+            Self::Keyed { .. } | Self::Closed { .. } | Self::Skipped { .. } | Self::Leaver { .. } => {
+                spalla_shared::semantics::CONNECTOR_RULES
+            }
         }
     }
 }

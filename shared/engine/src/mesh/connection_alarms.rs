@@ -3,9 +3,9 @@
 use super::semantics;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
+use crate::operator_task;
 use crate::state::changes::Topic;
 use crate::state::connection_alarm::{Cause, ConnectionAlarm};
-use crate::operator_task;
 use crate::state::feed::feed_key;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{CONNECTION_ALARM_ENDED, Event};

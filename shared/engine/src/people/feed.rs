@@ -64,7 +64,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
             if *is_last {
                 losses::settle(&feed, context);
                 feed.complete(context);
-names::check_leavers(context, &feed.key);
+                names::check_leavers(context, &feed.key);
             }
             Ok(Accepted::Applied)
         }

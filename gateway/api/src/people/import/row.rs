@@ -59,7 +59,7 @@ impl fmt::Display for RowProblem {
             Self::UnknownRole(role) => write!(out, "there is no role `{role}`"),
             Self::UnknownGroup(group) => write!(out, "there is no access group `{group}`; declare it first"),
             Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter an e-mail address and a name"),
-Self::Marked => write!(out, "it is hidden or struck through; choose with --marked-rows skip, read or deactivate"),
+            Self::Marked => write!(out, "it is hidden or struck through; choose with --marked-rows skip, read or deactivate"),
             Self::Twice(first) => write!(out, "this person is also in row {first}; remove one of them"),
             Self::Refused(message) => write!(out, "{message}"),
         }

@@ -17,7 +17,12 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
     ]);
     let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "people_of_systems": ["fed", "u7"] });
     let column = |name: &str| SheetColumn { heading: name.into(), field: (name != "Remark").then(|| name.into()) };
-    let row = |(number, line): (usize, &&str)| SheetRow { number, cells: line.split('|').map(Into::into).collect(), numeric: Vec::new(), is_marked: line.ends_with("|~") };
+    let row = |(number, line): (usize, &&str)| SheetRow {
+        number,
+        cells: line.split('|').map(Into::into).collect(),
+        numeric: Vec::new(),
+        is_marked: line.ends_with("|~"),
+    };
     let sheet =
         Sheet { columns: lines[0].split('|').map(column).collect(), rows: (2..).zip(&lines[1..]).map(row).collect(), remarks: vec![] };
     let import = Import {
@@ -28,7 +33,7 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         usual_role: None,
         accepts_unknown_roles: false,
         prunes,
-marked_rows,
+        marked_rows,
         now: Timestamp::parse_rfc3339(now).unwrap(),
     };
     import.plan(&sheet)
@@ -125,7 +130,9 @@ fn effects_of(plan: &Plan) -> Vec<Effect> {
 
 #[test]
 fn a_last_day_is_over_when_it_has_ended_in_every_time_zone() {
-    for (now, expected) in [("2027-01-16T11:59:59Z", [Effect::Changes, Effect::Comes]), ("2027-01-16T12:00:00Z", [Effect::Goes, Effect::Inactive])] {
+    for (now, expected) in
+        [("2027-01-16T11:59:59Z", [Effect::Changes, Effect::Comes]), ("2027-01-16T12:00:00Z", [Effect::Goes, Effect::Inactive])]
+    {
         assert_eq!(effects_of(&plan_at(&["id|valid_until", "anna|2027-01-15", "nina|2027-01-15"], false, None, now)), expected);
     }
 }

@@ -165,7 +165,8 @@ impl Request {
                 .chain(equipment::removed_keys(state, &resources));
             let findings =
                 findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));
-            let findings = findings.chain(declared_returns(state, &resources, &principal.actor)).chain(super::conditions::findings(&resources));
+            let findings =
+                findings.chain(declared_returns(state, &resources, &principal.actor)).chain(super::conditions::findings(&resources));
             (policy_findings(state, &resources), findings.chain(roles_without_building(state, &resources)).collect())
         });
         let response =

@@ -77,7 +77,7 @@ pub fn split(changes: Vec<FeedChange>) -> Vec<Vec<FeedChange>> {
         let len = match &change {
             FeedChange::Keyed { key, id, data, .. } => key.len() + id.len() + data.as_ref().map_or(0, Value::size),
             FeedChange::Skipped { id, problem } => id.len() + problem.len(),
-FeedChange::Leaver { id, name } => id.len() + name.len(),
+            FeedChange::Leaver { id, name } => id.len() + name.len(),
             FeedChange::Changed { id, data, .. } | FeedChange::Closed { id, data, .. } => id.len() + data.size(),
             FeedChange::Unchanged { id } | FeedChange::Deleted { id } => id.len(),
         } + 64;

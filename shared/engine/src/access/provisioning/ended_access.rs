@@ -44,7 +44,7 @@ fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
     });
     let claim = card.as_deref().and_then(|card| lookup::find(state, card, event.time));
     let holder = person.as_deref().and_then(|person| state.people.get(person));
-let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
+    let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
     let is_out = claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
         || holder.is_some_and(|holder| !holder.is_active());
     is_revoked

@@ -117,7 +117,9 @@ impl Kind for Person {
         // Without any account, whoever has the setup code of the mesh could become its first operator again.
         let is_last = accounts.len() == 1 && accounts.contains_key(name);
         let last = is_last.then(|| "it is the only account of this mesh; let another person log in first".to_owned());
-        let has_record = |feed: &FeedState| feed.records.get(name).is_some_and(|record| !record.is_deleted);
+        // A skipped record declares no one, and can be that of a successor.
+        let has_record =
+            |feed: &FeedState| !feed.skipped.contains_key(name) && feed.records.get(name).is_some_and(|record| !record.is_deleted);
         let feeds = state.feeds.iter().filter(|(_, feed)| has_record(feed));
         let feeds = feeds.map(|(key, _)| format!("the feed {key} would declare the person again; delete the person in that system first"));
         last.into_iter().chain(feeds).collect()

@@ -1,16 +1,22 @@
 //! Finds the person of a record that has a key. A person is active while one of their records is, and the oldest of these describes them.
 
+use super::names::{self, Match, OTHER_NAME};
 use crate::command::FeedChange;
+use crate::context::ApplyContext;
 use crate::state::State;
 use crate::state::feed::FeedState;
-use super::names::{self, Match, OTHER_NAME};
-use crate::context::ApplyContext;
 use crate::state::record_keys::KeyedRecord;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// What the record means for people. `content`: its digest and data, unless it was deleted.
-pub(super) fn resolve(context: &mut ApplyContext, feed: &str, key: &Arc<str>, id: &Arc<str>, content: Option<(u64, &Value)>) -> Vec<FeedChange> {
+pub(super) fn resolve(
+    context: &mut ApplyContext,
+    feed: &str,
+    key: &Arc<str>,
+    id: &Arc<str>,
+    content: Option<(u64, &Value)>,
+) -> Vec<FeedChange> {
     let named = declared_person(context.state, feed, id, content.map(|(_, data)| data));
     let is_new = |person: &&Arc<str>| {
         let known = context.state.feeds.get(feed).and_then(|feed| feed.keys.get(key));

@@ -78,7 +78,8 @@ pub(super) fn check_leavers(context: &mut ApplyContext, key: &str) {
     let alike = unlisted.filter(|person| word_pairs(&person.name).iter().any(|pair| pairs.contains(&provenance::digest(pair))));
     let alike: Vec<_> = alike.map(|person| (person.id.clone(), label(person))).collect();
     for (id, who) in alike {
-        let text = format!("The connection {} reports a leaver named like {who}. If that is this person, end their access", connection(key));
+        let text =
+            format!("The connection {} reports a leaver named like {who}. If that is this person, end their access", connection(key));
         ask_once(context, &id, &text);
     }
 }

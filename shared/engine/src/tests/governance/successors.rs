@@ -1,7 +1,7 @@
 //! The card of a leaver stops opening, or the operators are asked about it: whatever the source, and in whichever order records arrive.
 
 use super::leavers::{FEEDS, request, run_feed};
-use super::{company, deploy};
+use super::{company, deploy, try_delete};
 use crate::FeedChange;
 use crate::access::badges::lookup::{self, Standing};
 use crate::people::doubts::TASKS_MAX;
@@ -9,7 +9,8 @@ use crate::state::person_change::{Field, PersonEdit};
 use crate::state::provenance::Source;
 use crate::tests::harness::Harness;
 use spalla_shared::connector::FeedRecord;
-use spalla_shared::resource::BadgeKind;
+use spalla_shared::id::Actor;
+use spalla_shared::resource::{BadgeKind, ResourceKind};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 
@@ -116,6 +117,18 @@ fn a_corrected_name_ends_the_doubt() {
     assert!(!outcome(&mesh).0);
     run(&mut mesh, &[("", "e@a", "Emil Kaiser", true)]);
     assert!(outcome(&mesh).0 && mesh.state.feeds["hrms/people"].skipped.is_empty());
+}
+
+#[test]
+fn a_successor_arrives_without_the_card_once_the_earlier_person_is_deleted() {
+    for name in ["Emil Kaiser", "Emil Ernst"] {
+        let mut mesh = mesh(EVA);
+        [EVA, name].into_iter().for_each(|name| run(&mut mesh, &[("", "e@a", name, true)]));
+        try_delete(&mut mesh, ResourceKind::Person, "e@a", &Actor::system()).unwrap();
+        run(&mut mesh, &[("", "e@a", name, true)]);
+        let person = &mesh.state.people["e@a"];
+        assert_eq!((&*person.name, person.is_active(), person.cards.len()), (name, true, 0));
+    }
 }
 
 #[test]
