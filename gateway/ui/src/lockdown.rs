@@ -11,6 +11,7 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::access::areas::ListAreas;
+use spalla_api::access::door_modes::{DoorModeQuery, ShowDoorModes};
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
 use spalla_api::{ErrorCode, PageQuery};
@@ -44,7 +45,9 @@ async fn page(client: &Client, site: &str, reason: &str, refused: Value) -> Resu
         areas = listed.map(|page| page.data).unwrap_or_default();
         areas.retain(|area| area.doors.iter().any(|door| door.site().as_str() == site));
     }
-    client.page("pages/lockdown.html", json!({ "site": site, "reason": reason, "areas": areas, "refused": refused })).await
+    let query = DoorModeQuery { limit: Some(1), ..DoorModeQuery::default() };
+    let doors = client.call(ShowDoorModes { site: site.into(), query }).await.ok().map(|list| list.data);
+    client.page("pages/lockdown.html", json!({ "doors": doors, "site": site, "reason": reason, "areas": areas, "refused": refused })).await
 }
 
 #[derive(Deserialize)]

@@ -114,9 +114,9 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
     let sends = controller.state().requests.iter().filter(|request| request.contains("RemoteControl/door/2")).count();
     assert!(outcome.contains("done") && sends == 1, "a slow response is awaited; {sends} sends: {outcome}");
 
-    controller.state().door_status[1] = 3;
-    until("the system holds the side door shut", async || {
-        node.api.get("/devices/hq/side").await.data()["telemetry"]["properties"]["mode"]["value"]
+    controller.state().door_status = [4, 3, 3, 4];
+    until("the system holds two doors shut", async || {
+        node.api.get("/devices/hq/back").await.data()["telemetry"]["properties"]["mode"]["value"]
             .as_str()
             .filter(|mode| *mode == "held-shut")
             .map(drop)
@@ -129,6 +129,10 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
     until("the door is locked again", async || (controller.state().door_status[0] == 3).then_some(())).await;
     let sends = controller.state().requests.iter().filter(|request| request.contains("RemoteControl/door/2")).count();
     assert_eq!(sends, 1, "the lockdown sends nothing to a door without `egress` that is shut");
+    assert_eq!(node.api.get("/door-modes/hq").await.data()["staying_shut"], json!(["hq/back"]));
+    node.cli_async(&["door-mode", "end-lockdown", "hq", "--reason", "Over"]).await;
+    wait_unconfirmed(node, "").await;
+    assert_eq!(controller.state().door_status, [4, 3, 3, 4], "the holds of the controller stay");
     controller.set_down(true);
     node.wait_device_offline("hq/front").await;
 

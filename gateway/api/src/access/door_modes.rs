@@ -48,6 +48,12 @@ pub struct DoorModeList {
     /// No device of the building can confirm a fire, so a flow that waits for that does not count.
     #[serde(default)]
     pub lacks_fire_panel: bool,
+    /// The titles of the doors that their own controller held shut before the lockdown. Its end leaves them shut.
+    #[serde(default)]
+    pub staying_shut: Vec<String>,
+    /// Number of doors at which the end of the lockdown also ends any hold that was set at their own controller.
+    #[serde(default)]
+    pub losing_holds: usize,
     /// Number of doors that the query selects.
     pub total: usize,
     /// In the order of their ids.

@@ -22,6 +22,26 @@ pub struct DoorModeState {
     pub assignees: BTreeMap<DoorMode, Arc<str>>,
     #[serde(default)]
     pub evacuation: EvacuationState,
+    /// For doors whose controller has holds of its own. The mesh group keeps this too.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub last_switches: BTreeMap<DeviceId, Switch>,
+}
+
+/// A command that has held a door open, or has returned it to normal operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Switch {
+    pub at: Timestamp,
+    pub holds_open: bool,
+}
+
+/// What the commands for its modes have done to a door since it left normal operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Impact {
+    NothingSent,
+    /// Its controller held it shut before the lockdown did.
+    FoundShut,
+    #[default]
+    Changed,
 }
 
 /// What a building knows about its evacuation by a flow of the mesh group.
@@ -110,6 +130,8 @@ pub struct DoorStatus {
     /// Connections in a row that began shortly after a command.
     pub quick_connections: u32,
     pub alert: Alert,
+    #[serde(default)]
+    pub impact: Impact,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -237,6 +259,7 @@ impl DoorStatus {
             next_send_at: Timestamp::default(),
             quick_connections: 0,
             alert: Alert::NotNeeded,
+            impact: Impact::NothingSent,
         }
     }
 }

@@ -4,6 +4,7 @@ use crate::api::{App, Routes, pagination};
 use spalla_api::access::door_modes::{DoorModeList, DoorModeRow, ModeInForce, ShowDoorModes, SiteModes};
 use spalla_api::{ApiError, Read, Time};
 use spalla_engine::State;
+use spalla_engine::access::modes::controller_holds::{self, Outlook};
 use spalla_engine::access::modes::summary::{self, DoorSummary};
 use spalla_engine::state::door_mode::ModeOrder;
 use spalla_shared::device::Cover;
@@ -41,7 +42,8 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let lacks_fire_panel = !has_fire_panel(&app.group.state().read(), &site);
     let lacks_fire_flow = !has_fire_flow(&app.group.state().read(), &site, lacks_fire_panel);
     let doors = doors.into_iter().map(row).collect();
-    let data = DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, total, doors, next };
+    let Outlook { staying_shut, losing_holds } = controller_holds::outlook(&group.state().read(), &site);
+    let data = DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, staying_shut, losing_holds, total, doors, next };
     Ok(Read { data, freshness })
 }
 

@@ -17,9 +17,10 @@ use spalla_broker::clock::wall_now;
 use spalla_consensus::ProposeError;
 use spalla_drivers::{Delivery, Link, NotSent, Outgoing};
 use spalla_engine::access::device_command_conflict::CommandIntent;
+use spalla_engine::access::modes::controller_holds::{self, Precaution};
 use spalla_engine::state::effect::AckStage;
 use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request, State};
-use spalla_shared::device::{Ack, AckStatus, CommandSpec, Cover, DoorModeName, OPENING_EXPIRY_MAX_MS};
+use spalla_shared::device::{Ack, AckStatus, CommandSpec, OPENING_EXPIRY_MAX_MS};
 use spalla_shared::id::DeviceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
@@ -138,7 +139,14 @@ async fn run(context: &ExecutorContext, outgoing: RunningCommand<'_>) -> Option<
     let outcome = match outgoing.effect.class {
         EffectClass::Opening => run_opening(context, outgoing, acks).await,
         EffectClass::Securing | EffectClass::Neutral => {
-            let outcome = run_repeatable(context, &outgoing, acks).await;
+            let precaution = precaution(context, &outgoing);
+            let mut outcome = match precaution {
+                Some(Precaution::Withheld) => done_outcome("done", Value::from("not sent, because it could end a lockdown"), None),
+                Some(Precaution::FoundShut) | None => run_repeatable(context, &outgoing, acks).await,
+            };
+            if let Some(precaution) = precaution {
+                outcome = precaution.note_in(outcome);
+            }
             report_to_site(context, outgoing.effect).await;
             Some(outcome)
         }
@@ -214,24 +222,9 @@ fn is_already_open(context: &ExecutorContext, effect: &Effect) -> bool {
     groups.any(|group| intent.is_already_open(&group.state().read(), &*context.deps.telemetry))
 }
 
-/// A door without `egress` gets the command of `normal` in a lockdown. That must not reopen one that its own system holds shut.
-/// If Spalla cannot hold the door open, the command has nothing else to end, and may lift the lockdown of a whole zone.
-fn would_end_own_lockdown(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> bool {
-    let shown_by = || {
-        let state = context.group.state().read();
-        let status = state.door_modes.doors.get(outgoing.device).filter(|status| status.mode == DoorModeName::LockedDown)?;
-        status.sending.filter(|sending| sending.effect == outgoing.effect.id && !sending.is_end)?;
-        let profile = state.profiles.get(&state.devices.get(outgoing.device)?.device.profile)?;
-        let plan = profile.in_mode(DoorModeName::LockedDown);
-        let can_hold =
-            [DoorModeName::Released, DoorModeName::Unlocked].into_iter().any(|mode| profile.in_mode(mode).cover == Cover::Device);
-        let is_substitute = *plan.command?.name != *outgoing.command;
-        plan.reading.filter(|_| is_substitute).map(|shut| (shut, can_hold))
-    };
-    shown_by().is_some_and(|(shut, can_hold)| {
-        let reading = context.deps.telemetry.latest(outgoing.device, &shut.property, wall_now());
-        !can_hold || reading.quality == Quality::Live && reading.value == shut.is
-    })
+fn precaution(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> Option<Precaution> {
+    let of_mesh = context.mesh().state().read().door_modes.last_switches.get(outgoing.device).copied();
+    controller_holds::precaution(&context.group.state().read(), outgoing.effect, of_mesh, &*context.deps.telemetry)
 }
 
 fn with_other_group<'a, T>(
@@ -380,9 +373,6 @@ async fn run_repeatable(context: &ExecutorContext, outgoing: &RunningCommand<'_>
     while Instant::now() < outgoing.answer_until && context.is_open(outgoing.effect.id) {
         if let Some(problem) = group_conflict(context, outgoing.effect).or_else(|| unmet_condition(context, outgoing)) {
             return failed(problem);
-        }
-        if would_end_own_lockdown(context, outgoing) {
-            return done_outcome("done", Value::from("not sent, because it could end a lockdown"), None);
         }
         sends += 1;
         acks.mark_sent();

@@ -73,6 +73,8 @@ lockdown-after = { $hours ->
     [one] Nach einer Stunde
    *[other] Nach { $hours } Stunden
 }
+lockdown-staying-shut = Schon vor der Abriegelung im eigenen System gesperrt: { $doors }. Das Ende gibt sie nicht frei: Heben Sie die Sperre dort auf.
+lockdown-losing-holds = Türen anderer Systeme, die auch dann wieder wie sonst arbeiten, wenn jemand sie dort gesperrt oder offen gehalten hat: { $count }. Stellen Sie das danach erneut ein.
 lockdown-end-help = Danach gelten Karten und Pässe wieder, und Türen mit Öffnungszeiten folgen ihrem Zeitplan. Zuvor offen gehaltene Türen bleiben verriegelt.
 lockdown-not-started = Die Abriegelung von { $site } hat NICHT begonnen.
 lockdown-not-ended = Die Abriegelung von { $site } wurde NICHT beendet.

@@ -73,6 +73,8 @@ lockdown-after = { $hours ->
     [one] After one hour
    *[other] After { $hours } hours
 }
+lockdown-staying-shut = Held shut in their own system before the lockdown: { $doors }. Ending it does not release them: do that there.
+lockdown-losing-holds = Doors of other systems that return to normal even if somebody has held them shut or open there: { $count }. Set such a hold again afterwards.
 lockdown-end-help = Afterwards, cards and passes work again, and doors with an unlock schedule follow it. Doors that were held open stay locked.
 lockdown-not-started = The lockdown of { $site } has NOT started.
 lockdown-not-ended = The lockdown of { $site } has NOT ended.

@@ -3,7 +3,7 @@
 use super::DoorMode;
 use super::wanted::Door;
 use crate::state::State;
-use crate::state::door_mode::{Answer, Contact, DoorStatus, Observation};
+use crate::state::door_mode::{Answer, Contact, DoorStatus, Impact, Observation};
 use spalla_shared::device::{CommandSpec, Cover, ModeCommand};
 use spalla_shared::value::Value;
 
@@ -112,6 +112,10 @@ pub(super) fn end_of_previous_mode(door: Door, status: &DoorStatus) -> Option<Mo
     if command.as_ref().is_some_and(|command| is_sent(status, command)) {
         return None;
     }
+    // Any hold that the door has is then that of its controller.
+    if (held.mode, status.mode) == (DoorMode::LockedDown, DoorMode::Normal) && status.impact != Impact::Changed {
+        return None;
+    }
     // A release waits for no other command, and a door that is open stays open.
     if status.mode == DoorMode::Released && (command.is_some() || held.mode.holds_open()) {
         return None;
@@ -122,5 +126,7 @@ pub(super) fn end_of_previous_mode(door: Door, status: &DoorStatus) -> Option<Mo
     let locks_in_fire = status.mode == DoorMode::Released && is_sent(status, &end);
     // Also if the wanted mode has the same command: only with the priority of the release does it pass an evacuation of the mesh group.
     let ends_release = held.mode == DoorMode::Released && !status.mode.holds_open();
-    ((ends_release || command.as_ref() != Some(&end)) && !locks_in_fire).then_some(end)
+    // As the command of a lockdown, it could be withheld.
+    let ends_hold = status.mode == DoorMode::LockedDown && door.lacks_egress();
+    ((ends_release || ends_hold || command.as_ref() != Some(&end)) && !locks_in_fire).then_some(end)
 }

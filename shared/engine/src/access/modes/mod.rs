@@ -10,6 +10,7 @@
 
 pub(crate) mod alerts;
 mod confirmation;
+pub mod controller_holds;
 pub(crate) mod enforcement;
 pub mod evacuation;
 pub mod mesh_copy;

@@ -10,7 +10,7 @@ use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::state::State;
-use crate::state::door_mode::{Answer, Contact, DoorReport, DoorStatus, HeldCommand, Observation};
+use crate::state::door_mode::{Answer, Contact, DoorReport, DoorStatus, HeldCommand, Impact, Observation};
 use crate::state::effect::Request;
 use crate::state::precedence::{self, Holds, Priority};
 use spalla_shared::device::{CapabilityKind, CommandSpec};
@@ -121,6 +121,7 @@ fn observe(door: Door, status: &DoorStatus, mesh: &MeshHolds, readings: &dyn Rea
     let Some(shown_by) = door.plan(mode).reading else {
         let contradicts = match mode {
             DoorMode::Released | DoorMode::Unlocked => is_locked(door, readings) == Some(true),
+            DoorMode::LockedDown if door.lacks_egress() && shows(door, DoorMode::Released, readings) => true,
             DoorMode::LockedDown => is_locked_by_lock(id, readings) == Some(false),
             DoorMode::Normal => false,
         };
@@ -131,6 +132,11 @@ fn observe(door: Door, status: &DoorStatus, mesh: &MeshHolds, readings: &dyn Rea
         Some((_, true)) => Observation::Agrees,
         _ => Observation::Nothing,
     }
+}
+
+/// Whether a current reading shows the mode, whatever the installer has declared.
+pub(super) fn shows(door: Door, mode: DoorMode, readings: &dyn Readings) -> bool {
+    door.profile.in_mode(mode).reading.is_some_and(|shown| readings.last_value(door.id(), &shown.property) == Some((shown.is, true)))
 }
 
 /// What the usual readings of a lock say. `None` if it has reported none of them.
@@ -195,6 +201,9 @@ fn record(context: &mut ApplyContext, id: &DeviceId, status: &mut DoorStatus, ob
         // The lockdown may have refused the command with which the flow ended its evacuation.
         let name = precedence::EVACUATION_COMMAND.into();
         status.held = Some(HeldCommand { mode: DoorMode::Unlocked, name, args: Value::empty_object() });
+    }
+    if (observed, status.impact) == (Observation::Contradicts, Impact::FoundShut) {
+        status.impact = Impact::Changed;
     }
     match (observed, status.answer) {
         (Observation::Agrees, Some(Answer::Received)) => status.answer = Some(Answer::Done),

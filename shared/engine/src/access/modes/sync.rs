@@ -6,7 +6,7 @@
 //! No command waits for a door that is offline: the door gets the mode that is wanted when it connects.
 
 use super::wanted::{Door, has_modes, wanted};
-use super::{DoorMode, alerts, confirmation};
+use super::{DoorMode, alerts, confirmation, controller_holds};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::door_mode::{Answer, DoorStatus, HeldCommand, Observation, Sending};
@@ -48,7 +48,7 @@ pub fn reconcile(context: &mut ApplyContext, id: &DeviceId) {
     if is_new_mode {
         withdraw(context, id, &mut status);
         alerts::settle(context, &mut status);
-        status = DoorStatus { held: status.held, ..DoorStatus::new(mode) };
+        status = DoorStatus { held: status.held, impact: status.impact, ..DoorStatus::new(mode) };
         if mode == DoorMode::Unlocked
             && let Some(opening) = newest_opening(context.state, id)
         {
@@ -140,7 +140,9 @@ fn send(context: &mut ApplyContext, id: &DeviceId, status: &mut DoorStatus, Step
 
 /// Ends the command that is being sent.
 fn withdraw(context: &mut ApplyContext, id: &DeviceId, status: &mut DoorStatus) {
-    let Some(effect) = status.sending.take().and_then(|sending| context.close_effect(sending.effect)) else { return };
+    let Some(sending) = status.sending.take() else { return };
+    controller_holds::record_impact(status, sending.is_end, None);
+    let Some(effect) = context.close_effect(sending.effect) else { return };
     let Request::DeviceCommand { command, .. } = effect.request else { return };
     let data = Value::object([("key", Value::String(effect.key)), ("command", Value::String(command))]);
     context.audit(Actor::system(), "effect.withdrawn", id.as_str(), data);
@@ -197,6 +199,7 @@ pub(crate) fn command_issued(context: &mut ApplyContext, id: &DeviceId, name: &s
 /// Handles the end of any device command.
 pub(crate) fn command_ended(context: &mut ApplyContext, effect: &Effect, result: &Result<Value, Problem>) {
     let Request::DeviceCommand { device: id, command, .. } = &effect.request else { return };
+    controller_holds::record_switch(context, id, command, result);
     update(context, id, |context, status| {
         let spec = context.state.command_spec(id, command).ok().cloned();
         let Some(sending) = status.sending.take_if(|sending| sending.effect == effect.id) else {
@@ -207,6 +210,7 @@ pub(crate) fn command_ended(context: &mut ApplyContext, effect: &Effect, result:
             }
             return;
         };
+        controller_holds::record_impact(status, sending.is_end, result.as_ref().ok());
         let agrees = status.observed == Some(Observation::Agrees);
         let answer = match result.as_ref().map(|output| output.get("status").and_then(Value::as_str)) {
             Ok(Some("done")) => Answer::Done,

@@ -3,7 +3,7 @@
 use super::DoorMode;
 use crate::state::precedence::{Holds, Mode, Priority};
 use crate::state::{DeviceState, State};
-use spalla_shared::device::{Capability, CapabilityKind, CommandClass, ModeCommand, ModePlan, Profile};
+use spalla_shared::device::{Capability, CapabilityKind, CommandClass, Cover, ModeCommand, ModePlan, Profile};
 use spalla_shared::id::{DeviceId, GroupId, SiteId};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
@@ -74,6 +74,19 @@ impl<'a> Door<'a> {
     /// The command that puts the door into `mode`. None for normal operation, which begins when another mode is ended.
     pub fn command(self, mode: DoorMode) -> Option<ModeCommand> {
         self.plan(mode).command.filter(|_| mode != DoorMode::Normal)
+    }
+
+    /// Whether it gets the command of `normal` in a lockdown, because that of its profile could trap people.
+    pub fn lacks_egress(self) -> bool {
+        self.command(DoorMode::LockedDown) != self.profile.in_mode(DoorMode::LockedDown).command
+    }
+
+    /// Whether the command of `normal` hands the door back to the rules of its controller, instead of locking it.
+    pub fn has_controller_holds(self) -> bool {
+        self.profile.modes.as_ref().is_some_and(|modes| {
+            let follows_own_rules = modes.normal.covered_by == Cover::Device && modes.normal.shown_by.is_none();
+            modes.normal.set_by.is_some() && (follows_own_rules || modes.locked_down.stops_exit_button)
+        })
     }
 
     /// Whether `holds` of flows keep the door out of `mode`.

@@ -198,6 +198,7 @@ impl Kind for Device {
         let (state, device) = (&mut *context.state, &DeviceId::new(name));
         state.watched_readings.remove(device);
         state.device_commands.holds.remove(device);
+        state.door_modes.last_switches.remove(device);
         if state.door_modes.doors.remove(device).is_some() {
             state.timers.insert(crate::state::Timer { due: context.now, kind: crate::state::TimerKind::DoorModeReview });
         }

@@ -2,6 +2,7 @@
 
 use crate::access::control::PRESENTED_EVENT;
 use crate::access::device_command_conflict::CommandIntent;
+use crate::access::modes::controller_holds::{self, Precaution};
 use crate::access::modes::observation::{self, MeshHolds, Readings};
 use crate::access::modes::summary::{self, ModeSummary};
 use crate::access::modes::wanted::is_passage;
@@ -70,6 +71,8 @@ pub struct Hardware {
     pub readings: BTreeMap<(DeviceId, Arc<str>), Value>,
     /// What doors have received: the name and class of each command.
     pub commands: Vec<(Arc<str>, EffectClass)>,
+    /// `Some`: the door has a controller that keeps this mode, and the gateway takes its precautions.
+    pub controller: Option<DoorMode>,
     received: BTreeSet<Arc<str>>,
 }
 
@@ -156,6 +159,9 @@ impl Building {
         if self.group.apply(Command::EffectAttempt { effect: effect.id, node: NODE }).reply != Ok(Accepted::AttemptGranted) {
             return;
         }
+        if self.hardware.controller.is_some() {
+            return self.command_controller(effect, command);
+        }
         self.hardware.commands.push((command.clone(), effect.class));
         if self.hardware.silent.contains(device) {
             return;
@@ -172,6 +178,32 @@ impl Building {
             AckSpec::None => "delivered",
         };
         self.group.answer_ok(effect.id, &format!(r#"{{"status":"{status}"}}"#));
+    }
+
+    fn command_controller(&mut self, effect: &Effect, command: &Arc<str>) {
+        let precaution = controller_holds::precaution(&self.group.state, effect, None, &self.hardware);
+        if precaution != Some(Precaution::Withheld) {
+            let profile = self.profile_of(&DOOR.into());
+            let is_set = |mode: &DoorMode| profile.in_mode(*mode).command.is_some_and(|known| known.name == *command);
+            self.set_controller([DoorMode::Normal, DoorMode::LockedDown, DoorMode::Released].into_iter().find(is_set).unwrap());
+            self.hardware.commands.push((command.clone(), effect.class));
+        }
+        let done = Outcome::Done { output: json(r#"{"status":"done"}"#) };
+        self.group.answer(effect.id, precaution.map_or(done.clone(), |precaution| precaution.note_in(done)));
+    }
+
+    /// Sets the mode of `hq/door-1` at its controller, which reports what its profile declares.
+    pub fn set_controller(&mut self, mode: DoorMode) {
+        let profile = self.profile_of(&DOOR.into());
+        let (shown, lock) = match mode {
+            DoorMode::Released | DoorMode::Unlocked => ("held-open", "unlocked"),
+            DoorMode::LockedDown => ("held-shut", "locked"),
+            DoorMode::Normal => ("normal", "locked"),
+        };
+        for (property, value) in [("mode", shown), ("lock", lock)].into_iter().filter(|(property, _)| profile.has_property(property)) {
+            self.hardware.readings.insert((DOOR.into(), property.into()), Value::from(value));
+        }
+        self.hardware.controller = Some(mode);
     }
 
     pub fn set_held_open(&mut self, door: &DeviceId, is_held: bool) {

@@ -22,7 +22,7 @@ do:
       catch: { as: problem, do: [ { failed: { set: '${ $problem.title }' } } ] }";
 
 /// What a flow of the site gets for a command.
-fn send(building: &mut Building, command: &str) -> String {
+pub(super) fn send(building: &mut Building, command: &str) -> String {
     building.declare(SEND);
     let instance = building.start("test/send", &format!(r#"{{"command":"{command}"}}"#));
     building.group.completed(&instance).replace('"', "")
