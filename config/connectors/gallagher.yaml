@@ -74,13 +74,10 @@ access:
         keep: '{ found: [ .results[] | select((.description | own_id) == $with.id) ] }'
       # Twins, after a POST that arrived late.
       - { each: '.found[1:][] | link', request: { method: DELETE, path: '{+item}' } }
+      # Without cards and groups, so that it opens nothing if it arrives after a removal.
       - when: '.found == []'
-        request:
-          method: POST
-          path: '{+cardholders}'
-          body: >-
-            validity as $validity | names
-            + { division: ($parameters.division | item("divisions")), cards: (.cards | new_cards), accessGroups: (.levels | new_groups($validity)) }
+        request: { method: POST, path: '{+cardholders}', body: 'names + { division: ($parameters.division | item("divisions")) }' }
+        keep: '{ found: [ { href: ($headers.location | strings) } ] } | select(.found != [])'
       - each: '.found[:1][] | link'
         request:
           method: PATCH
@@ -101,7 +98,8 @@ access:
                 cardholders: { cardholders: { href: 'https://cc:8904/api/cardholders' } }
                 events: { events: { href: 'https://cc:8904/api/events' } }
           - { request: GET /api/cardholders, response: { results: [] } }
-          - { request: POST /api/cardholders, status: 201 }
+          - { request: POST /api/cardholders, status: 201, headers: { location: 'https://cc:8904/api/cardholders/8' } }
+          - { request: PATCH /api/cardholders/8, status: 204 }
       - with: *record
         exchanges:
           - *api

@@ -83,12 +83,18 @@ access:
           path: /commands
           body: >-
             if .is_taken then error("somebody else has the card there") else . end | . as { $id, $east }
-            | (if supports(26) then "\tDevID=\(.device)" else "" end) as $device
             | [ stripped,
                 "DATA UPDATE user CardNo=\(if .has_table then "" else .cards[0] | tonumber end)\tPin=\($id)\tPassword=\tGroup=0"
                   + "\tStartTime=\(.from | packed($east))\tEndTime=\(.until - 1 | packed($east))\tName=\(.name | explode | map([ ., 32 ] | max) | implode)",
-                (select(.has_table) | "DATA UPDATE mulcarduser Pin=\($id)\tCardNo=\(.cards[0] | hex)\tLossCardFlag=0\tCardType=0"),
-                (if supports(15) then .levels[] else .levels | map(bit) | add end
+                (select(.has_table) | "DATA UPDATE mulcarduser Pin=\($id)\tCardNo=\(.cards[0] | hex)\tLossCardFlag=0\tCardType=0") ]
+        keep: *done
+      # A request of its own, so that neither opens a door if it arrives after a removal.
+      - request:
+          method: POST
+          path: /commands
+          body: >-
+            .id as $id | (if supports(26) then "\tDevID=\(.device)" else "" end) as $device
+            | [ (if supports(15) then .levels[] else .levels | map(bit) | add end
                  | "DATA UPDATE userauthorize Pin=\($id)\tAuthorizeTimezoneId=\($parameters.plan | tonumber)\tAuthorizeDoorId=\(.)\($device)") ]
         keep: *done
     examples:
@@ -109,6 +115,9 @@ access:
             body:
               - DATA DELETE userauthorize Pin=901
               - "DATA UPDATE user CardNo=4711\tPin=901\tPassword=\tGroup=0\tStartTime=835680600\tEndTime=835684199\tName=Ada Berg"
+            response: *ok
+          - request: POST /commands
+            body:
               - "DATA UPDATE userauthorize Pin=901\tAuthorizeTimezoneId=1\tAuthorizeDoorId=5"
             response: *ok
       - with: *record
@@ -129,6 +138,9 @@ access:
               - DATA DELETE mulcarduser Pin=901
               - "DATA UPDATE user CardNo=\tPin=901\tPassword=\tGroup=0\tStartTime=835660800\tEndTime=835664399\tName=Ada Berg"
               - "DATA UPDATE mulcarduser Pin=901\tCardNo=1267\tLossCardFlag=0\tCardType=0"
+            response: *ok
+          - request: POST /commands
+            body:
               - "DATA UPDATE userauthorize Pin=901\tAuthorizeTimezoneId=1\tAuthorizeDoorId=1\tDevID=7"
               - "DATA UPDATE userauthorize Pin=901\tAuthorizeTimezoneId=1\tAuthorizeDoorId=3\tDevID=7"
             response: *ok

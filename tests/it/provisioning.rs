@@ -81,3 +81,22 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
         [true, false]
     );
 }
+
+#[tokio::test]
+async fn no_delayed_request_of_a_put_restores_access() {
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let (controller, api) = (lobby::connect(&mesh).await, mesh.nodes[0].api.clone());
+    let steps = [(1, "UserInfo/SetUp"), (2, "CardInfo/Record")];
+    for (number, step) in steps {
+        controller.fail_next(step, Fault::Withhold);
+        api.declare(&lobby::person(number, true)).await;
+        until("the next attempt has succeeded", async || controller.present(1, &number.to_string()).then_some(())).await;
+    }
+    api.declare(&format!("{}---\n{{ kind: person, id: p2, cards: [ '3' ] }}", lobby::person(1, false))).await;
+    let opened = || ["1", "2", "3"].map(|card| controller.present(1, card));
+    until("both cards are withdrawn", async || (opened() == [false, false, true]).then_some(())).await;
+    lobby::wait_for(&api, 1, Removing).await;
+    mesh.kill_all();
+    assert_eq!(controller.state().carry_out_withheld(), steps.len());
+    assert_eq!(opened(), [false, false, true]);
+}

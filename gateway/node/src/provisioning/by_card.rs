@@ -8,6 +8,7 @@ use spalla_engine::Command;
 use spalla_engine::command::LedgerCommand;
 use spalla_engine::state::ledger::{OwnRecord, Status};
 use spalla_shared::connector::AccessRecord;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -49,7 +50,8 @@ impl RecordStore for ByCard {
 
     async fn read(&self, id: u64, until: Instant) -> Result<Option<AccessRecord>, RecordError> {
         let Some(known) = self.known(id) else { return Ok(None) };
-        let has_waited = known.status == Status::Unverified && known.unanswered_until <= self.group.now();
+        let was_watched = known.status == Status::Confirmed && known.unanswered_until != Timestamp::default();
+        let has_waited = (was_watched || known.status == Status::Unverified) && !known.expects_late_write(self.group.now());
         let mut found = Vec::new();
         for &card in &known.cards {
             match self.cards.read(card, until).await? {
@@ -81,7 +83,7 @@ impl ByCard {
     }
 
     async fn remove_except(&self, id: u64, known: &OwnRecord, kept: &BTreeSet<u64>, until: Instant) -> Result<(), RecordError> {
-        let is_final = known.unanswered_until <= self.group.now();
+        let is_final = !known.expects_late_write(self.group.now());
         for card in &known.cards - kept {
             self.cards.remove(card, until).await?;
             if is_final && self.cards.read(card, until).await?.is_none() {

@@ -1,5 +1,8 @@
 //! Makes the record of one holder what it should be. Each step can be the last: the ledger knows of a write before it is sent, and only a
 //! read confirms it.
+//!
+//! A write without an answer may arrive at any time, and connectors make it harmless only at a record that is gone. So access is not reduced
+//! in such a record: it is removed, and its holder gets another id.
 
 use super::session::{Interrupted, Session, deadline, difference, shortened};
 use crate::access_systems::records::{RecordError, RecordStore};
@@ -13,26 +16,51 @@ use tokio::time::Instant;
 const TRIED_IDS_MAX: usize = 32;
 
 pub(super) async fn write(session: &Session, holder: &Holder) -> Result<(), Interrupted> {
+    if attempt(session, holder).await? {
+        attempt(session, holder).await?;
+    }
+    Ok(())
+}
+
+/// Returns whether it has removed the record in order to replace it.
+async fn attempt(session: &Session, holder: &Holder) -> Result<bool, Interrupted> {
     let (store, term, read_at) = (session.store()?, session.term, session.groups().site.now());
-    let (id, revision, found) = match session.ledger(|ledger| ledger.of(holder).map(|(id, known)| (id, known.revision))) {
+    let (mut id, mut revision, found) = match session.ledger(|ledger| ledger.of(holder).map(|(id, known)| (id, known.revision))) {
         Some((id, revision)) => (id, revision, store.read(id, deadline()).await?),
         None => (free_id(session, &*store).await?, 0, None),
     };
     if found.is_none() {
         refuse_if_lost(session, &*store, id, revision, read_at).await?;
     }
+    let known = session.ledger(|ledger| ledger.records.get(&id).cloned());
+    let exposed = known.filter(|known| known.status == Status::Writing || known.expects_late_write(read_at));
+    let exposed = exposed.filter(|_| session.survey().is_ok_and(|survey| survey.system().capabilities.as_ref().is_some_and(|can| !can.by_card)));
+    let is_vacated = found.is_none() && exposed.as_ref().is_some_and(|known| known.is_vacated());
+    let moves = is_vacated && session.survey()?.of(holder.clone()).wanted.record.is_some();
+    if moves {
+        match free_id(session, &*store).await {
+            // A full range must not lock the holder out. The record stays watched.
+            Err(Interrupted::Record(_)) => {}
+            free => (id, revision) = (free?, 0),
+        }
+    }
     // Derived after the read, which can take long.
     let (mesh_index, standing) = (session.groups().mesh.applied_index(), session.survey()?.of(holder.clone()));
-    let (target, content) = session.target(&standing, id)?.unzip();
+    let wanted = session.target(&standing, id)?;
+    let is_reduced = |known: &OwnRecord| {
+        known.sent.as_ref().is_none_or(|sent| sent.until <= read_at) || known.exceeds(standing.wanted.content(), standing.at)
+    };
+    let replaces = wanted.is_some() && !moves && standing.status().is_none() && exposed.as_deref().is_some_and(is_reduced);
+    let (target, content) = wanted.filter(|_| !replaces).unzip();
     match &standing.known {
-        None if target.is_none() => return Ok(()),
+        _ if revision == 0 && target.is_none() => return Ok(false),
         Some((_, known)) if standing.status().is_some() && is_complete(target.as_ref(), found.as_ref(), &known.status) => {
             if known.in_doubt_until <= read_at {
                 session
                     .commit(LedgerCommand::Report { term, id, revision, status: Status::Confirmed, read_at, is_answered: false })
                     .await?;
             }
-            return Ok(());
+            return Ok(false);
         }
         _ => {}
     }
@@ -44,7 +72,7 @@ pub(super) async fn write(session: &Session, holder: &Holder) -> Result<(), Inte
         let status = result.as_ref().map_or(Status::Unverified, Status::clone);
         session.commit(LedgerCommand::Report { term, id, revision, status, read_at, is_answered: true }).await?;
     }
-    Ok(result.map(drop)?)
+    Ok(result.map(|_| replaces)?)
 }
 
 /// A record that was renamed still opens doors, and any write would hide that. So none is sent until the record is back, its validity has

@@ -37,7 +37,7 @@ pub enum Holder {
     Person(Arc<str>),
     /// A credential with a number of its own.
     Pass(CredentialId),
-    /// An erased person, by the id of their record.
+    /// By the id of the record: its holder was erased, or has moved to another id.
     Erased(u64),
 }
 
@@ -149,6 +149,16 @@ impl OwnRecord {
     /// Whether a write of something else got no answer so recently that a difference may be its work.
     pub fn is_watched(&self, at: Timestamp) -> bool {
         self.in_doubt_until != Timestamp::default() && at < self.in_doubt_until.plus(WATCH_MS)
+    }
+
+    /// Whether any write got no answer so recently that it may still arrive.
+    pub fn expects_late_write(&self, at: Timestamp) -> bool {
+        self.unanswered_until != Timestamp::default() && at < self.unanswered_until.plus(WATCH_MS)
+    }
+
+    /// Whether its removal has been sent, and nothing since.
+    pub fn is_vacated(&self) -> bool {
+        self.sent.is_none() && matches!(self.status, Status::Unverified | Status::Confirmed)
     }
 
     /// Whether the system may admit the holder, now or later, where `wanted` does not.

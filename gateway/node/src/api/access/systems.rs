@@ -23,6 +23,7 @@ use spalla_engine::state::visit::Visit;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::Connection;
 use spalla_shared::id::{CredentialId, DeviceId, GroupId, SiteId};
+use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn routes() -> Routes {
@@ -114,7 +115,7 @@ impl PersonRecords {
     /// The titles of the systems that may still admit the person with what was taken away, by their building.
     pub fn unconfirmed(&self, person: &str) -> BTreeMap<SiteId, Vec<&str>> {
         let is_open = |row: &SystemRecord| {
-            matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown) || row.reason.as_deref() == Some("never-stored")
+            matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown) || matches!(row.reason.as_deref(), Some("never-stored" | "watched"))
         };
         let (holders, mut found) = (self.holders(person), BTreeMap::<SiteId, Vec<&str>>::new());
         for location in self.locations.iter().filter(|location| location.rows(&holders).iter().any(is_open)) {
@@ -208,7 +209,10 @@ fn declared(mesh: &State, name: &str) -> Option<AccessSystem> {
 }
 
 fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRecord> {
+    let is_in_doubt = is_in_doubt(groups, &system.id, standing);
     let state = match standing.phase()? {
+        Phase::Removed if is_in_doubt => SystemRecordState::Removing,
+        Phase::Confirmed if is_in_doubt => SystemRecordState::Pending,
         Phase::Removing => SystemRecordState::Removing,
         Phase::Failed => SystemRecordState::Failed,
         Phase::Drifted => SystemRecordState::Drifted,
@@ -233,11 +237,11 @@ fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRe
         {
             (Some("never-stored"), None)
         }
-        _ if problem.is_none() && known.is_some_and(|known| known.is_watched(standing.at)) => (Some("watched"), None),
+        (status, _) if is_in_doubt && (problem.is_none() || status == Some(&Status::Confirmed)) => (Some("watched"), None),
         (Some(Status::Confirmed), None) => (None, None),
         (_, None) => problem.map(|problem| ("unreachable", problem.to_owned())).unzip(),
     };
-    let confirmed = known.filter(|_| standing.status() == Some(&Status::Confirmed));
+    let confirmed = known.filter(|_| !is_in_doubt && standing.status() == Some(&Status::Confirmed));
     let (from, until) = confirmed.and_then(|known| known.sent.as_ref()).map(|sent| (Time(sent.from), Time(sent.until))).unzip();
     Some(SystemRecord {
         holder,
@@ -250,6 +254,14 @@ fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRe
         until,
         ..empty_row(system, state)
     })
+}
+
+/// Whether an outdated write may still arrive, or may have undone a removal in a system that cannot be read.
+fn is_in_doubt(groups: &Groups, connection: &str, standing: &Standing) -> bool {
+    let Some((_, known)) = standing.known.as_ref().filter(|(_, known)| known.in_doubt_until != Timestamp::default()) else { return false };
+    let site = groups.site.state().read();
+    let comparison = site.ledgers.get(connection).and_then(|ledger| ledger.comparison.as_ref());
+    known.is_watched(standing.at) || known.is_removed() && comparison.is_none_or(|last| last.problem.is_some())
 }
 
 fn holder_in(group: &GroupRef, holder: &Holder) -> Option<Titled> {

@@ -67,6 +67,8 @@ pub struct System {
     pub is_down: bool,
     /// The next `put` gets no answer, and takes effect after this time.
     pub delay: Option<Duration>,
+    /// A delayed `put` gives no access if its record is gone, as with the ready connectors that store people.
+    pub needs_record: bool,
     pub ignores_ends: bool,
     pub has_editable_ids: bool,
 }
@@ -260,7 +262,9 @@ impl RecordStore for Remote {
             let (remote, record) = (self.clone(), record.clone());
             tokio::spawn(async move {
                 tokio::time::sleep(delay).await;
-                remote.0.lock().records.insert(record.id, record);
+                let mut system = remote.0.lock();
+                let cards = if system.needs_record && !system.records.contains_key(&record.id) { Default::default() } else { record.cards };
+                system.records.insert(record.id, AccessRecord { cards, ..record });
             });
             tokio::time::sleep_until(until).await;
             return Err(RecordError::Uncertain("no answer".into()));

@@ -36,7 +36,7 @@ async fn a_late_put_does_not_outlast_a_removal_and_none_is_confirmed_before_it()
 async fn a_late_put_is_undone_within_moments_also_after_it_has_counted_as_lost() {
     for withdrawal in [ANNA_LEAVES, "{ kind: person, id: anna, name: Anna, cards: [ '12' ] }"] {
         // Seconds until the put arrives, and tenths of a second for which the card may open then.
-        for (delay, tenths_max) in [(30, 6), (100, 20), (600, 20)] {
+        for (delay, tenths_max) in [(30, 6), (100, 30), (600, 30)] {
             let building = Building::with("{ kind: person, id: anna }").await;
             building.system().delay = Some(Duration::from_secs(delay));
             building.declare(ANNA).await;
@@ -56,6 +56,31 @@ async fn a_late_put_is_undone_within_moments_also_after_it_has_counted_as_lost()
             building.system().read_count = 0;
             wait(5).await;
             assert_eq!(building.system().read_count, 0, "the watch ends");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_late_put_finds_no_record_in_which_it_could_restore_access() {
+    const NEW_CARD: &str = "{ kind: person, id: anna, name: Anna, cards: [ '12' ] }";
+    for (changes, opened) in [(&[ANNA_LEAVES][..], ""), (&[NEW_CARD][..], "1"), (&[ANNA_LEAVES, NEW_CARD][..], "1")] {
+        for has_new_leader in [false, true] {
+            let building = Building::with(ANNA).await;
+            building.system().needs_record = true;
+            building.system().delay = Some(Duration::from_secs(100));
+            building.declare(&ANNA.replace("Anna", "Anna Adler")).await;
+            building.site.leadership.send_modify(|leadership| leadership.term += u64::from(has_new_leader));
+            for change in changes {
+                building.declare(change).await;
+                wait(30).await;
+            }
+            building.system().is_down = true;
+            wait(75).await;
+            assert_eq!(["11", "12"].map(|card| building.opens(card)), ["", opened], "{changes:?}");
+            assert!(building.standing("anna").known.unwrap().1.is_watched(building.site.now()));
+            building.system().is_down = false;
+            wait(10).await;
+            assert_eq!(building.system().records.len(), opened.len(), "{changes:?}");
         }
     }
 }

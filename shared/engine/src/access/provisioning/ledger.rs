@@ -84,6 +84,10 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             ledger.request.take_if(|open| Some(*open) == *request);
             (ledger.comparison, ledger.review_index) = (Some(comparison.clone()), context.index);
             ledger.records.retain(|_, record| !record.is_removed() || context.now.since(record.changed_at) < REMOVED_KEPT_MS);
+            let is_settled = |record: &OwnRecord| comparison.problem.is_none() && record.is_removed() && !record.expects_late_write(context.now);
+            for record in ledger.records.values_mut().filter(|record| !record.cards.is_empty() && is_settled(record)) {
+                Arc::make_mut(record).cards.clear();
+            }
             ledger.ids.retain(|_, id| ledger.records.contains_key(id));
             // A task that was completed while its concern lasts would hide all later ones of its kind.
             if request.is_none() {
@@ -93,15 +97,22 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             context.changed(Topic::Devices);
         }
         LedgerCommand::Card { term, id, revision, card, is_own } => {
-            if *is_own && ledger.records.iter().any(|(other, record)| other != id && record.cards.contains(card)) {
+            let owner = ledger.records.iter().find(|(other, record)| *is_own && *other != id && record.cards.contains(card));
+            // The system does not have the card, so a confirmed record keeps it only to watch for a late write.
+            let watcher = owner.map(|(other, record)| (*other, record.unanswered_until));
+            if owner.is_some_and(|(_, record)| record.status != Status::Confirmed || record.unanswered_until == Timestamp::default()) {
                 return Err(Rejection::new("invalid", "another record has this card"));
             }
             let record = ledger.records.get_mut(id).filter(|record| record.revision == *revision && ledger.term <= *term);
-            let cards = &mut Arc::make_mut(record.ok_or_else(outdated)?).cards;
+            let record = Arc::make_mut(record.ok_or_else(outdated)?);
             if *is_own {
-                cards.insert(*card);
+                record.cards.insert(*card);
             } else {
-                cards.remove(card);
+                record.cards.remove(card);
+            }
+            if let Some((watcher, until)) = watcher {
+                (record.unanswered_until, record.in_doubt_until) = (record.unanswered_until.max(until), record.in_doubt_until.max(until));
+                ledger.records.entry(watcher).and_modify(|record| _ = Arc::make_mut(record).cards.remove(card));
             }
         }
         LedgerCommand::Health(health) => {
@@ -131,7 +142,8 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
 fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Holder, content: Option<&Content>) -> Result<(), Rejection> {
     let is_new = !ledger.records.contains_key(&id);
     let has_left = matches!(holder, Holder::Person(person) if !context.state.people.get(person).is_some_and(|person| person.is_active()));
-    if ledger.ids.get(holder) != (!is_new).then_some(&id) || has_left && content.is_some() {
+    let former = ledger.of(holder).filter(|(_, record)| is_new && record.is_vacated()).map(|(id, _)| id);
+    if ledger.ids.get(holder).copied() != (!is_new).then_some(id).or(former) || has_left && content.is_some() {
         return Err(outdated());
     }
     if is_new {
@@ -141,23 +153,33 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
         ledger.ids.insert(holder.clone(), id);
         ledger.last_id = id;
     }
+    // The former record stays without a holder, so that whatever a late write leaves there is removed.
+    let (mut is_withdrawing, mut in_doubt_until) = (false, Timestamp::default());
+    if let Some(id) = former
+        && let Some(record) = ledger.records.get_mut(&id).map(Arc::make_mut)
+    {
+        (record.holder, record.revision) = (Holder::Erased(id), context.index);
+        (is_withdrawing, in_doubt_until) = (record.is_withdrawing, record.in_doubt_until);
+        ledger.ids.insert(Holder::Erased(id), id);
+        ledger.review_index = context.index;
+    }
     let absent = || OwnRecord {
         holder: holder.clone(),
         revision: 0,
         changed_at: context.now,
         sent: None,
         status: Status::Confirmed,
-        is_withdrawing: false,
+        is_withdrawing,
         was_refused: false,
         unanswered_until: Timestamp::default(),
-        in_doubt_until: Timestamp::default(),
+        in_doubt_until,
         cards: Default::default(),
     };
     let record = Arc::make_mut(ledger.records.entry(id).or_insert_with(|| Arc::new(absent())));
     note_unanswered(record);
     record.is_withdrawing = record.exceeds(content, context.now);
     if record.sent.as_ref() != content {
-        (record.sent, record.in_doubt_until) = (content.cloned(), record.unanswered_until);
+        (record.sent, record.in_doubt_until) = (content.cloned(), record.unanswered_until.max(record.in_doubt_until));
     }
     set_status(context, record, Status::Writing);
     Ok(())
