@@ -89,6 +89,29 @@ async fn a_replayed_day_is_recorded_once_and_starts_no_flow() {
 }
 
 #[tokio::test]
+async fn a_grant_waits_for_the_system_and_names_the_doors_that_it_has_not_confirmed() {
+    const GRANTING: &str = "
+kind: connection
+name: lobby
+connector: hikvision
+parameters: { url: 'URL' }
+secrets: { login: lobby }
+access: { ids: { from: 900, to: 999 }, levels: { hq/front: '1' } }
+---
+document: { dsl: '1.0.3', namespace: it, name: granting, version: '1.0.0' }
+do:
+  - issue: { call: credential.issue, with: { holder: anna, kind: card, validUntil: '${ ($task.startedAt.epoch.seconds + 3600) | todate }' } }
+  - grant: { call: access.grant, with: { credential: '${ .credentialId }', doors: [ hq/front, hq/side ] } }
+";
+    let controller = Hikvision::start(0, 0).await.expect("a port");
+    let mesh = start(&controller).await;
+    let node = &mesh.nodes[0];
+    node.api.declare(&GRANTING.replace("URL", &controller.url())).await;
+    let outcome = wait_outcome(node, &node.api.start_flow("it/granting", &json!({})).await).await;
+    assert_eq!(outcome["unconfirmed"], json!(["hq/side"]), "it has no level: {outcome}");
+}
+
+#[tokio::test]
 async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_lock() {
     let controller = Hikvision::start(0, 0).await.expect("a port");
     let mesh = start(&controller).await;

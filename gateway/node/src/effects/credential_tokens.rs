@@ -92,7 +92,8 @@ impl<'a> TokenInserter<'a> {
             Request::ReadDevice { .. }
             | Request::SignCredential { .. }
             | Request::Screen { .. }
-            | Request::LastUse { .. }
+            | Request::ConfirmGrant { .. }
+| Request::LastUse { .. }
             | Request::Function { .. } => {}
         }
         Ok(request)

@@ -4,7 +4,7 @@
 
 use super::context::ExecutorContext;
 use super::credential_tokens::{TokenInserter, pass_placeholder, placeholder};
-use super::{connection_call, device, effect_span, last_use, notification, short_codes, visits};
+use super::{connection_call, device, effect_span, grants, last_use, notification, short_codes, visits};
 use crate::auth::credential_token;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::ProposeError;
@@ -326,6 +326,7 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             return Box::pin(notification::send(context, effect, to, template, data, via.as_deref(), until)).await;
         }
         Request::VisitMessage { visit, about, to } => Box::pin(visits::send(context, effect, visit, about, to.as_deref(), until)).await,
+        Request::ConfirmGrant { grant, doors } => Box::pin(grants::confirm(context, grant, doors, until)).await,
         Request::LastUse { doors, people, since, .. } => Box::pin(last_use::find(context, doors, people, *since, until)).await,
         Request::Screen { visit } => visits::screen(context, visit),
         Request::SignCredential { credential, holder, kind, valid_from, valid_until, claims } => {

@@ -12,6 +12,7 @@ pub fn start(group: &GroupRef, effect: &Effect) -> Span {
         Request::Http(_) => "HTTP call",
         Request::Connection(_) => "connection call",
         Request::Notify { .. } | Request::VisitMessage { .. } => "notification",
+        Request::ConfirmGrant { .. } => "access control system",
         Request::LastUse { .. } => "audit trail",
         Request::Screen { .. } => "watch list",
         Request::SignCredential { .. } => "credential signature",

@@ -20,6 +20,7 @@ mod device;
 mod dispatcher;
 mod effect_span;
 pub mod feeds;
+mod grants;
 mod last_use;
 mod links;
 pub mod mail_server;

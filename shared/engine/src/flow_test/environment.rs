@@ -5,6 +5,7 @@ use super::function_call::FunctionCall;
 use super::inspect::executing_node;
 use super::responses::{Response, Responses};
 use super::world::{LoopLimitExceeded, World};
+use crate::access::provisioning::passes::grant_output;
 use crate::access::modes::observation::{self, MeshHolds, NoReadings};
 use crate::command::Command;
 use crate::state::State;
@@ -135,6 +136,7 @@ pub fn default_response(state: &State, request: &Request, now: Timestamp) -> Out
         Request::DeviceCommand { .. } => {
             Value::object([("status", Value::from("done")), ("detail", Value::Null), ("at", Value::from(now.to_rfc3339()))])
         }
+        Request::ConfirmGrant { grant, .. } => grant_output(grant, &[]),
         Request::LastUse { .. } => Value::object([("times", Value::empty_object())]),
         Request::Screen { .. } => Value::object([("entries", Value::array(Vec::new()))]),
         Request::Notify { .. } | Request::VisitMessage { .. } => Value::object([("delivered", Value::Bool(true))]),

@@ -7,6 +7,7 @@
 //! An opening device command is attempted at most once: the attempt is in the log before the command is published.
 
 use super::trace;
+use crate::access::provisioning::passes::grant_output;
 use crate::access::badges::changes as badges;
 use crate::access::door_control::openings;
 use crate::access::modes;
@@ -280,6 +281,11 @@ fn finish(context: &mut ApplyContext, effect: Effect, action: &str, by: Actor, r
     openings::command_ended(context, &effect, result.is_ok());
     modes::sync::command_ended(context, &effect, &result);
     let result = visit::pass_code::record(context, &effect.request, result.is_err()).map_or(result, Ok);
+    let result = match &effect.request {
+        // The grant is in force, so its task must not fail.
+        Request::ConfirmGrant { grant, doors } if result.is_err() => Ok(grant_output(grant, doors)),
+        _ => result,
+    };
     let waiters = close_recent_command(context, &effect, result.as_ref().ok(), action == "effect.unknown");
     for owner in std::iter::once(effect.owner).chain(waiters) {
         deliver_result(context, owner, result.clone());
@@ -368,6 +374,7 @@ fn subject(request: &Request) -> Arc<str> {
         Request::Notify { to, .. } => to.clone(),
         Request::SignCredential { credential, .. } => credential.as_str().into(),
         Request::AppendRow { workbook, .. } | Request::FindRow { workbook, .. } => workbook.clone(),
+        Request::ConfirmGrant { grant, .. } => grant.as_str().into(),
         Request::LastUse { area, .. } => (**area).into(),
         Request::VisitMessage { visit, .. } | Request::Screen { visit } => visit.as_str().into(),
         Request::Function { function, .. } => function.clone(),

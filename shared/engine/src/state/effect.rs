@@ -6,7 +6,7 @@ use super::precedence::Priority;
 use serde::{Deserialize, Serialize};
 use spalla_shared::device::{AckSpec, CommandClass, CommandSpec};
 use spalla_shared::flow::plan::{Authentication, HttpOutput};
-use spalla_shared::id::{CredentialId, DeviceId, EffectId, GroupId, InstanceId, NodeId};
+use spalla_shared::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -140,6 +140,11 @@ pub enum Request {
         doors: Vec<DeviceId>,
         people: Vec<Arc<str>>,
         since: Timestamp,
+    },
+    /// Waits until other access control systems have confirmed a grant at these doors. Output: `{grantId, unconfirmed}`.
+    ConfirmGrant {
+        grant: GrantId,
+        doors: Vec<DeviceId>,
     },
     /// A catalog function as it was called. Used by flow tests, which stub devices and people; never by a deployed flow.
     Function {

@@ -281,6 +281,7 @@ fn output_of(request: &Request) -> Value {
     json(&match request {
         Request::DeviceCommand { .. } => r#"{"status": "done", "detail": null, "at": "2026-11-23T09:00:00Z"}"#.to_owned(),
         Request::ReadDevice { .. } => r#"{"value": 1, "observedAt": "2026-11-23T09:00:00Z", "quality": "good"}"#.to_owned(),
+        Request::ConfirmGrant { grant, .. } => format!(r#"{{"grantId":"{grant}","unconfirmed":[]}}"#),
         Request::LastUse { .. } => r#"{"times": {}}"#.to_owned(),
         Request::Screen { .. } => r#"{"entries": []}"#.to_owned(),
         Request::Notify { .. } | Request::VisitMessage { .. } => r#"{"delivered": true}"#.to_owned(),

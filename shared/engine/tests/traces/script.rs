@@ -454,6 +454,7 @@ fn typical_outcome(request: &Request) -> Outcome {
         Request::ReadDevice { .. } => r#"{"value":1,"observedAt":"2026-11-23T09:00:00Z","quality":"good"}"#.to_owned(),
         Request::SignCredential { credential, .. } => format!(r#"{{"credentialId":"{credential}","token":"t"}}"#),
         Request::Notify { .. } | Request::VisitMessage { .. } => r#"{"delivered":1}"#.to_owned(),
+        Request::ConfirmGrant { grant, .. } => format!(r#"{{"grantId":"{grant}","unconfirmed":[]}}"#),
         Request::LastUse { .. } => r#"{"times":{}}"#.to_owned(),
         Request::Screen { .. } => r#"{"entries":[]}"#.to_owned(),
         Request::AppendRow { .. } => r#"{"row":1}"#.to_owned(),

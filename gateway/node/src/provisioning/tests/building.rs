@@ -197,6 +197,11 @@ impl Log {
             outcome: Outcome::Done { output: Value::object(drawn.map(|(key, text)| (key, Value::from(text)))) },
             node: NodeId(1),
         });
+        // No executor runs here, and each grant waits for one.
+        let waiting = || self.state.read().effects.keys().next().copied();
+        while let Some(effect) = waiting() {
+            self.apply(Command::EffectDone { effect, outcome: Outcome::Done { output: Value::Null }, node: NodeId(1) });
+        }
     }
 
     fn commit(&self, command: Command) -> Receipt {

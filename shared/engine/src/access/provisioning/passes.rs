@@ -5,8 +5,9 @@ use crate::state::State;
 use crate::state::badge::IssuedNumber;
 use crate::state::credential::{Credential, Grant};
 use crate::state::ledger::Holder;
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, GrantId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -52,7 +53,14 @@ pub(crate) fn has_number(state: &State, credential: &Credential) -> bool {
         || matches!(state.badges.numbers.get(&credential.id), Some(IssuedNumber::Requested | IssuedNumber::Code { .. }))
 }
 
-fn holder_of(state: &State, credential: &Credential) -> Holder {
+/// The output of `access.grant` at doors of other systems.
+pub fn grant_output(grant: &GrantId, unconfirmed: &[DeviceId]) -> Value {
+    let doors = Value::array(unconfirmed.iter().map(|door| Value::from(door.as_str())).collect());
+    Value::object([("grantId", Value::from(grant.as_str())), ("unconfirmed", doors)])
+}
+
+/// Into whose record the grants of the credential belong.
+pub fn holder_of(state: &State, credential: &Credential) -> Holder {
     let person = credential.card_holder().and_then(|person| state.people.get(person));
     person.map_or_else(|| Holder::Pass(credential.id.clone()), |person| Holder::Person(person.id.clone()))
 }

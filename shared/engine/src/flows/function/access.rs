@@ -36,6 +36,8 @@ const SWEEP_EVERY: usize = 1024;
 /// How long an ended credential is kept, so that a denied access is recorded as `revoked` or `expired`, not as `unknown-credential`.
 const ENDED_KEPT_MS: u64 = 24 * 60 * 60 * 1000;
 const SIGN_DEADLINE_MS: u64 = 30_000;
+/// A system that is down delays a flow by no more than this.
+const CONFIRMATION_WAIT_MS: u64 = 10_000;
 const DOORS_MAX: usize = 1_000;
 
 pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
@@ -155,7 +157,8 @@ pub fn revoke(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     Ok(CallOutcome::Done(Ok(Value::object([("credentialId", Value::from(id.as_str()))]))))
 }
 
-/// Refuses a grant that could open nothing, because all its doors belong to systems that cannot read the credential.
+/// Refuses a grant that could open nothing, because all its doors belong to systems that cannot read the credential. Waits for the
+/// confirmation of such systems; the grant is in force meanwhile.
 pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let state = &*context.state;
     let has_own_reader = |door: &DeviceId| state.devices.values().any(|known| known.device.opens.as_ref() == Some(door));
@@ -169,7 +172,17 @@ pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
             format!("cannot be sent to the system of `{first}`: issue it with `shortCode: true`, or as the `card` of a declared person");
         return Err(invalid_argument("credential", &problem));
     }
-    create_grant(context, owner, caller, with)
+    let outcome = create_grant(context, owner.clone(), caller, with)?;
+    let CallOutcome::Done(Ok(output)) = &outcome else { return Ok(outcome) };
+    let (state, grant) = (&*context.state, GrantId::new(output.get("grantId").and_then(Value::as_str).unwrap_or_default()));
+    let is_awaited = |door: &&DeviceId| system::has_door(state, door) && state.group.site().is_none_or(|site| door.site() == site);
+    let doors: Vec<DeviceId> = state.grants.get(&grant).into_iter().flat_map(|grant| &grant.doors).filter(is_awaited).cloned().collect();
+    if doors.is_empty() || state.semantics < DOORS {
+        return Ok(outcome);
+    }
+    let deadline = context.now.plus(CONFIRMATION_WAIT_MS).min(caller.deadline.unwrap_or(Timestamp::MAX));
+    context.open_effect(owner, CommandClass::Neutral, deadline, Request::ConfirmGrant { grant, doors });
+    Ok(CallOutcome::Waiting("effect"))
 }
 
 /// `with`: the arguments of `access.grant`.
