@@ -25,8 +25,8 @@ const PAGE_LEN_MAX: usize = 30;
 pub enum Fault {
     /// The request is carried out, and the connection closed.
     LoseResponse,
-    /// The request is carried out after this time, even if its sender has gone.
-    Delay(Duration),
+    /// The request waits for [`Controller::carry_out_withheld`], and the connection is closed.
+    Withhold,
     /// The digest challenge comes after this time.
     DelayChallenge(Duration),
     /// The device reports an error, with status 200.
@@ -49,6 +49,8 @@ pub struct Controller {
     pub latency: Duration,
     /// Those that have not happened yet.
     pub faults: Vec<(String, Fault)>,
+    /// Method, path and body.
+    pub(super) withheld: Vec<[String; 3]>,
     pub(super) is_down: bool,
     /// `None` ends the streams.
     pub(super) live_tx: broadcast::Sender<Option<Value>>,
@@ -69,6 +71,7 @@ impl Controller {
             failed_logins: 0,
             latency: Duration::ZERO,
             faults: Vec::new(),
+            withheld: Vec::new(),
             is_down: false,
             live_tx: broadcast::channel(EVENTS_MAX).0,
             offset,
@@ -93,6 +96,15 @@ impl Controller {
     /// Sends all stored events to the open streams again.
     pub fn replay(&self) {
         self.events.iter().for_each(|(_, event)| self.announce(event, false));
+    }
+
+    /// Returns the number of requests.
+    pub fn carry_out_withheld(&mut self) -> usize {
+        let requests = std::mem::take(&mut self.withheld);
+        for [method, path, body] in &requests {
+            _ = self.answer(method, path, body);
+        }
+        requests.len()
     }
 
     pub fn stream_count(&self) -> usize {

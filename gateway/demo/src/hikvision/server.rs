@@ -57,12 +57,16 @@ async fn handle(mut socket: TcpStream, controller: &Mutex<Controller>) -> io::Re
         let position = controller.faults.iter().position(applies);
         (is_logged_in, position.map(|position| controller.faults.remove(position).1), controller.latency)
     };
-    if let Some(Fault::Delay(delay) | Fault::DelayChallenge(delay)) = fault {
+    if let Some(Fault::DelayChallenge(delay)) = fault {
         sleep(delay).await;
     }
     if !is_logged_in {
         let challenge = format!("Digest qop=\"auth\", realm=\"{REALM}\", nonce=\"{:x}\", stale=\"FALSE\"", rand::random::<u64>());
         return respond(&mut socket, &format!("401 Unauthorized\r\nWWW-Authenticate: {challenge}"), &json!("<userCheck/>")).await;
+    }
+    if let Some(Fault::Withhold) = fault {
+        controller.lock().withheld.push([request.method.clone(), path.to_owned(), request.body.clone()]);
+        return Ok(());
     }
     if let Some(Fault::Refuse) = fault {
         return respond(&mut socket, "200 OK", &json!({ "statusCode": 3, "subStatusCode": "deviceError" })).await;

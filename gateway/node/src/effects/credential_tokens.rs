@@ -93,7 +93,7 @@ impl<'a> TokenInserter<'a> {
             | Request::SignCredential { .. }
             | Request::Screen { .. }
             | Request::ConfirmGrant { .. }
-| Request::LastUse { .. }
+            | Request::LastUse { .. }
             | Request::Function { .. } => {}
         }
         Ok(request)

@@ -28,7 +28,10 @@ fn unconfirmed(context: &ExecutorContext, grant: &GrantId, doors: &[DeviceId]) -
     let is_missing = |door: &&DeviceId| {
         let connection = context.group.state().read().devices.get(*door).and_then(|known| known.device.connection.clone());
         let Some(connection) = connection else { return true };
-        !by_connection.entry(connection.clone()).or_insert_with(|| confirmed(context, grant, door, &connection).unwrap_or_default()).contains(*door)
+        !by_connection
+            .entry(connection.clone())
+            .or_insert_with(|| confirmed(context, grant, door, &connection).unwrap_or_default())
+            .contains(*door)
     };
     doors.iter().filter(is_missing).cloned().collect()
 }
@@ -44,6 +47,7 @@ fn confirmed(context: &ExecutorContext, grant: &GrantId, door: &DeviceId, connec
     let groups = Groups { site: site.filter(|site| !site.freshness().stale)?, mesh: context.mesh().clone() };
     let mut survey = Survey::new(&groups, connection)?;
     let standing = survey.of(holder);
-    let record = standing.wanted.record.as_ref().filter(|record| standing.status() == Some(&Status::Confirmed) && from < record.content.until)?;
+    let record =
+        standing.wanted.record.as_ref().filter(|record| standing.status() == Some(&Status::Confirmed) && from < record.content.until)?;
     Some(record.levels.iter().filter_map(|level| survey.system().levels.get(level)).flatten().cloned().collect())
 }

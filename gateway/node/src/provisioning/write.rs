@@ -34,7 +34,8 @@ async fn attempt(session: &Session, holder: &Holder) -> Result<bool, Interrupted
     }
     let known = session.ledger(|ledger| ledger.records.get(&id).cloned());
     let exposed = known.filter(|known| known.status == Status::Writing || known.expects_late_write(read_at));
-    let exposed = exposed.filter(|_| session.survey().is_ok_and(|survey| survey.system().capabilities.as_ref().is_some_and(|can| !can.by_card)));
+    let exposed =
+        exposed.filter(|_| session.survey().is_ok_and(|survey| survey.system().capabilities.as_ref().is_some_and(|can| !can.by_card)));
     let is_vacated = found.is_none() && exposed.as_ref().is_some_and(|known| known.is_vacated());
     let moves = is_vacated && session.survey()?.of(holder.clone()).wanted.record.is_some();
     if moves {

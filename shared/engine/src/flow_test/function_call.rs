@@ -83,7 +83,9 @@ fn request(request: &Request) -> (&str, Value) {
         Request::VisitMessage { about, to, .. } => {
             ("visit.notify", Value::object([("about", text(about)), ("to", to.as_ref().map(text).unwrap_or_default())]))
         }
-        Request::ConfirmGrant { doors, .. } => ("access.grant", Value::object([("doors", Value::array(doors.iter().map(|door| Value::from(door.as_str())).collect()))])),
+        Request::ConfirmGrant { doors, .. } => {
+            ("access.grant", Value::object([("doors", Value::array(doors.iter().map(|door| Value::from(door.as_str())).collect()))]))
+        }
         Request::LastUse { area, people, .. } => {
             ("access.lastUse", Value::object([("area", text(area)), ("people", Value::array(people.iter().map(text).collect()))]))
         }

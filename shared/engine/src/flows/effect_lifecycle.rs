@@ -7,10 +7,10 @@
 //! An opening device command is attempted at most once: the attempt is in the log before the command is published.
 
 use super::trace;
-use crate::access::provisioning::passes::grant_output;
 use crate::access::badges::changes as badges;
 use crate::access::door_control::openings;
 use crate::access::modes;
+use crate::access::provisioning::passes::grant_output;
 use crate::access::{interlock, presence, visit};
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;

@@ -43,7 +43,18 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let lacks_fire_flow = !has_fire_flow(&app.group.state().read(), &site, lacks_fire_panel);
     let doors = doors.into_iter().map(row).collect();
     let Outlook { staying_shut, losing_holds } = controller_holds::outlook(&group.state().read(), &site);
-    let data = DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, staying_shut, losing_holds, total, doors, next };
+    let data = DoorModeList {
+        modes,
+        uncovered_in_lockdown,
+        uncovered_in_fire,
+        lacks_fire_flow,
+        lacks_fire_panel,
+        staying_shut,
+        losing_holds,
+        total,
+        doors,
+        next,
+    };
     Ok(Read { data, freshness })
 }
 

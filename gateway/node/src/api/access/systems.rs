@@ -115,7 +115,8 @@ impl PersonRecords {
     /// The titles of the systems that may still admit the person with what was taken away, by their building.
     pub fn unconfirmed(&self, person: &str) -> BTreeMap<SiteId, Vec<&str>> {
         let is_open = |row: &SystemRecord| {
-            matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown) || matches!(row.reason.as_deref(), Some("never-stored" | "watched"))
+            matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown)
+                || matches!(row.reason.as_deref(), Some("never-stored" | "watched"))
         };
         let (holders, mut found) = (self.holders(person), BTreeMap::<SiteId, Vec<&str>>::new());
         for location in self.locations.iter().filter(|location| location.rows(&holders).iter().any(is_open)) {

@@ -40,14 +40,14 @@ async fn cards_follow_their_holder_and_those_of_others_stay() {
 
 #[tokio::test(start_paused = true)]
 async fn a_card_that_arrives_after_its_removal_is_removed_again_and_can_then_go_to_somebody_else() {
-for delay in [30, 100] {
-    let building = building().await;
-    building.system().delay = Some(Duration::from_secs(delay));
-    building.declare(ANNA).await;
-    building.declare("{ kind: person, id: anna, active: false }").await;
-    wait(delay + 30).await;
-    assert!(cards(&building).is_empty() && building.standing("anna").known.unwrap().1.is_removed());
-    building.declare("{ kind: person, id: ben, cards: [ '11' ] }").await;
-    assert_eq!(building.opens("11"), "1");
-}
+    for delay in [30, 100] {
+        let building = building().await;
+        building.system().delay = Some(Duration::from_secs(delay));
+        building.declare(ANNA).await;
+        building.declare("{ kind: person, id: anna, active: false }").await;
+        wait(delay + 30).await;
+        assert!(cards(&building).is_empty() && building.standing("anna").known.unwrap().1.is_removed());
+        building.declare("{ kind: person, id: ben, cards: [ '11' ] }").await;
+        assert_eq!(building.opens("11"), "1");
+    }
 }

@@ -84,7 +84,8 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             ledger.request.take_if(|open| Some(*open) == *request);
             (ledger.comparison, ledger.review_index) = (Some(comparison.clone()), context.index);
             ledger.records.retain(|_, record| !record.is_removed() || context.now.since(record.changed_at) < REMOVED_KEPT_MS);
-            let is_settled = |record: &OwnRecord| comparison.problem.is_none() && record.is_removed() && !record.expects_late_write(context.now);
+            let is_settled =
+                |record: &OwnRecord| comparison.problem.is_none() && record.is_removed() && !record.expects_late_write(context.now);
             for record in ledger.records.values_mut().filter(|record| !record.cards.is_empty() && is_settled(record)) {
                 Arc::make_mut(record).cards.clear();
             }
