@@ -24,6 +24,7 @@ pub mod outside_text;
 pub mod problem;
 pub mod resource;
 pub mod schema;
+pub mod search_text;
 pub mod semantics;
 pub mod small_map;
 pub mod suggest;

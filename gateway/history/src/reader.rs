@@ -19,6 +19,7 @@ use rusqlite::{Connection, params_from_iter};
 use spalla_engine::State;
 use spalla_shared::id::{DeviceId, GroupId, InstanceId};
 use spalla_shared::resource::Policy;
+use spalla_shared::search_text::folded;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -409,19 +410,20 @@ fn audit_conditions(filter: &AuditFilter) -> Where {
         conditions.values.extend([site.clone(), prefix.clone(), format!("device:{prefix}"), format!("\"{prefix}")].map(Sql::from));
     }
     if let Some(search) = &filter.search {
-        conditions.text.push("instr(lower(actor || ' ' || action || ' ' || subject || ' ' || data), lower(?)) > 0");
-        conditions.values.push(search.clone().into());
+        conditions.text.push("instr(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?) > 0");
+        conditions.values.push(folded(search).into());
     }
     for texts in &filter.terms {
         // `LIMIT 1` makes SQLite build the line once for a record, and not once for each text.
         const ONE_OF: &str = "(EXISTS (SELECT 1 \
-             FROM (SELECT lower(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
+             FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
              CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
              OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
              CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
              AND asked.action = 'work-item.created' \
-             AND instr(lower(coalesce(asked.data ->> 'text', '') || ' ' || asked.actor), term.value) > 0))";
+             AND instr(folded(coalesce(asked.data ->> 'text', '') || ' ' || asked.actor), term.value) > 0))";
         conditions.text.push(ONE_OF);
+        let texts: Vec<String> = texts.iter().map(|text| folded(text)).collect();
         conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(texts).to_string()), 2));
     }
     if filter.is_brief {

@@ -1,8 +1,10 @@
 //! The database schema, and functions to open the file.
 
 use super::{HistoryError, sizes};
+use rusqlite::functions::{Context, FunctionFlags};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
+use spalla_shared::search_text::folded;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
@@ -187,6 +189,9 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(path, flags).map_err(file)?;
+    // For searches: SQLite's `lower` knows only ASCII.
+    let fold = |call: &Context<'_>| call.get::<String>(0).map(|text| folded(&text));
+    connection.create_scalar_function("folded", 1, FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC, fold).map_err(file)?;
     connection.busy_timeout(BUSY_TIMEOUT).map_err(file)?;
     match format(&connection).map_err(file)? {
         // An older file, for example of a backup: nothing was deleted from it.

@@ -496,7 +496,7 @@ async fn the_audit_trail_is_searched_by_person_device_site_and_text() {
     let entries = [
         (Actor::from("device:hq/reader"), "access.granted", "hq/door", granted("anna", "hq/door")),
         (Actor::from("user:anna"), "work-item.voted", "4711", Value::Null),
-        (Actor::from("user:annabel"), "resource.deployed", "site:plant", Value::from("100% new")),
+        (Actor::from("user:annabel"), "resource.deployed", "site:plant", Value::from("100% new for MÜLLER and Renee")),
         (Actor::from("device:plant/reader"), "access.denied", "plant/door", granted("ben \"b\"", "plant/door")),
     ];
     for (index, (actor, action, subject, data)) in (1..).zip(entries) {
@@ -515,6 +515,8 @@ async fn the_audit_trail_is_searched_by_person_device_site_and_text() {
         (AuditFilter { search: text("100% N"), ..AuditFilter::default() }, vec![3]),
         (AuditFilter { terms: vec![vec!["anna".into(), "100% n".into()]], ..AuditFilter::default() }, vec![3, 2, 1]),
         (AuditFilter { terms: vec![vec!["anna".into()], vec!["nowhere".into()]], ..AuditFilter::default() }, vec![]),
+        (AuditFilter { search: text("Muller and Renée"), ..AuditFilter::default() }, vec![3]),
+        (AuditFilter { terms: ["Muller", "müller", "Renée"].map(|word| vec![word.to_owned()]).into(), ..AuditFilter::default() }, vec![3]),
         (AuditFilter { search: text("%"), site: text("hq"), ..AuditFilter::default() }, vec![]),
     ] {
         let found = reader.audit(filter.clone()).await.expect("reads");

@@ -54,7 +54,7 @@ fn spellings(text: &str, named: Vec<AuditName>) -> Vec<String> {
     // Events have the source `/sites/hq/devices/door-1`.
     let path = |id: &str| id.split_once('/').map(|(site, name)| format!("/sites/{site}/devices/{name}"));
     let ids = named.into_iter().flat_map(|AuditName { id, .. }| [Some(id.clone()), path(&id)]).flatten();
-    // Records keep capital letters outside of ASCII.
+    // An older gateway tells capital letters outside of ASCII from small ones.
     let as_typed = (text.to_ascii_lowercase() != wanted).then(|| text.to_owned());
     std::iter::once(wanted).chain(as_typed).chain(ids).collect()
 }

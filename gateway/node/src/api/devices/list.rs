@@ -6,6 +6,7 @@ use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::devices::list::{DeviceRow, ListDevices};
 use spalla_api::flows::GroupQuery;
+use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_broker::clock::wall_now;
 use spalla_engine::access::control::opening_command;
@@ -27,7 +28,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
     };
     let group = app.requested_group(&GroupQuery { group: raft_group, site: None })?;
     let sites = principal.sites(&app.group.state().read(), Verb::View);
-    let search = query.search.as_deref().map(str::to_lowercase);
+    let search = query.search.as_deref().map(folded);
     let ids: Option<BTreeSet<&str>> = query.ids.as_deref().map(|ids| ids.split(',').map(str::trim).collect());
     let mut totals = BTreeMap::from([("online", 0), ("offline", 0)]);
     let (mut rows, total, next, gateways) = {
@@ -40,7 +41,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
                 && ids.as_ref().is_none_or(|ids| ids.contains(device.id.as_str()))
                 && query.profile.as_deref().is_none_or(|profile| *device.profile == *profile)
                 && device_group.as_deref().is_none_or(|group| device.groups.iter().any(|own| **own == *group))
-                && search.as_ref().is_none_or(|search| texts.iter().any(|text| text.to_lowercase().contains(search)))
+                && search.as_ref().is_none_or(|search| texts.iter().any(|text| folded(text).contains(search)))
                 && query
                     .kind
                     .as_deref()
