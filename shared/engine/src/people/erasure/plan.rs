@@ -240,10 +240,13 @@ fn sharing<'t>(groups: Groups, subject: &Subject, texts: &BTreeSet<&'t str>) -> 
             }
         }
     };
-    let prefixes: String = forms_of_id(" ").collect();
+    let (prefixes, mut together) = (Vec::from_iter(forms_of_id("")), String::new());
     for person in groups.mesh.people.values().filter(|person| person.id != subject.id) {
-        let mut together = prefixes.clone();
-        for text in [&person.id, &person.name].into_iter().chain(person.contact.values()).chain(&person.cards) {
+        together.clear();
+        for prefix in &prefixes {
+            together.extend([prefix.as_str(), &*person.id, " "]);
+        }
+        for text in std::iter::once(&person.name).chain(person.contact.values()).chain(&person.cards) {
             together.push_str(text);
             together.push(' ');
         }

@@ -1,5 +1,6 @@
 //! Whom an id stands for, and whom a name or an address may mean. Never used by `apply`.
 
+use super::clues::Clues;
 use crate::access::badges::lookup;
 use crate::access::visit::recognition::name_key;
 use crate::people::lifecycle::has_left;
@@ -80,8 +81,9 @@ pub fn find(groups: Groups, text: &str) -> Result<Subject, Vec<Subject>> {
 fn search(groups: Groups, text: &str) -> Vec<Subject> {
     let mut wanted = Erasure::default();
     wanted.add_text(text);
+    let clues = Clues::of(&[text]);
     let has_text =
-        |person: &&Person| [&person.id, &person.name].into_iter().chain(person.contact.values()).any(|text| wanted.is_person(text));
+        |person: &&Person| [&person.id, &person.name].into_iter().chain(person.contact.values()).any(|text| clues.are_in(text) && wanted.is_person(text));
     let mut matches: Vec<Subject> =
         groups.mesh.people.values().filter(has_text).take(MATCHES_MAX).map(|person| of_person(groups, person)).collect();
     for (id, visit) in groups.visits() {
