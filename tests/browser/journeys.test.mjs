@@ -348,7 +348,9 @@ test("an auditor searches and verifies the records, and changes nothing", async 
   await page.locator(".record").first().waitFor();
   await demo.killLeader();
   const verified = page.locator(".banner.good", { hasText: "complete and unchanged" }).first();
-  await persist("the records are verified", () => page.click("text=Verify", { timeout: 5_000 }), () => verified.isVisible());
+  await persist("the records are verified", () => page.click("text=Verify", { timeout: 5_000 }), () => verified.waitFor({ timeout: 10_000 }).then(() => true));
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("text=Export with proof")]);
+  assert.match(download.suggestedFilename(), /^records-.*\.html$/);
   await page.open("/devices/new");
   await page.fill("#name", "mine");
   await page.selectOption("#profile", "room-lock");

@@ -29,6 +29,7 @@ const STARTS = {
   tablet: ["/kiosk?step=gone", "/kiosk?step=away", "/kiosk?step=registered"],
   gus: ["/doors/hq/lock-orion/hold"],
   carla: ["/search?text=turnstile"],
+  otto: ["/audit/file?search=turnstile"],
   olga: ["/style", "/machine", "/flows/start?flow=spalla%2Fmaterial-pass", "/people/anna%40example.com/doors", "/doors/hq/lock-orion/connect", "/muster/hq/not-reached", "/flows/library/spalla%2Fvisitor"],
 };
 // The control centre reads its own pages, the console of a building, and the pages that these link to. The operator reads the rest.

@@ -11,6 +11,7 @@
 mod archive;
 mod backfill;
 mod cancellation;
+mod checks;
 mod coverage;
 mod deleted;
 pub mod disk;
@@ -39,6 +40,7 @@ mod writer;
 
 pub use archive::{archive_groups, archive_suffix, is_archived};
 pub use backfill::{Backfill, BackfillService, PREFIX as BACKFILL_PREFIX};
+pub use checks::{CheckStatus, Checks};
 pub use coverage::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
 pub use deleted::{Checkpoint, Deleted, Position, Signer, checkpoint_text, export_text};
 pub use erased_rows::{NamingRow, UNUSED_SPACE};

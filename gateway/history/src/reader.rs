@@ -23,6 +23,7 @@ use spalla_shared::search_text::folded;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicU8;
 use tokio::sync::{Semaphore, watch};
 
 /// Concurrent queries; further ones wait. Each uses a connection and a blocking thread.
@@ -85,6 +86,11 @@ impl Reader {
     /// The same, with the number of records on all pages together, at most [`COUNT_MAX`].
     pub async fn audit_and_total(&self, filter: AuditFilter) -> Result<(Page<AuditRow, u64>, usize), HistoryError> {
         self.query(move |connection| Ok((audit(connection, &filter)?, audit_count(connection, &filter)?))).await
+    }
+
+    /// The first page for each filter, in one query.
+    pub async fn audit_each(&self, filters: Vec<AuditFilter>) -> Result<Vec<Vec<AuditRow>>, HistoryError> {
+        self.query(move |connection| filters.iter().map(|filter| audit(connection, filter).map(|page| page.rows)).collect()).await
     }
 
     /// For each of these records of a group, what it belongs to.
@@ -173,7 +179,11 @@ impl Reader {
 
     /// Verifies the whole audit trail of a group. Reads every record, which takes minutes for years of history.
     pub async fn verify(&self, group: GroupId) -> Result<Verification, HistoryError> {
-        self.query(move |connection| verify::verify(connection, &group)).await
+        self.verify_with_progress(group, Arc::default()).await
+    }
+
+    pub(super) async fn verify_with_progress(&self, group: GroupId, percent: Arc<AtomicU8>) -> Result<Verification, HistoryError> {
+        self.query(move |connection| verify::verify(connection, &group, &percent)).await
     }
 
     /// What the history contains. `retention` tells what of it has expired.

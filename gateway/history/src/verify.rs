@@ -14,6 +14,7 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::atomic::{AtomicU8, Ordering};
 
 /// The result of a verification. Missing records at the end cannot be detected from the file alone: compare `count` and `head` with those
 /// of another gateway.
@@ -38,7 +39,7 @@ pub enum Verification {
 pub fn verify_audit(path: &Path, group: &GroupId) -> Result<Verification, HistoryError> {
     let connection = schema::open_for_reading(path)?;
     let file = |error| HistoryError::File { path: path.into(), error };
-    let verified = verify(&connection, group).map_err(file)?;
+    let verified = verify(&connection, group, &AtomicU8::default()).map_err(file)?;
     if matches!(verified, Verification::Verified { last: 0, .. }) {
         let available = groups(&connection).map_err(file)?.join(", ");
         return Err(HistoryError::NoGroup { path: path.into(), group: group.clone(), available });
@@ -56,12 +57,15 @@ pub fn groups(connection: &Connection) -> rusqlite::Result<Vec<String>> {
     Ok(groups.into_iter().collect())
 }
 
-pub fn verify(connection: &Connection, group: &GroupId) -> rusqlite::Result<Verification> {
+/// Keeps `percent` at the part of the records that it has read.
+pub fn verify(connection: &Connection, group: &GroupId, percent: &AtomicU8) -> rusqlite::Result<Verification> {
     let checkpoint = deleted::checkpoint(connection, group)?;
     let mut chain = checkpoint
         .as_ref()
         .map_or_else(AuditChain::default, |checkpoint| AuditChain { seq: checkpoint.seq, head: checkpoint.hash.as_str().into() });
     let first = chain.seq;
+    let newest: Option<i64> = connection.query_row("SELECT max(seq) FROM audit WHERE grp = ?1", [group.as_str()], |row| row.get(0))?;
+    let total = newest.map_or(0, unsigned).saturating_sub(first).max(1);
     let mut statement = connection.prepare_cached(
         "SELECT seq, at, actor, action, subject, data, previous, hash FROM audit WHERE grp = ?1 AND seq > ?2 ORDER BY seq",
     )?;
@@ -71,6 +75,7 @@ pub fn verify(connection: &Connection, group: &GroupId) -> rusqlite::Result<Veri
         if let Err(reason) = check(connection, &mut chain, seq, row)? {
             return Ok(Verification::Broken { seq, reason });
         }
+        percent.store(((seq - first) * 100 / total).min(100) as u8, Ordering::Relaxed);
     }
     Ok(Verification::Verified { count: chain.seq - first, last: chain.seq, head: chain.head.to_string(), checkpoint })
 }

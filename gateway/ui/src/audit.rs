@@ -1,6 +1,7 @@
 //! The audit trail in sentences: search, verification and export. The mesh and each building have records of their own, which the page
 //! shows as one list.
 
+use super::audit_proof::Proof;
 use super::audit_rows::{self, Row};
 use super::client::Client;
 use super::error::ApiRefusal;
@@ -11,14 +12,13 @@ use super::{PageError, Ui, audit_names, segment, times};
 use axum::Router;
 use axum::extract::Query;
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use spalla_api::flows::GroupQuery;
 use spalla_api::people::list::{PersonQuery, suggested_id};
 use spalla_api::people::sessions::{ExplainPermission, PermissionQuery};
-use spalla_api::records::audit::{AuditQuery, AuditRecord, AuditVerification, SearchAudit, VerifyAudit};
+use spalla_api::records::audit::{AuditQuery, AuditRecord, SearchAudit};
 use spalla_api::{TERMS_MAX, TEXTS_MAX};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ const EXPORT_PAGE_LEN: u32 = 250;
 const MESH: &str = "mesh";
 
 pub fn routes() -> Router<Ui> {
-    Router::new().route("/audit", get(list)).route("/audit/file", get(export))
+    Router::new().route("/audit", get(list)).route("/audit/proof", get(progress)).route("/audit/file", get(export))
 }
 
 #[derive(Default, Deserialize, Serialize)]
@@ -57,15 +57,12 @@ struct Search {
     /// The oldest record that was shown of each trail, `mesh:120,site:hq:7`.
     #[serde(skip_serializing)]
     after: String,
+    /// Verifies the trails. `export`: the file follows.
     #[serde(skip_serializing)]
     verify: Option<String>,
-}
-
-#[derive(Serialize)]
-struct Verified {
-    #[serde(flatten)]
-    result: AuditVerification,
-    group: String,
+    /// See [`Proof::since`].
+    #[serde(skip_serializing)]
+    since: Option<i64>,
 }
 
 /// What a search reads.
@@ -85,23 +82,38 @@ struct Found {
 }
 
 async fn list(client: Client, Query(search): Query<Search>) -> Result<Response, PageError> {
+    let proof = match search.verify {
+        Some(_) => Some(Proof::read(&client, &search.groups(&client).await?, search.since).await?),
+        None => None,
+    };
+    // A page reads its own address again to stay current, which must not begin further checks.
+    if let Some(since) = proof.as_ref().and_then(|proof| proof.since).filter(|_| search.since.is_none()) {
+        return Ok(Redirect::to(&format!("{}&since={since}", client.address)).into_response());
+    }
     let selection = Selection::of(&client, &search).await?;
     let len = if search.all.is_empty() { BRIEF_PAGE_LEN } else { PAGE_LEN };
     let found = selection.read(&client, &search.after, len, false).await?;
-    let verified = if search.verify.is_some() { selection.verify(&client, &found.missing).await? } else { Vec::new() };
     let suggestions =
         if selection.sees_people { Suggestions::read(&client, PersonQuery::default()).await? } else { Suggestions::default() };
-    let mut values = values(&client, &search, found, verified).await?;
+    let mut values = values(&client, &search, found, proof).await?;
     values["query"] = json!(export_parameters(&selection.query));
     (values["groups"], values["suggestions"], values["too_common"]) =
         (json!(selection.groups), json!(suggestions), json!(selection.too_common));
     client.page("pages/audit.html", values).await
 }
 
+/// The part of the page that `elements/audit-proof.js` reads again until the checks have ended.
+async fn progress(client: Client, Query(search): Query<Search>) -> Result<Response, PageError> {
+    let groups = search.groups(&client).await?;
+    let (proof, zone) = (Proof::read(&client, &groups, search.since).await?, client.zone(search.building()).await?);
+    client.page("parts/proof.html", json!({ "proof": proof, "groups": groups, "filter": search, "verify": search.verify, "zone": zone })).await
+}
+
 /// The records of a search in one file that needs nothing else to be read or printed, with the result of verifying their trails.
 async fn export(client: Client, Query(search): Query<Search>) -> Result<Response, PageError> {
     let selection = Selection::of(&client, &search).await?;
-    let mut found = selection.read(&client, "", EXPORT_PAGE_LEN, true).await?;
+    let proof = Proof::complete(&client, &selection.groups, search.since).await?;
+    let mut found = selection.read(&client, &proof.cursors(), EXPORT_PAGE_LEN, true).await?;
     while let Some(after) = found.next.clone().filter(|_| found.rows.len() < EXPORT_LEN_MAX) {
         let more = selection.read(&client, &after, EXPORT_PAGE_LEN, false).await?;
         found.rows.extend(more.rows);
@@ -110,8 +122,7 @@ async fn export(client: Client, Query(search): Query<Search>) -> Result<Response
     if selection.groups.len() > 1 {
         audit_rows::remove_copies(&mut found.rows);
     }
-    let verified = selection.verify(&client, &found.missing).await?;
-    let mut values = values(&client, &search, found, verified).await?;
+    let mut values = values(&client, &search, found, Some(proof)).await?;
     let now = jiff::Timestamp::now();
     (values["now"], values["too_common"]) = (json!(now.to_string()), json!(selection.too_common));
     let disposition = format!("attachment; filename=\"records-{}.html\"", now.strftime("%Y-%m-%d"));
@@ -119,7 +130,7 @@ async fn export(client: Client, Query(search): Query<Search>) -> Result<Response
 }
 
 /// What the page and the file share.
-async fn values(client: &Client, search: &Search, found: Found, verified: Vec<Verified>) -> Result<serde_json::Value, PageError> {
+async fn values(client: &Client, search: &Search, found: Found, proof: Option<Proof>) -> Result<serde_json::Value, PageError> {
     let mut names = audit_names::in_records(client, found.rows.iter().map(|row| &row.record).collect()).await?;
     for site in client.me().await?.sites {
         names.extend(site.title.filter(|title| !title.is_empty()).map(|title| (site.name.to_string(), title)));
@@ -128,20 +139,14 @@ async fn values(client: &Client, search: &Search, found: Found, verified: Vec<Ve
     let count = found.rows.len();
     Ok(json!({
         "sections": audit_rows::sections(found.rows, &zone, search.all.is_empty()), "count": count, "next": found.next, "names": names,
-        "filter": search, "verified": verified, "chosen": search.site, "missing": found.missing, "zone": zone,
+        "filter": search, "proof": proof, "verify": search.verify, "chosen": search.site, "missing": found.missing, "zone": zone,
     }))
 }
 
 impl Search {
-    fn building(&self) -> Option<&str> {
-        Some(&*self.site).filter(|site| !site.is_empty() && *site != MESH)
-    }
-}
-
-impl Selection {
-    async fn of(client: &Client, search: &Search) -> Result<Self, ApiRefusal> {
-        let me = client.me().await?;
-        let groups = match (&*search.site, search.all.is_empty()) {
+    async fn groups(&self, client: &Client) -> Result<Vec<String>, ApiRefusal> {
+ let me = client.me().await?;
+        let groups = match (&*self.site, self.all.is_empty()) {
             ("", _) => {
                 readable(client, std::iter::once(MESH.into()).chain(me.sites.iter().map(|site| format!("site:{}", site.name))).collect())
                     .await?
@@ -151,6 +156,18 @@ impl Selection {
             (site, true) => readable(client, vec![MESH.into(), format!("site:{site}")]).await?,
             (site, false) => vec![format!("site:{site}")],
         };
+Ok(groups)
+}
+
+    fn building(&self) -> Option<&str> {
+        Some(&*self.site).filter(|site| !site.is_empty() && *site != MESH)
+    }
+}
+
+impl Selection {
+    async fn of(client: &Client, search: &Search) -> Result<Self, ApiRefusal> {
+        let me = client.me().await?;
+        let groups = search.groups(client).await?;
         // A role may allow to read the records and nothing else.
         let sees_people = me.permissions.contains(&Verb::View) || me.permissions.contains(&Verb::Start);
         let Filter { mut query, too_common } = Filter::of(client, search, sees_people).await?;
@@ -180,15 +197,6 @@ impl Selection {
             audit_rows::remove_copies(&mut rows);
         }
         Ok(Found { rows, next, missing })
-    }
-
-    async fn verify(&self, client: &Client, missing: &[String]) -> Result<Vec<Verified>, ApiRefusal> {
-        let mut verified = Vec::new();
-        for group in self.groups.iter().filter(|group| !missing.iter().any(|site| group.trim_start_matches("site:") == site)) {
-            let result = client.call(VerifyAudit { query: GroupQuery { group: Some(group.clone()), site: None } }).await?.data;
-            verified.push(Verified { result, group: group.clone() });
-        }
-        Ok(verified)
     }
 }
 

@@ -13,6 +13,7 @@ mod approval;
 mod assets;
 mod audit;
 mod audit_names;
+mod audit_proof;
 mod audit_rows;
 mod badges;
 mod blocks;

@@ -42,6 +42,7 @@ pub const HIDDEN: &[(&str, &str)] = &[
     ("SearchAudit", "/audit?group=site:plant"),
     ("ExportAudit", "/audit/export"),
     ("ExportAudit", "/audit/export?group=site:plant"),
+    ("CheckAudit", "/audit/check?group=site:plant"),
     ("VerifyAudit", "/audit/verify?site=plant"),
     ("ShowResource", "/resources/device/plant%2Fgate"),
     ("ShowResource", "/resources/site/plant"),

@@ -107,8 +107,19 @@ async fn the_records_of_a_visitor_have_the_answer(api: &Api, gus: &Browser, olga
 
     let file = olga.page("/audit/file?search=vera+lind").await;
     assert!(file.contains(answer) && file.contains("complete and unchanged") && !file.contains("<script"), "{file}");
+    an_export_has_only_records_that_were_verified(api, olga).await;
     wait_for(olga, "/audit", "Olga Operator exported records").await;
     assert_eq!(gus.get("/audit/file").await.status, 403);
+}
+
+async fn an_export_has_only_records_that_were_verified(api: &Api, olga: &Browser) {
+    let checking = olga.get("/audit?verify=export").await.location;
+    let page = super::unescape(&wait_for(olga, &checking.replace("/audit", "/audit/proof"), "Save the file").await);
+    api.declare("{ kind: person, id: jörg, name: Late Arrival }").await;
+    wait_for(olga, "/audit?search=jorg", "class=\"record\"").await;
+    let file = olga.page(&format!("/audit/file?since={}", between(&page, "since=", "\""))).await;
+    assert!(file.contains("complete and unchanged") && file.contains("Gus Guard") && !file.contains("Late Arrival"), "{file}");
+    assert!(olga.page("/audit/file").await.contains("Late Arrival"));
 }
 
 async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {

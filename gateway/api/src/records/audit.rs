@@ -41,6 +41,33 @@ endpoints! {
         response: Read<AuditVerification>,
         access: Needs(Verb::Audit, Scope::Any),
     }
+
+    /// Verifies the hash chain in the background, and answers at once. Repeat the request with `since` until it has an `outcome`.
+    CheckAudit {
+        route: GET "/api/v1/audit/check",
+        query: AuditCheckQuery,
+        response: Read<AuditCheck>,
+        access: Needs(Verb::Audit, Scope::Any),
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+pub struct AuditCheckQuery {
+    /// `mesh` (default) or `site:<name>`.
+    pub group: Option<String>,
+    /// `as_of` of an earlier response. Without it, or if the gateway has no check that is as new, a new check begins.
+    pub since: Option<i64>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AuditCheck {
+    /// The check reads the trail as it is at this time, or later. Unix milliseconds.
+    pub as_of: i64,
+    /// The part of the records that it has read.
+    pub percent: u8,
+    /// Null until it has ended.
+    pub outcome: Option<AuditVerification>,
 }
 
 /// Selects records. All given conditions must hold.
@@ -62,7 +89,7 @@ pub struct AuditQuery {
     pub from: Option<String>,
     /// RFC 3339; exclusive.
     pub until: Option<String>,
-    /// Text in any part of the record.
+    /// Text in any part of the record, whatever its capitals and accents.
     pub search: Option<String>,
     /// For searches in other words than those of the records: JSON with a list for each word, such as `[["anna","anna@example.com"],["opened",
     /// "access.granted"]]`. Of each list, one text must occur in the record.

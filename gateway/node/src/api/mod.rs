@@ -63,6 +63,7 @@ pub struct App {
     pub backups: Arc<tokio::sync::Semaphore>,
     pub files: crate::files::Files,
     pub passage_cache: Arc<mesh::overview::PassageCache>,
+    pub audit_checks: Arc<spalla_history::Checks>,
     pub report_cache: Arc<records::activity::ReportCache>,
     pub devices: LocalDevices,
     pub webhooks: Arc<Webhooks>,

@@ -8,18 +8,18 @@ use axum::body::Body;
 use axum::http::header;
 use spalla_api::content::Raw;
 use spalla_api::flows::GroupQuery;
-use spalla_api::records::audit::{AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, ExportAudit, SearchAudit, VerifyAudit};
+use spalla_api::records::audit::{AuditCheck, CheckAudit, AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, ExportAudit, SearchAudit, VerifyAudit};
 use spalla_api::{ApiError, Page, Read, TERMS_MAX, TEXTS_MAX};
 use spalla_engine::people::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
-use spalla_history::{AuditFilter, AuditRow, Checkpoint, HistoryError, Verification, is_archived};
+use spalla_history::{AuditFilter, AuditRow, CheckStatus, Checkpoint, HistoryError, Verification, is_archived};
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use spalla_systems::table_export::Format;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(search).serve(export).serve(verify)
+    Routes::default().serve(search).serve(export).serve(verify).serve(check)
 }
 
 async fn search(app: App, principal: Principal, SearchAudit { query }: SearchAudit) -> Result<Page<AuditRecord>, ApiError> {
@@ -166,14 +166,27 @@ pub(crate) async fn record_access(app: &App, principal: &Principal, action: Clie
 async fn verify(app: App, principal: Principal, VerifyAudit { query }: VerifyAudit) -> Result<Read<AuditVerification>, ApiError> {
     principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
     let group = app.requested_group(&query)?;
-    let data = match app.history.verify(group.id().clone()).await.map_err(internal)? {
+    let found = app.history.verify(group.id().clone()).await.map_err(internal)?;
+    Ok(Read { data: verification(&app, group.id(), found), freshness: group.freshness() })
+}
+
+async fn check(app: App, principal: Principal, CheckAudit { query }: CheckAudit) -> Result<Read<AuditCheck>, ApiError> {
+    let (since, query) = (query.since.map(Timestamp), GroupQuery { group: query.group, site: None });
+    principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
+    let group = app.requested_group(&query)?;
+    let CheckStatus { as_of, percent, outcome } = app.audit_checks.ask(&app.history, group.id(), since, app.group.now());
+    let outcome = outcome.transpose().map_err(ApiError::internal)?.map(|found| verification(&app, group.id(), found));
+    Ok(Read { data: AuditCheck { as_of: as_of.millis(), percent, outcome }, freshness: group.freshness() })
+}
+
+fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerification {
+    match found {
         Verification::Verified { count, last, head, checkpoint } => {
-            let signed = checkpoint.as_ref().map(|checkpoint| is_checkpoint_signed(&app.group.state().read(), group.id(), checkpoint));
+            let signed = checkpoint.as_ref().map(|checkpoint| is_checkpoint_signed(&app.group.state().read(), group, checkpoint));
             AuditVerification::Verified { count, last, head, checkpoint: checkpoint.map(audit_checkpoint), signed }
         }
         Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason },
-    };
-    Ok(Read { data, freshness: group.freshness() })
+    }
 }
 
 pub(super) fn audit_checkpoint(Checkpoint { seq, hash, at, unexported_to, signature }: Checkpoint) -> AuditCheckpoint {

@@ -18,7 +18,7 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAuditNames) -> Result<Page<AuditName>, ApiError> {
     let search = folded(&query.search.unwrap_or_default());
-    let found = select(&app, &principal, |_, name| folded(name).contains(&search));
+    let found = select(&app, &principal, None, |_, name| folded(name).contains(&search));
     let total = found.len();
     let (names, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
     Ok(pagination::page(&app, names, total, next))
@@ -30,7 +30,7 @@ pub(super) fn add_to(app: &App, principal: &Principal, records: &mut [AuditRecor
         return;
     }
     let wanted: BTreeSet<String> = records.iter().flat_map(ids).collect();
-    let found = select(app, principal, |id, _| wanted.contains(id));
+    let found = select(app, principal, Some(&wanted), |id, _| wanted.contains(id));
     let names: BTreeMap<String, String> = found.into_iter().map(|(_, AuditName { id, name })| (id, name)).collect();
     for record in records {
         let named = ids(record).into_iter().filter_map(|id| names.get(&id).cloned().map(|name| (id, name)));
@@ -45,17 +45,22 @@ fn ids(record: &AuditRecord) -> Vec<String> {
     values.filter_map(Value::as_str).chain([record.actor.as_str(), record.subject.as_str()]).map(id_in).collect()
 }
 
-/// What the caller may see and `is_wanted` accepts by its id and name, each with its position in the list.
-fn select(app: &App, principal: &Principal, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<(String, AuditName)> {
+/// What the caller may see and `is_wanted` accepts by its id and name, each with its position in the list. `ids`: it accepts no
+/// others, which saves reading all people.
+fn select(app: &App, principal: &Principal, ids: Option<&BTreeSet<String>>, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<(String, AuditName)> {
     let named = |id: &str, name: &str| (!name.is_empty() && is_wanted(id, name)).then(|| AuditName { id: id.into(), name: name.into() });
     let mut declared = Vec::new();
     {
         let mesh = app.group.state().read();
         if [Verb::View, Verb::Start].into_iter().any(|verb| principal.decide(&mesh, verb, &Place::Anywhere).is_ok()) {
-            declared.extend(mesh.people.values().filter_map(|person| named(&person.id, &person.name)));
+            let people: Vec<_> = match ids {
+                Some(ids) => ids.iter().filter_map(|id| mesh.people.get(id.as_str())).collect(),
+                None => mesh.people.values().collect(),
+            };
+            declared.extend(people.into_iter().filter_map(|person| named(&person.id, &person.name)));
         }
         let sites = principal.sites(&mesh, Verb::View);
-        let devices = mesh.devices.iter().filter(|(id, _)| sites.contains(Some(&id.site())));
+        let devices = mesh.devices.iter().filter(|(id, _)| ids.is_none_or(|ids| ids.contains(id.as_str())) && sites.contains(Some(&id.site())));
         declared.extend(devices.filter_map(|(id, known)| named(id.as_str(), &known.device.title)));
         declared.extend(permission::roles(&mesh).iter().filter_map(|role| named(&format!("role:{}", role.name), &role.title)));
     }
