@@ -18,6 +18,9 @@ pub struct Line {
 
 /// The changed lines with some lines around them. Empty if the documents are equal. `before` is null for a new resource.
 pub fn lines(before: &Value, after: &Value) -> Vec<Line> {
+    if before == after {
+        return Vec::new();
+    }
     let text = |document: &Value| if document.is_null() { String::new() } else { crate::yaml::text(document) };
     let (before, after) = (text(before), text(after));
     let diff = TextDiff::configure().algorithm(Algorithm::Myers).timeout(TIME_MAX).diff_lines(&*before, &*after);

@@ -13,6 +13,7 @@ use spalla_api::flows::settings::{
     ChangeFlowSettings, FlowSettingsQuery, FlowSettingsView, SettingChoice, SettingProblem, SettingSource, SettingView, SettingsChange,
     ShowFlowSettings,
 };
+use spalla_api::people::list::suggested_id;
 use spalla_api::resources::library::{DeployLibraryItem, LibraryDeploy, LibraryQuery, ListLibrary, ShowLibraryItem};
 
 pub fn routes() -> Router<Ui> {
@@ -103,7 +104,7 @@ async fn settings(
 #[derive(Serialize)]
 struct Field<'a> {
     #[serde(flatten)]
-    setting: &'a SettingView,
+    setting: SettingView,
     /// Its value when the form was opened.
     shown: String,
     chosen: Vec<String>,
@@ -138,6 +139,8 @@ async fn form(
     });
     let milestones =
         client.call(ShowLibraryItem { name: view.flow.clone() }).await.map(|found| found.data.item.milestones).unwrap_or_default();
+    // The fields have the settings, whose choices can be thousands.
+    let view = FlowSettingsView { settings: Vec::new(), ..view.clone() };
     let values = json!({
         "view": view, "fields": fields, "starters": starters, "enabled": enabled, "problem": problem, "is_at_fields": is_at_fields,
         "milestones": milestones,
@@ -154,7 +157,7 @@ fn field<'a>(setting: &'a SettingView, sent: Option<&[(String, String)]>, proble
     let chosen = sent.map_or_else(|| shown.clone(), |fields| values_of(fields, &format!("value.{}", setting.name)));
     let options = setting.choices.as_deref().map(|choices| options(choices, &chosen));
     let problem = problems.iter().find(|problem| problem.setting.as_ref() == Some(&setting.name));
-    Field { setting, shown: shown.join("\n"), chosen, options, problem }
+    Field { setting: SettingView { choices: None, ..setting.clone() }, shown: shown.join("\n"), chosen, options, problem }
 }
 
 /// The choices as texts. A value that names nothing that exists stays a choice, so that saving the form does not change it.
@@ -197,6 +200,8 @@ fn change(view: &FlowSettingsView, fields: &[(String, String)]) -> SettingsChang
     for setting in &view.settings {
         let name = &setting.name;
         let value = values_of(fields, &format!("value.{name}")).join("\n");
+        let is_typed_person = setting.kind == "person" && !setting.is_list && setting.choices.is_none();
+        let value = if is_typed_person { suggested_id(&value).to_owned() } else { value };
         // Boxes are sent in the order of the page, which is not that of the list.
         let is_ticked = setting.is_list && setting.choices.is_some();
         let equals = |other: &str| if is_ticked { sorted(other) == sorted(&value) } else { other.trim() == value };

@@ -56,6 +56,20 @@ async fn wardens_and_auditors_find_what_they_need() {
     assert!(olga.page("/reports").await.contains("Door forced") && olga.page("/reports?from=never").await.contains("Choose 1 to 92 days"));
     assert_eq!(olga.page("/reports/csv").await.lines().count(), 8);
     assert!(olga.page("/audit?site=hq").await.contains("Alarm at Main gate"));
+
+    let door = |number| format!("{{ kind: device, id: hq/door-{number}, profile: turnstile, title: Tür {number} }}");
+    node.api.declare(&(0..200).map(door).collect::<Vec<_>>().join("\n---\n")).await;
+    for (search, text) in [
+        ("", "Find a door"),
+        ("door=main", "selected>Main gate"),
+        ("place=hq/gate", "selected>Main gate"),
+        ("door=tur+19", "Several doors"),
+        ("door=tur+19&place=hq/door-191", "selected>Tür 191"),
+        ("door=cellar", "No door has"),
+    ] {
+        let page = olga.page(&format!("/access/passages?{search}")).await;
+        assert!(page.contains(text) && !page.contains("Tür 100"), "{search}: {page}");
+    }
 }
 
 async fn people_answer_by_link_and_the_report_names_the_others(gus: &Browser, wanda: &Browser, mail: &SmtpServer) {

@@ -16,12 +16,14 @@ use spalla_api::Endpoint;
 use spalla_api::access::answers::{EntitlementQuery, ListDoorsOfPerson, ListPassages, ListPeopleOfDoor, PassageQuery};
 use spalla_api::access::door_control::ShowDoorControl;
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
-use spalla_api::devices::list::{DeviceQuery, ListDevices};
+use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::people::list::PersonQuery;
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
+/// Doors in the choice on the page of passages. With more, people search for the door.
+const LISTED_DOORS_MAX: usize = 200;
 /// Rows of each list on the page of a door or a person. A link leads to the others.
 const EXCERPT_LEN: usize = 10;
 
@@ -104,6 +106,8 @@ async fn doors_of_person(client: Client, Path(person): Path<String>, Query(asked
 struct PassageFilter {
     /// A door, `site/name`, or a building.
     place: String,
+    /// Part of the title of a door, where there are too many for a list.
+    door: String,
     person: String,
     /// The number of a card, or a number plate.
     card: String,
@@ -114,10 +118,11 @@ struct PassageFilter {
     after: Option<String>,
 }
 
-async fn passages(client: Client, Query(filter): Query<PassageFilter>) -> Result<Response, PageError> {
+async fn passages(client: Client, Query(mut filter): Query<PassageFilter>) -> Result<Response, PageError> {
+    let (doors, has_more_doors, door_problem) = doors_to_choose(&client, &mut filter).await?;
     let site = given(filter.place.split('/').next().unwrap_or_default());
     let zone = client.zone(site.as_deref()).await?;
-    let mut why = BTreeMap::new();
+    let mut why = BTreeMap::from_iter(door_problem.map(|message| ("door", message)));
     let mut time = |field: &'static str, text: &str| {
         let at = times::from_form(&given(text)?, &zone);
         why.extend(at.is_none().then_some((field, "refused-time")));
@@ -141,12 +146,37 @@ async fn passages(client: Client, Query(filter): Query<PassageFilter>) -> Result
         }
     }
     let rows = if why.is_empty() { Some(client.call(ListPassages { query }).await?) } else { None };
-    let request = |after| ListDevices {
-        query: DeviceQuery { kind: Some("door".into()), limit: Some(ROWS_PER_REQUEST), after, ..DeviceQuery::default() },
-    };
-    let doors = client.all(request).await?.data;
-    let doors: Vec<Value> = doors.iter().map(|door| json!({ "id": door.id, "site": door.site, "title": door.title })).collect();
     let suggestions = Suggestions::read(&client, PersonQuery::default()).await?;
-    let values = json!({ "site": site, "filter": filter, "why": why, "rows": rows, "doors": doors, "suggestions": suggestions });
+    let values = json!({
+        "site": site, "filter": filter, "why": why, "rows": rows, "doors": doors, "has_more_doors": has_more_doors,
+        "suggestions": suggestions,
+    });
     client.page("pages/access_passages.html", values).await
+}
+
+/// The doors for the field `place`, whether there are others, and why the typed door is refused. One that is certain becomes the place.
+async fn doors_to_choose(client: &Client, filter: &mut PassageFilter) -> Result<(Vec<DeviceRow>, bool, Option<&'static str>), ApiRefusal> {
+    let all = DeviceQuery { kind: Some("door".into()), limit: Some(LISTED_DOORS_MAX), ..DeviceQuery::default() };
+    let Some(text) = given(&filter.door) else {
+        let found = client.call(ListDevices { query: all.clone() }).await?;
+        if found.next.is_none() {
+            return Ok((found.data, false, None));
+        }
+        let chosen = DeviceQuery { search: Some(filter.place.clone()), ..all };
+        let doors = if filter.place.contains('/') { client.call(ListDevices { query: chosen }).await?.data } else { Vec::new() };
+        return Ok((doors, true, None));
+    };
+    let site = given(&filter.place).filter(|place| !place.contains('/'));
+    let doors = client.call(ListDevices { query: DeviceQuery { search: Some(text.clone()), site, ..all } }).await?.data;
+    let exact: Vec<&DeviceRow> = doors.iter().filter(|door| doors.len() == 1 || door.title.eq_ignore_ascii_case(&text)).collect();
+    let meant = if let [only] = exact[..] { Some(only) } else { doors.iter().find(|door| door.id.as_str() == filter.place) };
+    let problem = match meant {
+        Some(door) => {
+            (filter.place, filter.door) = (door.id.to_string(), String::new());
+            None
+        }
+        None if doors.is_empty() => Some("passage-no-door"),
+        None => Some("passage-several-doors"),
+    };
+    Ok((doors, true, problem))
 }

@@ -68,6 +68,9 @@ pub struct Args {
     /// Also measure the pages of the large building's gateway, as an operator.
     #[arg(long)]
     pages: bool,
+    /// Time only the addresses that contain one of these texts, separated by commas. Other pages are read once, for their links.
+    #[arg(long, requires = "pages", value_delimiter = ',')]
+    pages_with: Vec<String>,
     /// Another build of the gateway, to compare it with this one.
     #[arg(long)]
     program: Option<String>,
@@ -146,7 +149,7 @@ async fn measure(program: &str, args: &Args) -> (Value, bool) {
     }
     memory.push(memory_after("lockdowns", &mesh));
 
-    let pages = if args.pages { Some(pages::measure(&mesh.nodes[0].api).await) } else { None };
+    let pages = if args.pages { Some(pages::measure(&mesh.nodes[0].api, &args.pages_with).await) } else { None };
 
     let panics: Vec<String> = mesh.nodes.iter().flat_map(Node::panics).collect();
     let is_complete = |report: &ModeReport| report.confirmed_ms.is_some() && report.wrong_commands == 0;

@@ -2,7 +2,7 @@
 
 use crate::api::Api;
 use crate::stats::rounded;
-use reqwest::header::{CONTENT_TYPE, COOKIE, LOCATION};
+use reqwest::header::{CONTENT_DISPOSITION, CONTENT_TYPE, COOKIE, LOCATION};
 use scraper::{Html, Selector};
 use serde::Serialize;
 use spalla_service::cookies::SESSION_COOKIE;
@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 const OPERATOR: &str = "operator@example.com";
 const REQUESTS: usize = 5;
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
 /// What a page may take.
 const GOAL_MS: f64 = 150.0;
 /// Ends the walk if pages make up new kinds of addresses.
@@ -25,6 +26,8 @@ pub struct PageReport {
     pub failed: Vec<String>,
     /// Slowest first.
     pages: Vec<PageTime>,
+    /// Files that a browser saves while it shows a page.
+    downloads: Vec<PageTime>,
 }
 
 #[derive(Serialize)]
@@ -34,12 +37,13 @@ struct PageTime {
     kib: usize,
 }
 
-pub async fn measure(api: &Api) -> PageReport {
+/// `texts`: only addresses with one of them are timed; empty: all.
+pub async fn measure(api: &Api, texts: &[String]) -> PageReport {
     api.declare(&format!("{{ kind: person, id: {OPERATOR}, name: Operator, roles: [ operator ] }}")).await;
     let cookie = format!("{SESSION_COOKIE}={}", api.log_in(OPERATOR).await.token);
     let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build().expect("an HTTP client");
     let (mut waiting, mut seen) = (VecDeque::from(["/".to_owned()]), BTreeSet::new());
-    let (mut pages, mut failed) = (Vec::new(), Vec::new());
+    let (mut pages, mut downloads, mut failed) = (Vec::new(), Vec::new(), Vec::new());
     while let Some(address) = waiting.pop_front().filter(|_| seen.len() < KINDS_MAX) {
         if !seen.insert(kind_of(&address)) {
             continue;
@@ -48,27 +52,39 @@ pub async fn measure(api: &Api) -> PageReport {
         let first = get().await;
         let header = |name| first.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
         let (location, is_page) = (header(LOCATION), header(CONTENT_TYPE).starts_with("text/html"));
+        let list: &mut Vec<PageTime> = if header(CONTENT_DISPOSITION).is_empty() { &mut pages } else { &mut downloads };
         if first.status().is_redirection() {
-            waiting.extend(location.starts_with('/').then_some(location));
+            // At once, so that a page is timed while the work that its link has begun goes on.
+            if location.starts_with('/') {
+                waiting.push_front(location);
+            }
         } else if !first.status().is_success() {
             failed.push(address);
         } else if is_page {
-            let html = first.text().await.expect("a page");
-            waiting.extend(links(&html, &address));
+            let mut html = first.text().await.expect("a page");
+            let is_timed = texts.is_empty() || texts.iter().any(|text| address.contains(text.as_str()));
             let mut times: Vec<Duration> = Vec::new();
-            for _ in 0..REQUESTS {
+            while is_timed && times.len() < REQUESTS {
                 let began = Instant::now();
                 get().await.bytes().await.expect("a page");
                 times.push(began.elapsed());
             }
             times.sort();
-            pages.push(PageTime { address, median_ms: rounded(times[REQUESTS / 2].as_secs_f64() * 1000.0), kib: html.len() / 1024 });
+            // The link to an export appears when the records are verified.
+            while html.contains("data-again") {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                html = get().await.text().await.expect("a page");
+            }
+            waiting.extend(links(&html, &address));
+            if let Some(median) = times.get(REQUESTS / 2) {
+                list.push(PageTime { address, median_ms: rounded(median.as_secs_f64() * 1000.0), kib: html.len() / 1024 });
+            }
         }
     }
     pages.sort_by(|one, other| other.median_ms.total_cmp(&one.median_ms));
     let above_goal = pages.iter().filter(|page| page.median_ms > GOAL_MS).count();
     let median_ms = pages.get(pages.len() / 2).map_or(0.0, |page| page.median_ms);
-    PageReport { kinds: pages.len(), median_ms, above_goal, failed, pages }
+    PageReport { kinds: pages.len(), median_ms, above_goal, failed, pages, downloads }
 }
 
 /// The links of the page at `address` to other pages of the gateway.
@@ -80,11 +96,12 @@ fn links(html: &str, address: &str) -> Vec<String> {
     own.filter(|address| !["/api/", "/help/", "/ui/"].iter().any(|start| address.starts_with(start))).collect()
 }
 
-/// An address without its numbers and the values of its parameters. Buildings differ in size, so they count.
+/// An address without its numbers and the values of its parameters. Buildings differ in size, so they count, as does the purpose of a
+/// verification.
 fn kind_of(address: &str) -> String {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parts = path.split('/').map(|part| if part.contains(|letter: char| letter.is_ascii_digit()) { "*" } else { part });
-    let names = query.split('&').map(|pair| if pair.starts_with("site=") { pair } else { pair.split('=').next().unwrap_or(pair) });
+    let names = query.split('&').map(|pair| if pair.starts_with("site=") || pair.starts_with("verify=") { pair } else { pair.split('=').next().unwrap_or(pair) });
     format!("{}?{}", parts.collect::<Vec<_>>().join("/"), names.collect::<Vec<_>>().join("&"))
 }
 

@@ -72,10 +72,15 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
             .collect()
     };
     for (passage, record) in rows.iter_mut().zip(&records) {
-        passage.opening_problem = opening_problem(&app, record).await?;
         if record.action == "note" {
             describe_opening_by_hand(&app, record, passage).await?;
         }
+    }
+    let (opened, filters): (Vec<usize>, Vec<AuditFilter>) =
+        records.iter().enumerate().filter_map(|(index, record)| Some((index, results_of_opening(record)?))).unzip();
+    for (index, results) in opened.into_iter().zip(app.history.audit_each(filters).await.map_err(internal)?) {
+        let decision = &records[index];
+        rows[index].opening_problem = results.iter().find_map(|result| problem_of_entry(&result.data, &decision.group, decision.index));
     }
     name_visitors(&app, &principal, rows.iter_mut().filter_map(|row| row.person.as_mut()).collect());
     let total = total.max(rows.len());
@@ -185,20 +190,18 @@ async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut Pass
 }
 
 /// The trail of the mesh repeats the decisions of buildings, but not the results of their commands.
-async fn opening_problem(app: &App, decision: &AuditRow) -> Result<Option<String>, ApiError> {
+fn results_of_opening(decision: &AuditRow) -> Option<AuditFilter> {
     if decision.action != "access.granted" || decision.data.get("decidedBy").is_some() {
-        return Ok(None);
+        return None;
     }
-    let filter = AuditFilter {
+    Some(AuditFilter {
         group: Some(decision.group.clone()),
         subject: Some(decision.subject.clone()),
         action: Some("effect".to_owned()),
         after_seq: Some(decision.seq),
         limit: RESULTS_MAX,
         ..AuditFilter::default()
-    };
-    let results = app.history.audit(filter).await.map_err(internal)?.rows;
-    Ok(results.iter().find_map(|result| problem_of_entry(&result.data, &decision.group, decision.index)))
+    })
 }
 
 /// The key of a command names the log entry that issued it. A flow can issue commands in the entry of a decision, too.

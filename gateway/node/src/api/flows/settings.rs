@@ -211,7 +211,7 @@ fn view(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, settin
 }
 
 fn holders<'a>(state: &'a spalla_engine::State, role: &'a str, site: Option<&'a SiteId>) -> impl Iterator<Item = &'a Person> {
-    state.people.values().filter(|person| person.is_active()).filter(move |person| match site {
+    state.people.values().filter(|person| !person.roles.is_empty() && person.is_active()).filter(move |person| match site {
         Some(_) => permission::holds(state, person, role, site),
         None => permission::holds_anywhere(state, person, role),
     })
@@ -224,6 +224,9 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
         );
     }
     let SettingKind::Reference(reference) = setting.kind else { return None };
+    if reference == Reference::Person && state.people.values().filter(|person| person.is_active()).nth(CHOICES_MAX).is_some() {
+        return None;
+    }
     let all = SettingsCheck::new(state, &[]).choices(reference).into_iter();
     let events = starting_events(plan, setting);
     let can_start = |device: &str| {
