@@ -106,7 +106,9 @@ async fn list(client: Client, Query(search): Query<Search>) -> Result<Response, 
 async fn progress(client: Client, Query(search): Query<Search>) -> Result<Response, PageError> {
     let groups = search.groups(&client).await?;
     let (proof, zone) = (Proof::read(&client, &groups, search.since).await?, client.zone(search.building()).await?);
-    client.page("parts/proof.html", json!({ "proof": proof, "groups": groups, "filter": search, "verify": search.verify, "zone": zone })).await
+    client
+        .page("parts/proof.html", json!({ "proof": proof, "groups": groups, "filter": search, "verify": search.verify, "zone": zone }))
+        .await
 }
 
 /// The records of a search in one file that needs nothing else to be read or printed, with the result of verifying their trails.
@@ -145,7 +147,7 @@ async fn values(client: &Client, search: &Search, found: Found, proof: Option<Pr
 
 impl Search {
     async fn groups(&self, client: &Client) -> Result<Vec<String>, ApiRefusal> {
- let me = client.me().await?;
+        let me = client.me().await?;
         let groups = match (&*self.site, self.all.is_empty()) {
             ("", _) => {
                 readable(client, std::iter::once(MESH.into()).chain(me.sites.iter().map(|site| format!("site:{}", site.name))).collect())
@@ -156,8 +158,8 @@ impl Search {
             (site, true) => readable(client, vec![MESH.into(), format!("site:{site}")]).await?,
             (site, false) => vec![format!("site:{site}")],
         };
-Ok(groups)
-}
+        Ok(groups)
+    }
 
     fn building(&self) -> Option<&str> {
         Some(&*self.site).filter(|site| !site.is_empty() && *site != MESH)

@@ -84,6 +84,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));
     environment.add_filter("detail", |state: &State, value: Value| detail(&value, &zone(state)));
     environment.add_filter("work_text", |state: &State, title: &str| super::work_titles::translate(&language(state), title));
+    environment.add_filter("id_in", spalla_api::records::names::id_in);
     environment.add_filter("segment", |text: &str| super::segment(text));
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
     environment.add_filter("initials", initials);

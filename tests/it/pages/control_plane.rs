@@ -16,7 +16,7 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
     let mut olga = Browser::of(control_plane.api.clone());
     let page = olga.submit("/meshes", "/meshes/code", &[]).await.text;
     let code = super::unescape(between(&page, "spalla cloud claim ", "\""));
-    let token = ["token", "create", "cloud", "--allow", "view", "--allow", "connections", "--allow", "approve"];
+    let token = ["token", "create", "cloud", "--allow", "view", "--allow", "connections", "--allow", "approve", "--allow", "people"];
     for command in [&["cloud", "claim", &code][..], &token] {
         let output = mesh.nodes[0].cli_async(command).await;
         assert!(output.status.success(), "{output:?}");
@@ -56,7 +56,11 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
 async fn an_alarm_that_is_acknowledged_here_ends_in_its_building(olga: &Browser, mesh: &Mesh) {
     use spalla_cloud::endpoints::events::{AcknowledgeAlarm, AlarmQuery, ListAlarms};
     let node = &mesh.nodes[0];
-    let login = crate::isolated_site::declare_device(node, serde_json::json!({ "id": "hq/gate", "profile": "turnstile" })).await;
+    let login = crate::isolated_site::declare_device(
+        node,
+        serde_json::json!({ "id": "hq/gate", "profile": "turnstile", "title": "North entrance" }),
+    )
+    .await;
     let gate = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
     crate::isolated_site::wait_device_online(node, "site:hq", &login).await;
     gate.publish_event("forced", &serde_json::json!({})).await.expect("acknowledged");
@@ -67,6 +71,9 @@ async fn an_alarm_that_is_acknowledged_here_ends_in_its_building(olga: &Browser,
         alarms.into_iter().find(|alarm| alarm.kind == "spalla.device.forced")
     })
     .await;
+    assert!(olga.page("/fleet").await.contains("</strong> North entrance"));
+    let recorded = async || olga.page("/events?search=spalla.audit.event.received").await.contains("<span>North entrance").then_some(());
+    until("its record has the title too", recorded).await;
     olga.api.call(AcknowledgeAlarm { id: alarm.id }).await.expect("acknowledged");
     until("it has ended in the building", async || has_open(0).await).await;
 }
@@ -119,15 +126,22 @@ async fn operators_and_rollouts_are_managed(olga: &Browser) {
 async fn a_rollout_copies_what_a_mesh_has(olga: &Browser, mesh: &Mesh) {
     let schedule = "{ kind: schedule, name: early, title: Early shift, hours: [ { days: [ mon ], from: '05:15', until: '13:00' } ] }";
     mesh.nodes[0].api.declare(schedule).await;
+    let others = "{ kind: person, id: nora, name: Nora North }\n---\n{ kind: area, name: yard, title: Back yard, doors: [ hq/gate ] }";
+    mesh.nodes[0].api.declare(others).await;
+    let found = olga.page("/rollouts?tab=copy&search=nora").await;
+    assert!(found.contains("Nora North") && found.contains("Back yard") && !found.contains("North entrance"), "{found}");
     let page = super::unescape(&olga.page("/rollouts?tab=copy").await);
-    assert!(page.contains("Early shift"), "{page}");
+    assert!(page.contains("Early shift") && page.contains("North entrance"), "{page}");
     let flow = format!("flow {}", between(&page, "value=\"flow ", "\""));
     let mut form =
         vec![("tab", "copy"), ("source", "example/campus"), ("organisation", "example"), ("reason", "Shifts"), ("soak_minutes", "0")];
     assert!(olga.submit("/rollouts", "/rollouts", &form).await.text.contains("Tick what"));
     form.extend([("copied", "schedule early"), ("copied", flow.as_str())]);
+    form.extend(["person nora", "device hq/gate", "area yard"].map(|chosen| ("copied", chosen)));
     let started = olga.submit("/rollouts", "/rollouts", &form).await;
     assert!(started.location.starts_with("/rollouts/") && started.text.contains("05:15") && started.text.contains("dsl:"), "{started:?}");
+    assert!(["Nora North", "North entrance", "Back yard"].iter().all(|title| started.text.contains(title)), "{started:?}");
+    assert!(!started.text.contains("password_hash"), "{started:?}");
     form.push(("copied", "schedule deleted"));
     assert!(olga.submit("/rollouts", "/rollouts", &form).await.text.contains("is not declared"));
 }

@@ -24,6 +24,8 @@ struct Tab {
     tab: String,
     /// The mesh to copy from, as `organisation/mesh`.
     source: Option<String>,
+    /// Selects its people and devices.
+    search: Option<String>,
 }
 
 /// The fields of a form; some names repeat.
@@ -54,8 +56,9 @@ impl Typed {
     }
 }
 
-async fn list(client: Client, Query(Tab { tab, source }): Query<Tab>) -> Result<Response, PageError> {
-    page(&client, json!({ "source": source, "tab": if ["holidays", "copy", "yaml"].contains(&&*tab) { &*tab } else { "role" } })).await
+async fn list(client: Client, Query(Tab { tab, source, search }): Query<Tab>) -> Result<Response, PageError> {
+    let tab = if ["holidays", "copy", "yaml"].contains(&&*tab) { &*tab } else { "role" };
+    page(&client, json!({ "source": source, "search": search, "tab": tab })).await
 }
 
 /// `form`: its tab, and what was typed if it was refused.
@@ -69,11 +72,21 @@ async fn page(client: &Client, form: Value) -> Result<Response, PageError> {
         let sources: Vec<String> = meshes.iter().map(|mesh| format!("{}/{}", mesh.organisation, mesh.mesh)).collect();
         let id = form["source"].as_str().or(sources.first().map(String::as_str)).unwrap_or_default();
         let source = Source { client, id };
-        let (offers, problem) = match source.offers().await {
+        let (mut offers, mut problem) = match source.offers().await {
             Ok(offers) => (offers, None),
             Err(refusal) => (Vec::new(), Some(refusal.message)),
         };
-        values["copy"] = json!({ "sources": sources, "source": id, "offers": offers, "problem": problem });
+        let mut has_more = false;
+        if problem.is_none() {
+            match source.people_and_devices(form["search"].as_str().unwrap_or_default()).await {
+                Ok((found, is_cut)) => {
+                    offers.extend(found);
+                    has_more = is_cut;
+                }
+                Err(refusal) => problem = Some(refusal.message),
+            }
+        }
+        values["copy"] = json!({ "sources": sources, "source": id, "offers": offers, "has_more": has_more, "problem": problem });
     }
     render(client, "pages/fleet_rollouts.html", values).await
 }

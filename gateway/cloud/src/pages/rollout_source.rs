@@ -2,14 +2,22 @@
 
 use serde::Serialize;
 use serde_json::Value;
+use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
+use spalla_api::people::list::{ListPeople, PersonQuery};
+use spalla_api::people::sessions::WhoAmI;
 use spalla_api::resources::declarations::{ListDocuments, ShowResource};
 use spalla_api::{ErrorCode, PageQuery};
+use spalla_shared::diagram::sentence_case;
+use spalla_shared::verb::Verb;
 use spalla_ui::client::Client;
 use spalla_ui::{ApiRefusal, segment};
 
-/// Without the kinds that have secrets, or that describe people or the hardware of one building.
-const KINDS: [&str; 8] = ["role", "policy", "schedule", "holiday-calendar", "access-group", "access-rule", "pool", "settings"];
+/// Those that are listed in full. No document has the password of a device, or the login of a connection.
+const KINDS: [&str; 10] =
+    ["role", "policy", "schedule", "holiday-calendar", "area", "access-group", "access-rule", "pool", "connection", "settings"];
+/// Those that have lists of their own.
+const OTHER_KINDS: [&str; 3] = ["flow", "person", "device"];
 /// Documents in one response, which must fit into a message of the uplink.
 const PAGE_LEN: usize = 50;
 
@@ -47,11 +55,35 @@ impl Source<'_> {
         Ok(offers)
     }
 
+    /// The first people and devices whose names contain `search`, and whether there are more.
+    pub async fn people_and_devices(&self, search: &str) -> Result<(Vec<Offer>, bool), ApiRefusal> {
+        let (prefix, search, limit) = (self.prefix(), Some(search.trim().to_owned()), Some(PAGE_LEN));
+        let me = self.client.call_below(&prefix, WhoAmI {}).await?.data;
+        let query = DeviceQuery { search: search.clone(), limit, ..DeviceQuery::default() };
+        let devices = self.client.call_below(&prefix, ListDevices { query }).await?;
+        let (mut offers, mut has_more) = (Vec::new(), devices.next.is_some());
+        for device in devices.data {
+            let site = me.sites.iter().find(|site| site.name == device.site.as_str()).and_then(|site| site.title.as_deref());
+            let name = device.id.to_string();
+            let title = if device.title.is_empty() { sentence_case(name.rsplit('/').next().unwrap_or_default()) } else { device.title };
+            offers.push(Offer { kind: "device", name, title: format!("{title} ({})", site.unwrap_or(device.site.as_str())) });
+        }
+        if me.permissions.contains(&Verb::People) {
+            let people =
+                self.client.call_below(&prefix, ListPeople { query: PersonQuery { search, limit, ..PersonQuery::default() } }).await?;
+            has_more |= people.next.is_some();
+            for person in people.data {
+                offers.push(Offer { kind: "person", title: format!("{} ({})", person.name, person.id), name: person.id });
+            }
+        }
+        Ok((offers, has_more))
+    }
+
     /// `chosen`: each as `KIND NAME`.
     pub async fn documents(&self, chosen: &[&str]) -> Result<String, ApiRefusal> {
         let mut texts = Vec::new();
         for one in chosen {
-            let Some((kind, name)) = one.split_once(' ').filter(|(kind, _)| *kind == "flow" || KINDS.contains(kind)) else {
+            let Some((kind, name)) = one.split_once(' ').filter(|(kind, _)| OTHER_KINDS.contains(kind) || KINDS.contains(kind)) else {
                 return Err(ApiRefusal::new(ErrorCode::Invalid, format!("`{one}` cannot be copied; choose from the list")));
             };
             let found = self.client.call_below(&self.prefix(), ShowResource { kind: kind.into(), name: name.into() }).await?;
@@ -67,6 +99,8 @@ impl Source<'_> {
             let page = match self.client.call_below(&self.prefix(), request).await {
                 // Release 0.1.0 lists only its flows.
                 Err(refusal) if refusal.status == 404 => return Ok(all),
+                // The token of the mesh need not allow them.
+                Err(refusal) if refusal.status == 403 && kind == "connection" => return Ok(all),
                 page => page?,
             };
             all.extend(page.data);

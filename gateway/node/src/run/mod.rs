@@ -311,7 +311,7 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         passage_cache: Arc::default(),
         system_codes: Default::default(),
         audit_checks: Arc::default(),
- report_cache: Arc::default(),
+        report_cache: Arc::default(),
         config: config.clone(),
         group: group.clone(),
         history: history.reader(),

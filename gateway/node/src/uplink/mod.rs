@@ -9,6 +9,7 @@
 //!
 //! Undelivered events are stored only in the log, never here. A site works the same without a cloud.
 
+mod device_titles;
 mod lease;
 mod link;
 pub mod login_file;

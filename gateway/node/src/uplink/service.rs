@@ -344,6 +344,7 @@ impl Uplink {
             let is_in_turn = requested.is_none();
             let batch = requested.or_else(|| self.window.next_batch(&self.group.state().read().outbox, now, (self.options.now)()));
             let Some(Batch { acknowledged_seq, after_seq, historical, mut items }) = batch else { return };
+            super::device_titles::add(&self.group.state().read(), &mut items);
             // The hashes of audit records cover their text as it is stored.
             items.iter_mut().filter(|item| item.class != OutboxClass::Audit).for_each(|item| item.event.edit_texts(&unmark));
             let mut body = EventBatch { incarnation: incarnation.into(), epoch, acknowledged_seq, after_seq, historical, items };

@@ -101,7 +101,9 @@ fn links(html: &str, address: &str) -> Vec<String> {
 fn kind_of(address: &str) -> String {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parts = path.split('/').map(|part| if part.contains(|letter: char| letter.is_ascii_digit()) { "*" } else { part });
-    let names = query.split('&').map(|pair| if pair.starts_with("site=") || pair.starts_with("verify=") { pair } else { pair.split('=').next().unwrap_or(pair) });
+    let names = query
+        .split('&')
+        .map(|pair| if pair.starts_with("site=") || pair.starts_with("verify=") { pair } else { pair.split('=').next().unwrap_or(pair) });
     format!("{}?{}", parts.collect::<Vec<_>>().join("/"), names.collect::<Vec<_>>().join("&"))
 }
 

@@ -8,7 +8,9 @@ use axum::body::Body;
 use axum::http::header;
 use spalla_api::content::Raw;
 use spalla_api::flows::GroupQuery;
-use spalla_api::records::audit::{AuditCheck, CheckAudit, AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, ExportAudit, SearchAudit, VerifyAudit};
+use spalla_api::records::audit::{
+    AuditCheck, AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, CheckAudit, ExportAudit, SearchAudit, VerifyAudit,
+};
 use spalla_api::{ApiError, Page, Read, TERMS_MAX, TEXTS_MAX};
 use spalla_engine::people::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};

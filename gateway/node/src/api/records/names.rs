@@ -47,7 +47,12 @@ fn ids(record: &AuditRecord) -> Vec<String> {
 
 /// What the caller may see and `is_wanted` accepts by its id and name, each with its position in the list. `ids`: it accepts no
 /// others, which saves reading all people.
-fn select(app: &App, principal: &Principal, ids: Option<&BTreeSet<String>>, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<(String, AuditName)> {
+fn select(
+    app: &App,
+    principal: &Principal,
+    ids: Option<&BTreeSet<String>>,
+    is_wanted: impl Fn(&str, &str) -> bool,
+) -> Vec<(String, AuditName)> {
     let named = |id: &str, name: &str| (!name.is_empty() && is_wanted(id, name)).then(|| AuditName { id: id.into(), name: name.into() });
     let mut declared = Vec::new();
     {
@@ -60,7 +65,8 @@ fn select(app: &App, principal: &Principal, ids: Option<&BTreeSet<String>>, is_w
             declared.extend(people.into_iter().filter_map(|person| named(&person.id, &person.name)));
         }
         let sites = principal.sites(&mesh, Verb::View);
-        let devices = mesh.devices.iter().filter(|(id, _)| ids.is_none_or(|ids| ids.contains(id.as_str())) && sites.contains(Some(&id.site())));
+        let devices =
+            mesh.devices.iter().filter(|(id, _)| ids.is_none_or(|ids| ids.contains(id.as_str())) && sites.contains(Some(&id.site())));
         declared.extend(devices.filter_map(|(id, known)| named(id.as_str(), &known.device.title)));
         declared.extend(permission::roles(&mesh).iter().filter_map(|role| named(&format!("role:{}", role.name), &role.title)));
     }

@@ -82,8 +82,9 @@ fn search(groups: Groups, text: &str) -> Vec<Subject> {
     let mut wanted = Erasure::default();
     wanted.add_text(text);
     let clues = Clues::of(&[text]);
-    let has_text =
-        |person: &&Person| [&person.id, &person.name].into_iter().chain(person.contact.values()).any(|text| clues.are_in(text) && wanted.is_person(text));
+    let has_text = |person: &&Person| {
+        [&person.id, &person.name].into_iter().chain(person.contact.values()).any(|text| clues.are_in(text) && wanted.is_person(text))
+    };
     let mut matches: Vec<Subject> =
         groups.mesh.people.values().filter(has_text).take(MATCHES_MAX).map(|person| of_person(groups, person)).collect();
     for (id, visit) in groups.visits() {
