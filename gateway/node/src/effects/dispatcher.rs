@@ -56,6 +56,8 @@ enum Lane {
     Mode,
     /// Each connection has a lane of its own, so that a system that is down delays no other.
     Connection(Arc<str>),
+    /// Grants that wait for a system that is down must not hold up messages and signatures.
+    Grant,
     Other,
 }
 
@@ -69,7 +71,7 @@ impl Lane {
                 let connector = state.connections.get(name).and_then(|connection| state.connector(&connection.connector));
                 connector.map_or(1, |connector| connector.limits.concurrent as usize)
             }
-            Self::Other => limits.other_max,
+            Self::Grant | Self::Other => limits.other_max,
         }
     }
 
@@ -82,6 +84,7 @@ impl Lane {
             (Request::DeviceCommand { .. } | Request::Http(_) | Request::Connection(_), EffectClass::Opening) => Self::Opening,
             (Request::Connection(request), _) => Self::Connection(request.connection().into()),
             (Request::DeviceCommand { .. } | Request::ReadDevice { .. }, _) => Self::Device,
+            (Request::ConfirmGrant { .. }, _) => Self::Grant,
             _ => Self::Other,
         }
     }

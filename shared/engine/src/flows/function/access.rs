@@ -161,12 +161,12 @@ pub fn revoke(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
 /// confirmation of such systems; the grant is in force meanwhile.
 pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let state = &*context.state;
-    let has_own_reader = |door: &DeviceId| state.devices.values().any(|known| known.device.opens.as_ref() == Some(door));
-    if state.semantics >= DOORS
-        && state.credentials.get(&credential_id(with)?).is_some_and(|credential| !passes::has_number(state, credential))
+    let lacks_number = state.semantics >= DOORS
+        && state.credentials.get(&credential_id(with)?).is_some_and(|credential| !passes::has_number(state, credential));
+    if lacks_number
         && let Ok((_, doors)) = area_or_doors(context, with)
         && let Some(first) = doors.first()
-        && doors.iter().all(|door| system::has_door(state, door) && !has_own_reader(door))
+        && doors.iter().all(|door| system::has_door(state, door) && !has_own_reader(state, door))
     {
         let problem =
             format!("cannot be sent to the system of `{first}`: issue it with `shortCode: true`, or as the `card` of a declared person");
@@ -176,13 +176,22 @@ pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
     let CallOutcome::Done(Ok(output)) = &outcome else { return Ok(outcome) };
     let (state, grant) = (&*context.state, GrantId::new(output.get("grantId").and_then(Value::as_str).unwrap_or_default()));
     let is_awaited = |door: &&DeviceId| system::has_door(state, door) && state.group.site().is_none_or(|site| door.site() == site);
-    let doors: Vec<DeviceId> = state.grants.get(&grant).into_iter().flat_map(|grant| &grant.doors).filter(is_awaited).cloned().collect();
+    let mut doors: Vec<DeviceId> =
+        state.grants.get(&grant).into_iter().flat_map(|grant| &grant.doors).filter(is_awaited).cloned().collect();
     if doors.is_empty() || state.semantics < DOORS {
         return Ok(outcome);
+    }
+    if lacks_number {
+        doors.retain(|door| !has_own_reader(state, door));
+        return Ok(CallOutcome::Done(Ok(passes::grant_output(&grant, &doors))));
     }
     let deadline = context.now.plus(CONFIRMATION_WAIT_MS).min(caller.deadline.unwrap_or(Timestamp::MAX));
     context.open_effect(owner, CommandClass::Neutral, deadline, Request::ConfirmGrant { grant, doors });
     Ok(CallOutcome::Waiting("effect"))
+}
+
+fn has_own_reader(state: &State, door: &DeviceId) -> bool {
+    state.devices.values().any(|known| known.device.opens.as_ref() == Some(door))
 }
 
 /// `with`: the arguments of `access.grant`.
