@@ -52,12 +52,14 @@ function update() {
   hadBar = Boolean(bar);
   const alarm = bar?.dataset.alarm ?? "";
   if (alarm === sounding) return;
+  const isOlder = Number(alarm) < Number(sounding);
   sounding = alarm;
   document.title = alarm ? `⚠ ${bar?.dataset.title} – ${title}` : title;
   clearInterval(repetition);
-  if (!alarm) return;
+  const isOnce = bar?.dataset.once !== undefined;
+  if (!alarm || (isOnce && isOlder)) return;
   sound();
-  repetition = setInterval(sound, SOUND_INTERVAL);
+  if (!isOnce) repetition = setInterval(sound, SOUND_INTERVAL);
 }
 
 if (notice) {
