@@ -21,6 +21,7 @@ doors:
   refusal: 'if type == "string" then capture("<subStatusCode>(?<code>[A-Za-z]+)").code else .subStatusCode end | select(. != "ok")'
   # A device compares validity with the time on its display, whatever zone it claims. If that is the time of the building, it is expected to
   # follow the building's clock changes. The search for events has no serial numbers on some devices, so the id of an event has none.
+  # A card of ten digits may be the code of a pass, which a hash of the id must not reveal.
   functions: |
     def wall: .[:19] + "Z" | fromdate;
     def site_offset: . as $at | [ $offsets[] | select(.[0] <= $at) ][-1][1];
@@ -37,7 +38,8 @@ doors:
     def event($clock):
       select(.major == 5) | (.minor | kind | values) as $name | (.employeeNoString // "") as $who
       | (.cardReaderNo | tostring | IN($parameters.exit_readers | split(",")[] | trim)) as $leaves
-      | { door: (.doorNo // (((.cardReaderNo // 1) + 1) / 2 | floor)), name: $name, id: "\(.time[:19]) \(.minor) \($who)",
+      | (if $who == "" then .cardNo // "" | tostring | if test("^0*[1-9][0-9]{9}$") then .[-2:] else . end else $who end) as $mark
+      | { door: (.doorNo // (((.cardReaderNo // 1) + 1) / 2 | floor)), name: $name, id: "\(.time[:19]) \(.minor) \($mark)",
           time: (if .currentEvent then null else (.time | fromdate) - $clock.ahead end), replayed: (.currentEvent == false),
           data: { record: $who, name, card: .cardNo, direction: (if $leaves then "out" else null end),
                   reason: { "6": "no-grant", "7": "outside-schedule", "8": "expired", "9": "unknown-badge" }[.minor | tostring] } };
@@ -250,3 +252,21 @@ streams:
                   responseStatusStrg: MORE
                   InfoList: [ { major: 5, minor: 75, time: '2026-01-01T07:59:00+08:00', doorNo: 1, employeeNoString: '17', name: Ben } ]
           output: { events: *events, more: true, cursor: 11 }
+        - with: { since: 1767225000, until: 1767225600 }
+          exchanges:
+            - *time
+            - request: POST /AcsEvent
+              response:
+                AcsEvent:
+                  responseStatusStrg: OK
+                  InfoList:
+                    - { major: 5, minor: 9, time: '2026-01-01T07:59:00+08:00', cardNo: '4711' }
+                    - { major: 5, minor: 9, time: '2026-01-01T07:59:00+08:00', cardNo: '1234567890' }
+          output:
+            more: false
+            cursor: null
+            events:
+              - { door: 1, name: refused, id: '2026-01-01T07:59:00 9 4711', time: 1767225540, replayed: false,
+                  data: { record: '', name: null, card: '4711', direction: null, reason: unknown-badge } }
+              - { door: 1, name: refused, id: '2026-01-01T07:59:00 9 90', time: 1767225540, replayed: false,
+                  data: { record: '', name: null, card: '1234567890', direction: null, reason: unknown-badge } }

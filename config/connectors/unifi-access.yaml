@@ -181,7 +181,8 @@ streams:
             data | { more: (.hits | length >= 25), events: [ .hits[]?._source
               | select(.authentication.credential_provider // "" | startswith("REMOTE") | not)
               | ({ ACCESS: "admitted", BLOCKED: "refused" }[.event.result // ""] // empty) as $name
-              | { door: first(.target[]? | select(.type == "door") | .id), name: $name, id: "\(.event.published) \($name) \(.actor.id)",
+              | ((.actor.id | select(length > 0)) // (.authentication | select(.credential_provider == "NFC") | .issuer) // "") as $who
+              | { door: first(.target[]? | select(.type == "door") | .id), name: $name, id: "\(.event.published) \($name) \($who)",
                   time: (.event.published / 1000),
                   data: ({ direction: (if any(.target[]; .id == "door_entry_method" and .display_name == "exit") then "out" else null end) }
                     + (.actor | if .id | length > 0 then { record: (.display_name | own_id), user: .id[:8], name: .display_name } else {} end)) } ] }
@@ -199,8 +200,14 @@ streams:
                         authentication: { credential_provider: NFC }
                         event: { published: 1767225600000, result: ACCESS }
                         target: [ { type: device_config, id: door_entry_method, display_name: exit }, { type: door, id: d1 } ]
+                    - _source:
+                        actor: { id: '' }
+                        authentication: { credential_provider: NFC, issuer: 04A1B2C3 }
+                        event: { published: 1767225600000, result: BLOCKED }
+                        target: [ { type: door, id: d1 } ]
           output:
             more: false
             cursor: null
             events:
               - { door: d1, name: admitted, id: 1767225600000 admitted v1, time: 1767225600, data: { direction: out, record: '901', user: v1, name: Ada Berg Spalla-901 } }
+              - { door: d1, name: refused, id: 1767225600000 refused 04A1B2C3, time: 1767225600, data: { direction: null } }
