@@ -1,6 +1,6 @@
 # Access control: one ZKTeco controller or terminal with the firmware for access control (Security PUSH 3).
 # Ran against: examples written from public descriptions and Spalla's own simulated controller only.
-# There is no login: the controller calls the listener `zkteco` of a gateway. A level is the number of one door.
+# There is no login: the controller calls a gateway. A level is the number of one door.
 kind: connector
 name: zkteco
 version: 1
@@ -19,7 +19,7 @@ doors:
   door_id: { type: string, pattern: '^[1-8]$', title: 'Number of the door at the device, from 1' }
   refusal: 'first(.results[].code | select(. < 0) | "code \(.)")'
   # The code of a search is the number of its rows. Times count from 2000 in months of 31 days, on the display of the controller.
-  # Place 15 of `AccSupportFunList`: a right names one door, not a mask. Place 26: it also names the controller.
+  # Places of `AccSupportFunList`: 2, it has a lockdown; 15, a right names one door, not a mask; 26, it also names the controller.
   functions: |
     def rows: if .code >= 0 and .code <= (.rows | length) then .rows else error("the controller cannot list a table, code \(.code)") end;
     def search($table; $filter): "DATA QUERY tablename=\($table),fielddesc=*,filter=\($filter)";
@@ -43,6 +43,23 @@ doors:
       examples:
         - { with: { door: '2' }, exchanges: [ { request: POST /commands, body: [ CONTROL DEVICE 01020105 ], response: &ok { results: [ { code: 0, rows: [] } ] } } ] }
         - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ { code: -28 } ] } } ], error: code -28 }
+    keep-closed:
+      steps: [ { request: { method: POST, path: /commands, body: '[ "CONTROL DEVICE 060\(.door | tonumber)0100" ]' }, keep: *done } ]
+      examples: [ { with: { door: '2' }, exchanges: [ { request: POST /commands, body: [ CONTROL DEVICE 06020100 ], response: *ok } ] } ]
+    # A controller without a lockdown has none to end.
+    resume:
+      steps:
+        - request: { method: POST, path: /commands, body: '[ "GET OPTIONS AccSupportFunList", "CONTROL DEVICE 060\(.door | tonumber)0000" ]' }
+          tolerate: [ 200 ]
+          keep: '.results | arrays | select(.[1].code >= 0 or (.[0].code >= 0 and ({ options: (.[0].rows | add) } | supports(2) | not))) | {}'
+      examples:
+        - with: { door: '2' }
+          exchanges:
+            - request: POST /commands
+              body: [ GET OPTIONS AccSupportFunList, CONTROL DEVICE 06020000 ]
+              response: { results: [ &locks { code: 0, rows: [ { accsupportfunlist: '001' } ] }, { code: 0 } ] }
+        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ { code: 0, rows: [] }, { code: -1 } ] } } ] }
+        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ *locks, { code: -1 } ] } } ], error: respon }
 access:
   limits: { door_levels: true, cards_max: 1, card_length_max: 10, pins: false, name_bytes_max: 24, precision_seconds: 1, id_max: 999999999 }
   put:
@@ -181,22 +198,23 @@ access:
       - { exchanges: [ { request: POST /commands, response: { results: [ { code: 1, rows: [ { pin: '5' } ] } ] } } ], output: { records: [ { id: '5' } ] } }
       - { exchanges: [ { request: POST /commands, response: { results: [ { code: 1, rows: [] } ] } } ], error: cannot list }
 streams:
-  # `sensor` has two bits for each door: 1 is closed, 2 is open.
+  # `sensor` has two bits for each door: 1 is closed, 2 is open. The `MaskFlag` of a door is 1 in a lockdown.
   status:
     transport: poll
     every: PT5S
     read:
       steps:
-        - request: { method: POST, path: /commands, body: '[ "GET OPTIONS LockCount" ]' }
+        - request: { method: POST, path: /commands, body: '[ [ "GET OPTIONS LockCount", "Door\(.doors[] | tonumber)MaskFlag" ] | join(",") ]' }
           searches: true
-          keep: '{ count: (.results[0].rows[0].lockcount | tonumber), sensor: (.state.sensor // "" | .[2:4] + .[:2] | unhex) }'
+          keep: '{ options: (.results[0].rows | add), sensor: (.state.sensor // "" | .[2:4] + .[:2] | unhex) }'
       returns: >-
-        . as { $count, $sensor }
-        | { states: [ .doors[] | select(tonumber <= $count) | { door: ., open: [ null, false, true ][($sensor / bit / bit | floor) % 4] } ] }
+        . as { $options, $sensor } | ($options.lockcount | tonumber) as $count
+        | { states: [ .doors[] | select(tonumber <= $count) | { door: ., open: [ null, false, true ][($sensor / bit / bit | floor) % 4],
+            mode: (if $options["door\(.)maskflag"] == "1" then "held-shut" else "normal" end) } ] }
       examples:
         - with: { doors: [ '1', '2', '3' ] }
-          exchanges: [ { request: POST /commands, response: { state: { sensor: '09' }, results: [ { code: 0, rows: [ { lockcount: '2' } ] } ] } } ]
-          output: { states: [ { door: '1', open: false }, { door: '2', open: true } ] }
+          exchanges: [ { request: POST /commands, response: { state: { sensor: '09' }, results: [ { code: 0, rows: [ { lockcount: '2', door2maskflag: '1' } ] } ] } } ]
+          output: { states: [ { door: '1', open: false, mode: normal }, { door: '2', open: true, mode: held-shut } ] }
   # Anybody can imitate a controller, so its passages count as replayed, and start no flow.
   events:
     transport: long-poll

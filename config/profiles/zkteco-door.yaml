@@ -9,6 +9,7 @@ capabilities:
     type: lock
     fail_mode: secure
     state:
+      mode: { stale_after_ms: 90000 }
       open: { stale_after_ms: 90000 }
     events:
       admitted: { title: The system granted access }
@@ -17,9 +18,11 @@ capabilities:
       held: { title: The door is open for too long, alarm: true }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 5000 } }, ack: done }
-# The protocol describes no report of a mode, so none could be confirmed. Wire fire release and lockdown to the controller.
+      resume: { class: securing, ack: done }
+      keep-closed: { class: securing, ack: done }
+# A lockdown may also stop the exit button, so a door gets it only once its `egress` is declared.
 modes:
   released: { covered_by: none }
-  locked_down: { covered_by: none }
+  locked_down: { covered_by: device, set_by: keep-closed, shown_by: { property: mode, is: held-shut }, stops_exit_button: true }
   unlocked: { covered_by: none }
-  normal: { covered_by: device }
+  normal: { covered_by: device, set_by: resume }
