@@ -29,3 +29,27 @@ when:
   - event: { type: spalla.connection.lost, source: /sites/hq/devices/lock-orion, data: { device: hq/lock-orion, kinds: [ lock ] } }
 expect:
   running: 2
+---
+scenario: When a door is connected again, only its alarm about the connection ends
+given:
+  resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]
+  site: hq
+when:
+  - event: { type: spalla.connection.lost, source: /sites/hq/devices/lock-orion, data: { device: hq/lock-orion, kinds: [ lock ] } }
+  - event: { type: spalla.device.forced, source: /sites/hq/devices/lock-orion, data: {} }
+  - event: { type: spalla.connection.restored, source: /sites/hq/devices/turnstile-1, data: {} }
+  - expect: { running: 2 }
+  - event: { type: spalla.connection.restored, source: /sites/hq/devices/lock-orion, data: {} }
+expect:
+  running: 1
+---
+scenario: A guard acknowledges that a door has no connection
+given:
+  resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]
+  site: plant
+when:
+  - event: { type: spalla.connection.lost, source: /sites/plant/devices/turnstile-1, data: { device: plant/turnstile-1, kinds: [ lock ] } }
+  - person: { who: gus@example.com, choose: acknowledge, comment: Under repair }
+expect:
+  status: completed
+  output: { alarm: lost, note: Under repair }

@@ -1,6 +1,6 @@
 # An alarm of a device waits until a guard acknowledges it, with a note. The page “Doors” lists the alarms of flows with the tag `form: alarm`.
 # The flow runs in the site group, so it also works while the site is disconnected. While an alarm is open, the same alarm of the same device
-# and numbered zone starts no second one: it is counted.
+# and numbered zone starts no second one: it is counted. The alarm about a lost connection also ends when the device is back.
 document:
   dsl: '1.0.3'
   namespace: spalla
@@ -45,6 +45,27 @@ do:
            | { device: (.source | split("/") | .[2] + "/" + .[4]), alarm: (.type | split(".") | .[2]), at: .time }
              + ((.data.zone? | numbers | { zone: . }) // {}) }
       export: { as: . }
+  - untilRestored:
+      if: ${ $context.alarm == "lost" }
+      fork:
+        compete: true
+        branches:
+          - restored:
+              listen: { to: { one: { with: { type: spalla.connection.restored, source: '${ $workflow.input[0].source }' } } } }
+              output: { as: '$context + { restored: true }' }
+          - askGuard:
+              call: human.approval:1.0.0@default
+              with:
+                to: ${ "role:" + $settings.guards }
+                question: '${ "Alarm “" + $context.alarm + "” at " + $context.device }'
+                choices: [ acknowledge ]
+                data: ${ $context }
+              output:
+                as: '$context + { by: .by, note: (.comment // "") }'
+  - isAnswered:
+      switch:
+        - restored: { when: '${ .restored == true }', then: end }
+        - acknowledged: { when: '${ $context.alarm == "lost" }', then: record }
   - acknowledge:
       metadata: { spalla/milestone: Acknowledgement }
       call: human.approval:1.0.0@default
