@@ -1,8 +1,10 @@
 // An installer adds a door with an OSDP reader, and an alarm panel, without leaving the browser.
 
 import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
 import { after, before, test } from "node:test";
 import { addOsdpDoor, osdpReader } from "./company/osdp.mjs";
+import { until } from "./demo.mjs";
 import { Gateway, screenshot } from "./single-gateway.mjs";
 
 let gateway, page, reader;
@@ -17,11 +19,12 @@ after(async () => {
 });
 
 test("a door with an OSDP reader gets its key, reads a card, and changes its baud rate as a whole", async () => {
-  await addOsdpDoor(page, "", "Side", reader);
+  await addOsdpDoor(page, "", "Side", reader, "wiegand-34");
   reader.card(123, 4567);
   await page.locator("door-checks a[href*=card-formats]").waitFor();
   await screenshot(page, "drivers-door");
   await page.goto("/access/card-formats/soho/side-reader");
+  assert.equal(await page.inputValue("#encoding"), "wiegand-34");
   await page.selectOption("#encoding", "wiegand-26");
   await page.getByRole("button", { name: "Save" }).click();
   await page.waitForURL(/done=/);
@@ -44,7 +47,7 @@ test("the page of a new alarm panel says what is missing, and never shows its ke
   await page.getByLabel("Account number").fill("1234");
   await page.getByLabel("IP address of the panel").fill("127.0.0.1");
   await page.locator("main button.primary").click();
-  await page.getByText("The gateway does not listen for such devices.").waitFor();
+  await page.getByText("Enter this gateway as a receiver").waitFor();
   for (const [key, answer] of [["c0ffee11", "must have 32, 48 or 64"], ["c0ffee11".repeat(4), "Stored, and never shown."]]) {
     await page.fill("[name=key]", key);
     await page.getByRole("button", { name: "Save" }).click();
@@ -52,4 +55,18 @@ test("the page of a new alarm panel says what is missing, and never shows its ke
     assert.ok(!(await page.content()).includes("c0ffee11"));
   }
   await screenshot(page, "drivers-panel");
+});
+
+test("a guard reads the reports of a panel, for which no one has edited a file", async () => {
+  await page.goto("/devices/soho/panel/edit");
+  await page.getByLabel("Encryption").selectOption({ label: "Not encrypted" });
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.waitForURL(/done=/);
+  await gateway.api("/apply", "{ kind: person, id: gus@example.com, name: Gus, roles: [ guard ] }");
+  const [guard, panel] = [await gateway.as("gus@example.com"), createSocket("udp4").unref()];
+  await until("the report is shown", async () => {
+    panel.send('\n72C50020"SIA-DCS"0001L0#1234[#1234|NCL1]\r', 12300, "127.0.0.1");
+    await guard.goto("/devices/soho/panel");
+    return (await guard.innerText("#device-events")).includes("Armed");
+  });
 });

@@ -4,14 +4,16 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { Company, rollCall } from "./company/company.mjs";
 import { addPrinter, addTwilio, labelPrinter, printBadge, scanPassport, twilioService } from "./company/desk.mjs";
+import { readQrCode } from "./company/mailbox.mjs";
 import { addOsdpDoor, osdpReader } from "./company/osdp.mjs";
 import { Staff } from "./company/staff.mjs";
+import { unifiAccess } from "./company/unifi.mjs";
 import { PROGRAM, until } from "./demo.mjs";
 
 const DANA = "dana@enterprise.example";
@@ -55,12 +57,12 @@ async function connect(connector, fields, feed) {
 }
 
 // Leaves the form of the levels unsaved.
-async function addDoorWithLevel(connection, profile, title) {
+async function addDoorWithLevel(connection, profile, title, door = "1") {
   await page.open("/doors/new");
   await page.fill("#title", title);
   await page.selectOption("#profile", profile);
   await page.locator("form.card button.primary").click();
-  await page.fill("[name='profile.door']", "1");
+  await page.fill("[name='profile.door']", door);
   await page.locator("form.card button.primary").click();
   await page.locator("door-checks").waitFor();
   await page.open(`/connections/${connection}`);
@@ -224,4 +226,56 @@ test("controllers without a login, and Kisi, are set up on the same pages", asyn
     await page.press("Save");
     await new Staff(company).saved();
   }
+});
+
+test("a visitor gets the code that UniFi makes, and everybody learns which doors take no passes", async () => {
+  const unifi = Object.assign(await unifiAccess(), { refuses: true });
+  await connect("unifi-access", { name: "unifi", "parameter-url": unifi.url, "secret-token": "test" });
+  await addDoorWithLevel("unifi", "unifi-door", "Studio", unifi.door);
+  await page.press("Save");
+  await new Staff(company).saved();
+  await page.open("/access/systems/unifi");
+  await showsIn("main", /comparison has failed.*refuses the login/);
+  unifi.refuses = false;
+  await showsIn("main", /Last compared/);
+  for (const path of ["/connections/unifi", "/devices/tower/studio"]) {
+    await page.open(path);
+    await showsIn("main", /^(?![^]*refuses the login)/);
+  }
+  await page.follow("Set up that alarm");
+  await page.fill("#held_after_seconds", "5");
+  await page.press("Save");
+  await page.waitForURL(/done=/);
+  unifi.position = "open";
+
+  await company.nameAndMail("Enterprise", "desk@enterprise.example");
+  await company.receiveAt("tower", { entrances: ["tower/studio", "tower/door-kisi", "tower/door-uhppote"] });
+  const headers = { authorization: `Bearer ${readFileSync(join(company.folder, "mesh/tower/api.token"), "utf8").trim()}`, "content-type": "application/json" };
+  const visitor = { name: "Uma Roth", email: "uma@client.example" };
+  const body = JSON.stringify({ site: "tower", visitor, host: EMPLOYEES[1][0], until: new Date(Date.now() + 3_600_000) });
+  const { data } = await (await fetch(`${company.sites.tower.url}/api/v1/visits`, { method: "POST", headers, body })).json();
+  // Any QR code serves that is not the pass.
+  const invitation = await company.mailbox.read(visitor.email, /./, TIME);
+  unifi.picture = invitation.attachments.find((part) => part.contentType === "image/png").content;
+  await page.open(`/visits/${data.id}`);
+  await scanPassport(page, { surname: "ROTH", given: "UMA" });
+
+  const mail = await company.mailbox.read(visitor.email, /pass/i, TIME);
+  assert.match(mail.text, /The pass does not open: Door kisi, Door uhppote/);
+  // On a busy machine, the mail leaves before the confirmation.
+  const isLate = mail.text.includes("You need another code for Studio");
+  assert.deepEqual(mail.attachments.slice(1).map((part) => readQrCode(part.content)), isLate ? [] : [invitation.qrCode]);
+  await showsIn("main", /needs somebody to open the doors/);
+  await showsIn("main", /do not work at Door kisi, Door uhppote[^]*second code for Studio/);
+  await page.save("second-code");
+  await printBadge(page);
+  assert.deepEqual([await printer.code(), await printer.code()], [mail.qrCode, invitation.qrCode]);
+  await page.open(`/visits/${data.id}/pass`);
+  await showsIn("main", /Not for: Studio, Door kisi[^]*Only for: Studio/);
+  await page.save("two-labels");
+  assert.match(await (await fetch(mail.link)).text(), /does not open[^]*Not for[^]*Use this code instead/);
+  await page.open("/visits");
+  await page.shows("Let through by hand");
+  await page.open("/alarms");
+  await showsIn("#alarms", /Open for too long/);
 });

@@ -12,9 +12,10 @@ from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from zoneinfo import ZoneInfo
 
-from harness import HTTP, Case, device, free_port, until
+from harness import HTTP, Case, device, until
 
 ZONE = "Asia/Kolkata"
+LOCK, RESUME = "CONTROL DEVICE 06020100", "CONTROL DEVICE 06020000"
 PICTURE = b"\x89PNG\r\n\x1a\n\0 of UniFi"
 
 
@@ -36,7 +37,8 @@ class Zkteco:
 
     def execute(self, number, command):
         if command.startswith("GET OPTIONS"):
-            self.call("querydata", "LockCount=2,DateFmtFunOn=1,MulCardUserFunOn=", f"type=options&cmdid={number}")
+            flag = 1 if self.controls[-1:] == [LOCK] else 2
+            self.call("querydata", f"LockCount=2,DateFmtFunOn=1,MulCardUserFunOn=,Door2MaskFlag={flag}", f"type=options&cmdid={number}")
         elif search := re.match(r"DATA QUERY tablename=(\w+),.*filter=(?:\*|(\w+)=(.*))", command):
             table, key, value = search.groups()
             if table not in self.tables:
@@ -91,12 +93,8 @@ class Systems(Case):
         until(lambda: sorted(one["state"] for one in self.gateway.api("GET", f"/access-systems/{name}")["records"]) == [*states], states)
 
     def test_a_controller_that_calls_another_gateway_gets_people_and_reports_them(self):
-        (gateway, called), port = self.gateways, free_port()
-        called.stop()
-        called.config.write_text(called.config.read_text().replace("\n[devices]\n", f'\n[devices]\nzkteco = "127.0.0.1:{port}"\n'))
-        called.launch()
-        until(lambda: called.is_ready() and gateway.is_ready(), "the gateways are ready")
-        controller = Zkteco(port)
+        gateway, called = self.gateways
+        controller = Zkteco(called.zkteco_port)
         self.addCleanup(controller.stopped.set)
         foreign = dict(controller.tables)
         self.connect("zkteco", "zkteco", {"source": "127.0.0.1", "serial": "A1"}, "2")
@@ -122,7 +120,12 @@ class Systems(Case):
         self.assertIn("anna", str(passage))
         gateway.apply(anna | {"active": False})
         until(lambda: controller.tables == foreign, "only the foreign user is left")
-        self.assertEqual(controller.controls, [])
+
+        gateway.cli("door-mode", "lockdown", "hq", "--reason", "drill")
+        gateway.await_reading("zkteco", "mode", "held-shut")
+        gateway.cli("door-mode", "end-lockdown", "hq", "--reason", "over")
+        gateway.await_reading("zkteco", "mode", "normal")
+        self.assertEqual(set(controller.controls), {LOCK, RESUME})
 
     def test_the_page_of_a_visitor_shows_the_code_that_the_system_has_made(self):
         gateway, server = self.gateway, ThreadingHTTPServer(("127.0.0.1", 0), Unifi)

@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
 
 from fingerprint_attendance.testing.simulator import ADMSDeviceSimulator
-from harness import Case, device, free_port, until
+from harness import Case, device, until
 
 ZONE = "Asia/Kolkata"
 
@@ -30,16 +30,12 @@ class Transport:
 
 class Terminals(Case):
     def test_a_log_reaches_the_roll_call_once(self):
-        gateway, port = self.gateway, free_port()
+        gateway, port = self.gateway, self.gateway.zkteco_port
+        self.assertRaises(ConnectionError, Transport(port).get, "/", {})
         firmwares = ["legacy", "push2", "biodata"]
         declared = [device(name, "zkteco-terminal", {"serial": name, "source": "127.0.0.1"}) for name in firmwares]
         elsewhere = device("elsewhere", "zkteco-terminal", {"serial": "elsewhere", "source": "127.0.0.2"})
         gateway.apply({"kind": "site", "name": "hq", "time_zone": ZONE}, elsewhere, *declared)
-        gateway.await_status("no-listener", *firmwares)
-        gateway.stop()
-        gateway.config.write_text(gateway.config.read_text().replace("\n[devices]\n", f'\n[devices]\nzkteco = "127.0.0.1:{port}"\n'))
-        gateway.launch()
-        until(gateway.is_ready, "the gateway is ready")
         gateway.await_status("no-call", *firmwares)
 
         now = datetime.now(ZoneInfo(ZONE))

@@ -35,7 +35,7 @@ export async function osdpReader() {
 }
 
 // Goes through "Add a door" until lock and reader are connected, and stays on that page. `base`: the address of the gateway.
-export async function addOsdpDoor(page, base, title, reader) {
+export async function addOsdpDoor(page, base, title, reader, encoding = "") {
   await page.goto(`${base}/doors/new`);
   await page.fill("#title", title);
   await page.selectOption("#profile", "osdp-door");
@@ -43,6 +43,7 @@ export async function addOsdpDoor(page, base, title, reader) {
   await page.getByRole("button", { name: "Add the door" }).click();
   await page.getByText("For example /dev/ttyUSB0").waitFor();
   await page.fill("[name='profile.port']", reader.port);
+  await page.selectOption("#encoding", encoding);
   await page.getByRole("button", { name: "Add the door" }).click();
   await page.getByText("The reader answers, and needs a key.").first().waitFor();
   await page.getByRole("button", { name: "Install a key" }).click();
