@@ -17,7 +17,10 @@ check_passed: '(.results[0].rows[0].lockcount)? // false'
 doors:
   door_profile: zkteco-door
   door_id: { type: string, pattern: '^[1-8]$', title: 'Number of the door at the device, from 1' }
-  refusal: 'first(.results[].code | select(. < 0) | "code \(.)")'
+  # A controller without a lockdown has none to end. Only `resume` sends a command after asking for `LockCount`.
+  refusal: >-
+    (.results[0].rows // [] | add) as $options | select($options.lockcount == null or ($options.accsupportfunlist // "")[2:3] == "1")
+    | first(.results[].code | select(. < 0) | "code \(.)")
   # The code of a search is the number of its rows. Times count from 2000 in months of 31 days, on the display of the controller.
   # Places of `AccSupportFunList`: 2, it has a lockdown; 15, a right names one door, not a mask; 26, it also names the controller.
   functions: |
@@ -46,20 +49,18 @@ doors:
     keep-closed:
       steps: [ { request: { method: POST, path: /commands, body: '[ "CONTROL DEVICE 060\(.door | tonumber)0100" ]' }, keep: *done } ]
       examples: [ { with: { door: '2' }, exchanges: [ { request: POST /commands, body: [ CONTROL DEVICE 06020100 ], response: *ok } ] } ]
-    # A controller without a lockdown has none to end.
     resume:
       steps:
-        - request: { method: POST, path: /commands, body: '[ "GET OPTIONS AccSupportFunList", "CONTROL DEVICE 060\(.door | tonumber)0000" ]' }
-          tolerate: [ 200 ]
-          keep: '.results | arrays | select(.[1].code >= 0 or (.[0].code >= 0 and ({ options: (.[0].rows | add) } | supports(2) | not))) | {}'
+        - request: { method: POST, path: /commands, body: '[ "GET OPTIONS LockCount,AccSupportFunList", "CONTROL DEVICE 060\(.door | tonumber)0000" ]' }
+          keep: *done
       examples:
         - with: { door: '2' }
           exchanges:
             - request: POST /commands
-              body: [ GET OPTIONS AccSupportFunList, CONTROL DEVICE 06020000 ]
-              response: { results: [ &locks { code: 0, rows: [ { accsupportfunlist: '001' } ] }, { code: 0 } ] }
-        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ { code: 0, rows: [] }, { code: -1 } ] } } ] }
-        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ *locks, { code: -1 } ] } } ], error: respon }
+              body: [ 'GET OPTIONS LockCount,AccSupportFunList', CONTROL DEVICE 06020000 ]
+              response: { results: [ &locks { code: 0, rows: [ { lockcount: '2', accsupportfunlist: '001' } ] }, { code: 0 } ] }
+        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ { code: 0, rows: [ { lockcount: '2' } ] }, { code: -1 } ] } } ] }
+        - { with: { door: '2' }, exchanges: [ { request: POST /commands, response: { results: [ *locks, { code: -1 } ] } } ], error: code -1 }
 access:
   limits: { door_levels: true, cards_max: 1, card_length_max: 10, pins: false, name_bytes_max: 24, precision_seconds: 1, id_max: 999999999 }
   put:
