@@ -90,6 +90,15 @@ impl Words {
         }
     }
 
+    /// Who did something. The API gives the name of a person, or else the actor.
+    pub fn person(&self, language: &str, name: &str) -> String {
+        match name.split_once(':') {
+            Some(("user", id)) => id.to_owned(),
+            Some(("flow" | "token" | "cloud" | "node" | "local", _)) => self.name_in_record(language, name, &Value::UNDEFINED),
+            _ => name.to_owned(),
+        }
+    }
+
     fn values(&self, language: &str, data: &Value, names: &Value) -> FluentArgs<'static> {
         let mut values = FluentArgs::new();
         for name in data.try_iter().into_iter().flatten() {

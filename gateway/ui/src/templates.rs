@@ -77,6 +77,8 @@ fn load() -> Environment<'static> {
     environment.add_filter("library_text", move |state: &State, text: &str| of_library.library_text(&language(state), text));
     let of_choices = words.clone();
     environment.add_filter("choice", move |state: &State, choice: &str| of_choices.choice(&language(state), choice));
+    let of_actors = words.clone();
+    environment.add_filter("person", move |state: &State, name: &str| of_actors.person(&language(state), name));
     let of_names = words.clone();
     environment.add_filter("name_in_record", move |state: &State, text: &str, names: Value| {
         of_names.name_in_record(&language(state), text, &names)
@@ -90,8 +92,6 @@ fn load() -> Environment<'static> {
     environment.add_filter("initials", initials);
     environment.add_filter("site_name", site_name);
     environment.add_filter("role_name", role_name);
-    // An actor without its kind.
-    environment.add_filter("person", |actor: &str| actor.trim_start_matches("user:").to_owned());
     environment.add_filter("words", spalla_shared::diagram::sentence_case);
     environment
 }
