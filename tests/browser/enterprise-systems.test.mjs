@@ -168,8 +168,15 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
 
   await page.open(visit);
   await page.save("confirmed");
+  await controller("down", { down: true });
   await page.press("Sign out", page.locator("main"));
   await page.waitForURL(/done=/);
+  assert.deepEqual(await rollCall(page, "tower"), []);
+  // She comes back before the removal reaches the controller, whose times are whole seconds.
+  await page.waitForTimeout(1000);
+  assert.equal(await lobbyOpens(code), true);
+  await controller("down", { down: false });
+  await until("she is on the roll call again", async () => (await rollCall(page, "tower")).join() === "Vera Müller", TIME);
   await page.open(visit);
   await showsIn("#visit-journey", /Hikvision[^]*Removal confirmed/);
   assert.equal(await lobbyOpens(code), false);
