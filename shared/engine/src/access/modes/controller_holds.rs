@@ -7,7 +7,7 @@
 //! ```
 
 use super::DoorMode;
-use super::observation::{self, Readings};
+use super::readings::{Readings, shows};
 use super::wanted::Door;
 use crate::context::ApplyContext;
 use crate::state::State;
@@ -66,11 +66,11 @@ pub fn precaution(site: &State, effect: &Effect, of_mesh: Option<Switch>, readin
     let door = Door::find(site, id).filter(|door| door.has_controller_holds())?;
     let last = site.door_modes.last_switches.get(id).copied().max(of_mesh);
     let is_lagging = last.is_some_and(|last| effect.issued_at.since(last.at) < READING_LAG_MS);
-    let is_shut = observation::shows(door, DoorMode::LockedDown, readings);
+    let is_shut = shows(door, DoorMode::LockedDown, readings);
     if door.plan(DoorMode::Normal).command?.name != *command {
         return (is_shut && !is_lagging).then_some(Precaution::FoundShut);
     }
-    let is_open = sending.is_end || last.is_some_and(|last| last.holds_open) || observation::shows(door, DoorMode::Released, readings);
+    let is_open = sending.is_end || last.is_some_and(|last| last.holds_open) || shows(door, DoorMode::Released, readings);
     // Without a lockdown command, the profile relies on this one unless the door is known to be locked.
     let may_need_locking = !door.lacks_egress() && readings.last_value(id, "lock") != Some((Value::from("locked"), true));
     (is_shut && !is_lagging || !is_open && !may_need_locking).then_some(Precaution::Withheld)

@@ -16,6 +16,7 @@ pub mod evacuation;
 pub mod mesh_copy;
 pub mod observation;
 pub(crate) mod orders;
+mod readings;
 pub mod summary;
 pub(crate) mod sync;
 mod wanted;

@@ -4,6 +4,9 @@
 //! gateway: readings, holds of the mesh group -> reports -> Command::DoorReports -> handle -> sync
 //! ```
 
+pub use super::readings::{NoReadings, Readings};
+
+use super::readings::shows;
 use super::wanted::{Door, has_modes};
 use super::{DoorMode, sync};
 use crate::Rejection;
@@ -22,27 +25,6 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const REPORTS_MAX: usize = 2_048;
 /// A door that has kept its mode for this long gets its commands at the shortest intervals again when it loses it.
 const STABLE_AFTER_MS: u64 = 5 * 60 * 1000;
-
-/// The readings that a gateway has.
-pub trait Readings {
-    /// The last value, and whether it is still current.
-    fn last_value(&self, device: &DeviceId, property: &str) -> Option<(Value, bool)>;
-    /// Whether the device or its bridge has reported it as offline.
-    fn is_unavailable(&self, device: &DeviceId) -> bool;
-}
-
-/// For simulations, whose devices report nothing.
-pub struct NoReadings;
-
-impl Readings for NoReadings {
-    fn last_value(&self, _: &DeviceId, _: &str) -> Option<(Value, bool)> {
-        None
-    }
-
-    fn is_unavailable(&self, _: &DeviceId) -> bool {
-        false
-    }
-}
 
 /// What flows of the mesh group do with doors. A copy, so that a gateway never locks the states of both groups.
 #[derive(Default)]
@@ -132,11 +114,6 @@ fn observe(door: Door, status: &DoorStatus, mesh: &MeshHolds, readings: &dyn Rea
         Some((_, true)) => Observation::Agrees,
         _ => Observation::Nothing,
     }
-}
-
-/// Whether a current reading shows the mode, whatever the installer has declared.
-pub(super) fn shows(door: Door, mode: DoorMode, readings: &dyn Readings) -> bool {
-    door.profile.in_mode(mode).reading.is_some_and(|shown| readings.last_value(door.id(), &shown.property) == Some((shown.is, true)))
 }
 
 /// What the usual readings of a lock say. `None` if it has reported none of them.
