@@ -140,8 +140,8 @@ test("a pass that went to a wrong address is replaced", async () => {
   const fresh = await office.mailbox.read("silva@client.example", /pass/i);
   assert.ok(fresh.qrCode && old.qrCode && fresh.qrCode !== old.qrCode);
   await page.open("/visits");
-  await page.open(await page.getByRole("link", { name: "Yara Silva", exact: true }).getAttribute("href"));
-  assert.match(await page.textContent("main"), /Pass withdrawn[^]*Corrected: E-mail/);
+  await page.open((await page.getAttribute('a[aria-label="Edit: Yara Silva"]', "href")).replace("/edit", ""));
+  assert.match(await page.textContent("#visit-progress"), /Pass withdrawn[^]*Corrected: E-mail/);
   await page.open("/setup");
   await page.shows("not on a phone");
 });
