@@ -62,7 +62,7 @@ async fn a_late_put_is_undone_within_moments_also_after_it_has_counted_as_lost()
 
 #[tokio::test(start_paused = true)]
 async fn a_late_put_finds_no_record_in_which_it_could_restore_access() {
-    const NEW_CARD: &str = "{ kind: person, id: anna, name: Anna, cards: [ '12' ] }";
+    const NEW_CARD: &str = "{ kind: person, id: anna, name: Anna, cards: [ '12' ], active: true }";
     for (changes, opened) in [(&[ANNA_LEAVES][..], ""), (&[NEW_CARD][..], "1"), (&[ANNA_LEAVES, NEW_CARD][..], "1")] {
         for has_new_leader in [false, true] {
             let building = Building::with(ANNA).await;
