@@ -207,11 +207,14 @@ impl Activity<'_> {
 pub async fn enter(campus: &Campus, person: usize, door: usize) -> bool {
     let badge = Badge::card(Company::person_id(person), &Company::card(person));
     let is_entitled = campus.company.verdict(person, door) == Verdict::Allowed;
-    let has_opened = campus.present(&campus.company.door_id(door), &badge, is_entitled).await == Some(true);
-    if has_opened {
-        campus.pass(door, &badge.holder, true).await;
+    let has_opened = campus.present(&campus.company.door_id(door), &badge, is_entitled).await;
+    match has_opened {
+        Some(true) => campus.pass(door, &badge.holder, true).await,
+        // A grant counts as an entry, even if its opening is lost.
+        Some(false) => campus.set_position(campus.company.sites[door], &badge.holder, None),
+        None => {}
     }
-    has_opened
+    has_opened == Some(true)
 }
 
 pub fn is_checked_in(visit: &Value) -> bool {
