@@ -13,7 +13,7 @@ const START_TIME_MAX = 240_000;
 export class Demo {
   // `env`: settings of all gateways, such as `SPALLA_API__URL`. `timing`: the default has the fewest heartbeats, and the slowest failover.
   static async start(env = {}, timing = "wan") {
-    const demo = new Demo();
+    const demo = new this();
     demo.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
     demo.process = spawn(PROGRAM, ["demo", "--timing", timing, "--keep", join(demo.folder, "demo")], {
       stdio: ["ignore", "pipe", "pipe"],

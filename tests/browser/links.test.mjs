@@ -4,26 +4,22 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { labelPrinter } from "./company/desk.mjs";
-import { Mailbox } from "./company/mailbox.mjs";
-import { Demo, until } from "./demo.mjs";
-import { engineersWords, isForEngineers, Reader, templates } from "./reader.mjs";
+import { until } from "./demo.mjs";
+import { FurnishedDemo, WAIT_TIME_MAX } from "./furnished-demo.mjs";
+import { engineersWords, isForEngineers, Reader, templates, varieties } from "./reader.mjs";
 
 // Guard, control centre and operator are last, because they can lock and delete what the others look at.
 const PEOPLE = { tablet: "kiosk", anna: "host", rita: "reception", wanda: "fire warden", otto: "auditor", emil: "engineer", ada: "author", gus: "guard", carla: "control centre", olga: "operator" };
-// These end the session that presses them, or contact a server that the form names. Other tests press them.
-const NOT_PRESSED = /^\/logout|^\/account\/|^\/people\/olga|^\/(setup|settings)\/(mail|single-sign-on)|^\/connections\/new|^\/operators\/escalation|^\/meshes\/revoke|^\/settings\/printers\/new|^\/doors\/new.*(osdp|modbus|onvif)/;
+// These begin or end a session, or contact a server that the form names. Other tests press them.
+const NOT_PRESSED = /^\/log(in|out)|^\/account\/|^\/people\/olga|^\/(setup|settings)\/(mail|single-sign-on)|^\/connections\/new|^\/operators\/escalation|^\/meshes\/revoke|^\/settings\/printers\/new|^\/doors\/new.*(osdp|modbus|onvif)/;
 // A form may be refused for what was typed, or because something else has happened since.
 const REFUSALS = [400, 409, 412, 422, 428];
-// What the demo lacks for some pages.
-const ADDED = [
-  "{ kind: person, id: tablet@example.com, name: Entrance, roles: [ kiosk ] }",
-  "{ kind: access-group, name: cleaners, title: Cleaners }",
-  "{ kind: schedule, name: mornings, title: Mornings, hours: [ { days: [ mon, tue, wed, thu, fri, sat, sun ], from: '06:00', until: '09:00' } ] }",
-  "{ kind: access-rule, name: mornings, title: Mornings, everybody: true, doors: [ hq/lock-lyra ], schedule: mornings }",
-  `{ kind: holiday-calendar, name: closed, title: Closed, holidays: [ { date: '${new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)}', title: Outing } ] }`,
-  "{ kind: client, name: dashboard, title: Dashboard }",
-];
+// A form that comes back filled has the status 200.
+const FORBIDDEN = /do not have the permission|keine Berechtigung/;
+// These see the doors and all visits of a building, each with other buttons.
+const VIEWERS = ["rita", "otto", "gus", "olga"];
+// These get the answers to their buttons in German.
+const GERMANS = ["anna", "wanda", "ada", "gus"];
 // Pages that people reach through a form, a message or a command.
 const STARTS = {
   tablet: ["/kiosk?step=gone", "/kiosk?step=away", "/kiosk?step=registered"],
@@ -35,74 +31,130 @@ const STARTS = {
 // The control centre reads its own pages, the console of a building, and the pages that these link to. The operator reads the rest.
 const OF_CONTROL_CENTRE = /^\/(fleet|events|reports|rollouts|meshes|operators|lockdowns|search|account|doors\?)/;
 
-let demo, mailbox, printer, visitor;
-const readers = {};
+let demo, visitor, missed;
+// `walked`: the pages whose buttons a person presses at the end.
+const [readers, walked] = [{}, {}];
 before(async () => {
-  demo = await Demo.start();
-  mailbox = await Mailbox.start();
-  await demo.declare(ADDED.join("\n---\n"));
-  printer = await labelPrinter();
-  await demo.declare(`{ kind: printer, name: desk, title: Front desk, site: hq, address: "zpl://127.0.0.1:${printer.port}", width_mm: 100, length_mm: 50 }`);
-  await demo.forceDoor();
-  for (const person of Object.keys(PEOPLE)) readers[person] = await Reader.of(await demo.as(person));
-  visitor = await Reader.of(await demo.page());
-  await readers.olga.send("/settings/mail", { host: "127.0.0.1", port: mailbox.port, encryption: "none", sender: "doors@example.com" });
+  demo = await FurnishedDemo.start();
+  await demo.furnish();
+  await demo.alarm();
+  for (const person of Object.keys(PEOPLE)) [readers[person], walked[person]] = [await Reader.of(await demo.as(person)), []];
+  visitor = await Reader.of(await demo.as("visitor"));
+  await readers.olga.send("/settings/mail", { host: "127.0.0.1", port: demo.mailbox.port, encryption: "none", sender: "doors@example.com" });
   await readers.carla.send("/rollouts", { title: "Porter", name: "porter", allows: "view", soak_minutes: 0 });
+  // A visit counts as missed when its building closes, which the depot does while the links are read.
+  const end = Date.now() + 60_000;
+  const closing = new Date(end + 60_000).toLocaleTimeString("en-GB", { timeZone: "Europe/Berlin", timeStyle: "short" });
+  await demo.declare(`{ kind: settings, flow: spalla/visitor, site: depot, values: { entrances: [ depot/turnstile-1 ], car_park: [], closing_time: "${closing}" } }`);
+  missed = await demo.invite("Mia Missed", { site: "depot", until: new Date(end).toISOString() });
 });
-after(async () => {
-  await demo?.stop();
-  await mailbox?.stop();
-  await printer?.stop();
-});
+after(() => demo?.stop());
 
 function findingsOf(page, isEngineer) {
-  if (page.status >= 400) return [`${page.address} (from ${page.from}): ${page.status} ${page.problem}`];
+  if (page.status >= 400 || FORBIDDEN.test(page.problem)) return [`${page.address} (from ${page.from}): ${page.status} ${page.problem}`];
   const words = isEngineer || isForEngineers(page.address) ? [] : engineersWords(page.texts);
   return words.map((word) => `${page.address}: ${word}`);
 }
 
-async function walk(person, options) {
-  const isEngineer = ["emil", "ada"].includes(person);
-  const pages = await readers[person].walk({ ...options, starts: ["/", ...(STARTS[person] ?? [])], within: person === "carla" ? OF_CONTROL_CENTRE : /./ });
-  assert.ok(pages.length > 3, `only ${pages.map(({ address }) => address)}`);
-  return { pages, findings: pages.flatMap((page) => findingsOf(page, isEngineer)) };
+function assertClean(pages, person) {
+  const findings = new Set(pages.flatMap((page) => findingsOf(page, ["emil", "ada"].includes(person))));
+  assert.ok(findings.size === 0, [...findings].join("\n"));
 }
 
-const walked = {};
+// The words of a refusal are checked like those of any page.
+async function press(reader, pages, language) {
+  const answers = await reader.pressAll(pages, NOT_PRESSED, language);
+  return answers.map((answer) => (REFUSALS.includes(answer.status) ? { ...answer, status: 200 } : answer));
+}
+
+async function walk(people, options) {
+  const pages = [];
+  for (const person of people) pages.push(...(await readers[person].walk(options)));
+  return pages;
+}
+
+// The id of a visit that waits for Anna, or that she has answered with `choice`.
+async function arrive(name, choice) {
+  const id = await demo.invite(name);
+  await demo.keep(`/visits/${id}`);
+  await demo.api(`/visits/${id}/check-in`, { id_checked: true });
+  const link = await demo.approvalLink(id);
+  if (choice) assertClean([await visitor.send(link, { choice })]);
+  return id;
+}
+
 for (const [person, role] of Object.entries(PEOPLE)) {
   test(`links of the ${role}`, async (t) => {
-    const [english, german] = [await walk(person, { language: "en" }), await walk(person, { language: "de" })];
-    walked[person] = english.pages.filter(({ address }) => person !== "carla" || OF_CONTROL_CENTRE.test(address));
-    t.diagnostic(`${english.pages.length} pages`);
-    assert.deepEqual([...new Set([...english.findings, ...german.findings])], []);
+    for (const { id, kind, choices, form } of (await demo.api("/work-items")).data) varieties.set(id, JSON.stringify([kind, choices, form]));
+    const within = person === "carla" ? OF_CONTROL_CENTRE : /./;
+    const pages = await walk([person], { starts: ["/", ...(STARTS[person] ?? [])], within, examples: person === "olga" ? 2 : 1 });
+    walked[person].push(...pages.filter(({ address }) => within.test(address)));
+    t.diagnostic(`${pages.length} pages`);
+    assert.ok(pages.length > 3, `only ${pages.map(({ address }) => address)}`);
+    assertClean(pages, person);
   });
 }
 
-// Reads a page and those that it links to in both languages, then presses their buttons.
-async function use(reader, address) {
-  const [english, german] = [await reader.walk({ language: "en", starts: [address] }), await reader.walk({ language: "de", starts: [address] })];
-  const answers = (await reader.pressAll(english, NOT_PRESSED)).filter(({ status }) => !REFUSALS.includes(status));
-  assert.deepEqual([...english, ...german, ...answers].flatMap((page) => findingsOf(page, false)), []);
-}
+test("visits in every state", async () => {
+  const pages = [];
+  const readAt = async (id, state) => {
+    await demo.visit(id, (visit) => visit.state === state);
+    varieties.set(id, state);
+    for (const person of ["anna", ...VIEWERS]) {
+      const read = await walk([person], { starts: [`/visits/${id}`], to: new RegExp(`^/visits/${id}`) });
+      walked[person].push(...read);
+      pages.push(...read);
+    }
+  };
+  await readAt(await demo.invite("Eva Expected"), "expected");
+  await readAt(await arrive("Walter Waiting"), "waiting");
+  await readAt(await arrive("Rolf Refused", "reject"), "refused");
+  await readAt(await arrive("Ida Inside", "coming"), "inside");
+  for (const [name, state] of [["Alma Away", "away"], ["Gerd Gone", "gone"]]) {
+    const { id } = await demo.visit(await arrive(name, "approve"), (visit) => visit.state === "inside");
+    await demo.api(`/visits/${id}/check-out`, { returns: state === "away" });
+    await readAt(id, state);
+  }
+  const cancelled = await demo.invite("Carl Cancelled");
+  await demo.api(`/visits/${cancelled}/cancel`, { reason: "Ill" });
+  await readAt(cancelled, "cancelled");
+  await readAt(missed, "missed");
+  assertClean([...pages, ...(await walk(["anna", "rita"], { starts: ["/visits"], to: /^\/visits\?/ }))]);
+});
+
+test("an alarm in every state", async () => {
+  const address = `/alarms/${await demo.alarm()}?site=plant`;
+  const readAll = () => walk(VIEWERS, { starts: [address, "/alarms?site=plant", "/doors?site=plant"], to: /^\/alarms/ });
+  const pages = await readAll();
+  for (const step of ["snooze", "take", "forward:greta@example.com"]) pages.push(await readers.gus.send(address, { step }, /handle/), ...(await readAll()));
+  pages.push(await readers.gus.send(address, {}, /^\/alarms\/[^/]+$/), ...(await readAll()));
+  assertClean(pages);
+});
 
 test("the pages of a visitor from the invitation to the exit, and those of links in messages", async () => {
-  const step = async (name, isDone) => {
-    if (name) await until(name, async () => (await fetch(`${demo.address}/follow/${name}`, { method: "POST" })).ok, 60_000);
-    const visit = await until(`the visit after ${name}`, async () => [(await demo.state()).followed].find(isDone), 60_000);
-    await use(visitor, visit.page);
-    return (await demo.api(`/visits/${visit.id}`)).data;
+  const pages = [];
+  const use = async (address) => {
+    const read = await visitor.walk({ starts: [address] });
+    pages.push(...read, ...(await press(visitor, read)));
   };
-  await step("invite", (visit) => visit.page);
-  const { instance } = await step("scan", (visit) => visit.has_id);
-  const question = await until("the host is asked", async () => (await demo.api(`/work-items?to=user:anna@example.com&instance=${instance}`)).data[0], 60_000);
-  await use(visitor, (await demo.api(`/work-items/${question.id}/link`, {})).data.path);
-  const { credential } = await step(null, (visit) => visit.is_admitted && visit.has_pass);
-  await use(visitor, `/pass/${encodeURIComponent((await demo.api(`/credentials/${credential}/token`, {})).data.token)}`);
+  const step = async (name, isDone) => {
+    const visit = await demo.follow(name, isDone);
+    await use(visit.page);
+    return visit.id;
+  };
+  const id = await step("invite", (visit) => visit.page);
+  await step("scan", (visit) => visit.has_id);
+  await use(await demo.approvalLink(id));
+  await step(null, (visit) => visit.is_admitted && visit.has_pass);
+  const { credential } = await demo.visit(id, (visit) => visit.credential);
+  await use(`/pass/${encodeURIComponent((await demo.api(`/credentials/${credential}/token`, {})).data.token)}`);
   await step("enter", (visit) => visit.opened.length > 0);
-  await step("leave", (visit) => visit.state === "gone");
+  await step("leave", (visit) => ["away", "gone"].includes(visit.state));
 
   await demo.api("/muster/hq/links", { subject: "Are you safe?", text: "Please answer." });
-  await use(visitor, new URL(mailbox.messages.find(({ subject }) => subject === "Are you safe?").link).pathname);
+  const { link } = await until("the question", async () => demo.mailbox.messages.find(({ subject }) => subject === "Are you safe?"), WAIT_TIME_MAX);
+  await use(new URL(link).pathname);
+  assertClean(pages);
   const expired = await visitor.read({ address: "/guest/expired" });
   assert.deepEqual([expired.status, engineersWords(expired.texts)], [404, []]);
 });
@@ -115,26 +167,33 @@ test("pages that answer a form", async () => {
     await readers.olga.send("/access/holidays", { calendar: "closed" }, /hq\/holidays/),
     await readers.anna.send("/requests/new?flow=spalla%2Fmaterial-pass", { "field.site": "hq", "field.carrier": "anna@example.com" }),
     await readers.wanda.send("/muster/hq", {}, /finish/),
-    ...(await readers.wanda.walk({ language: "de", starts: ["/muster/hq/reports"], within: /reports/ })),
+    ...(await readers.wanda.walk({ starts: ["/muster/hq/reports"], to: /reports/ })),
   ];
-  assert.deepEqual(pages.flatMap((page) => findingsOf(page, false)), []);
+  assertClean(pages);
 });
 
 test("links during a lockdown", async () => {
-  await demo.api("/instances", { flow: "spalla/lockdown", input: { site: "hq", reason: "Intruder" } });
-  const findings = [];
-  for (const person of ["tablet", "anna", "rita", "gus"]) findings.push(...(await walk(person, { language: "en" })).findings);
-  await demo.api("/instances", { flow: "spalla/end-lockdown", input: { site: "hq", reason: "All clear" } });
-  assert.deepEqual([...new Set(findings)], []);
+  const turn = async (flow, isLocked) => {
+    await demo.api("/instances", { flow, input: { site: "hq", reason: "Drill" } });
+    await until(flow, async () => (await demo.api("/whoami")).data.lockdowns.length > 0 === isLocked, WAIT_TIME_MAX);
+  };
+  await turn("spalla/lockdown", true);
+  const pages = await walk(["tablet", "anna", "rita", "gus"], { starts: ["/"], to: /^\/(kiosk|visits|doors|my-work|buildings|scan|muster)/ });
+  // The link to it is gone when all doors have confirmed.
+  pages.push(...(await walk(["gus"], { starts: ["/doors/modes?site=hq"], to: /^\/doors\/modes/ })));
+  await turn("spalla/end-lockdown", false);
+  assertClean(pages);
 });
 
 for (const [person, role] of Object.entries(PEOPLE)) {
   test(`buttons of the ${role}`, async (t) => {
-    const pressed = await readers[person].pressAll(walked[person], NOT_PRESSED);
-    t.diagnostic(`${pressed.length} buttons`);
-    assert.ok(pressed.length > 0);
-    const failed = pressed.filter(({ status }) => status >= 400 && !REFUSALS.includes(status));
-    assert.deepEqual(failed.map(({ from, action, label, status, problem }) => `${from}: “${label}” (${action}): ${status} ${problem}`), []);
+    // The earlier ones have been answered.
+    if (person === "rita") walked.rita.push(await readers.rita.read({ address: `/visits/${await arrive("Wilma Waiting")}` }));
+    if (person === "gus") walked.gus.push(await readers.gus.read({ address: `/alarms/${await demo.alarm()}?site=plant` }));
+    const answers = await press(readers[person], walked[person], GERMANS.includes(person) ? "de" : "en");
+    t.diagnostic(`${answers.length} buttons`);
+    assert.ok(answers.length > 0);
+    assertClean(answers, person);
   });
 }
 

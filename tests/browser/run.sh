@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the web interface in Chromium, against three gateways of the demo. Installs what is missing. Screenshots of all pages go to
-# target/screenshots. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual. `--journeys` leaves out the files that go
-# through all pages.
+# target/screenshots. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual. `--journeys` leaves out the files that
+# take screenshots.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -18,7 +18,7 @@ npm ci --silent --no-audit --no-fund
 if [ "${1:-}" = --journeys ]; then
   set --
   for file in *.test.mjs; do
-    case ${file%.test.mjs} in links | screens | pictures) ;; *) set -- "$@" "$file" ;; esac
+    case ${file%.test.mjs} in screens | pictures) ;; *) set -- "$@" "$file" ;; esac
   done
 fi
 exec npm test --silent -- "$@"

@@ -5,7 +5,9 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { after, before, test } from "node:test";
-import { Demo, until } from "./demo.mjs";
+import { until } from "./demo.mjs";
+import { FurnishedDemo, WAIT_TIME_MAX } from "./furnished-demo.mjs";
+import { Reader } from "./reader.mjs";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const FOLDER = new URL("../../target/screenshots/", import.meta.url).pathname;
@@ -13,11 +15,13 @@ const PAGE_LEN_MAX = 100_000;
 const DESKTOP = { width: 1280, height: 860 };
 const PHONE = { width: 390, height: 844 };
 const WCAG = ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"];
-// The pages of each person; `VISIT`, `RUN` and `ALARM` stand for ids.
+// The pages of each person; words in capitals stand for ids.
 const SCREENS = {
-  rita: ["/visits", "/visits/new", "/visits/new?here=yes", "/visits/import", "/visits/VISIT", "/visits/VISIT/change", "/visits/VISIT/edit", "/visits/VISIT/pass", "/scan", "/id-check", "/kiosk", "/kiosk?step=register", "/kiosk?step=out"],
+  rita: ["/visits", "/visits/new", "/visits/new?here=yes", "/visits/import", "/visits/VISIT", "/visits/VISIT/change", "/visits/VISIT/edit", "/visits/VISIT/pass", "/scan", "/id-check"],
+  tablet: ["/kiosk", "/kiosk?step=register", "/kiosk?step=delivery", "/kiosk/welcome?step=photo", "/kiosk/welcome", "/kiosk?step=out", "/kiosk?step=gone"],
+  visitor: ["/guest/GUEST", "/a/APPROVAL"],
   anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/account", "/login"],
-  gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks"],
+  gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
   otto: ["/audit", "/reports", "/access", "/access/passages"],
   ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/instances", "/flows/instances/RUN"],
   emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
@@ -25,19 +29,25 @@ const SCREENS = {
   olga: [
     "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
+    "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
     "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
   ],
 };
+// `PAGES=settings` checks only the addresses that match.
+const WANTED = new RegExp(process.env.PAGES ?? ".");
 // These load an editor or a diagram.
 const HAS_PICTURE = /^\/flows\/(edit|instances\/RUN)/;
 
 let demo, ids;
 before(async () => {
   mkdirSync(FOLDER, { recursive: true });
-  demo = await Demo.start();
-  await demo.forceDoor();
-  const visit = await until("a visitor", async () => (await demo.api("/visits")).data.find((visit) => visit.state === "inside"), 60_000);
-  ids = { VISIT: visit.id, RUN: visit.instance, ALARM: (await demo.api("/work-items?form=alarm")).data[0].id };
+  demo = await FurnishedDemo.start();
+  await demo.furnish();
+  const visit = await until("a visitor", async () => (await demo.api("/visits")).data.find((visit) => visit.state === "inside"), WAIT_TIME_MAX);
+  const guest = await demo.follow("invite", ({ page }) => page);
+  await demo.follow("scan", ({ has_id }) => has_id);
+  const token = (path) => path.split("/").pop();
+  ids = { VISIT: visit.id, RUN: visit.instance, GUEST: token(guest.page), APPROVAL: token(await demo.approvalLink(guest.id)) };
 });
 after(() => demo?.stop());
 
@@ -57,9 +67,11 @@ async function check(page, name, rules) {
 }
 
 // One page in all views. A view other than the first is checked for the rules that it can break.
-async function checkViews(page, address, name) {
+async function checkViews(page, devtools, address, name) {
   const open = async (language) => {
     await page.context().addCookies([{ name: "spalla_language", value: language, url: page.interface }]);
+    // Any page can be the first one that a person opens, so the one that is measured has no cache.
+    await devtools.send("Network.setCacheDisabled", { cacheDisabled: language === "en" });
     const response = await page.open(address);
     assert.ok(response.ok(), `${address}: ${response.status()}`);
   };
@@ -86,17 +98,41 @@ test("the manual shows its screenshots", async () => {
   await page.context().close();
 });
 
+test("a new alarm neither covers nor moves a control of the console", async () => {
+  const page = await demo.as("olga", { viewport: { width: 1280, height: 720 } });
+  await page.open("/doors?site=hq");
+  const controls = () => page.locator(".console-head > a, #lockdown-link a").evaluateAll((links) => links.map((link) => {
+    const { x, y, width, height } = link.getBoundingClientRect();
+    return { x, y, isFree: link.contains(document.elementFromPoint(x + width / 2, y + height / 2)) };
+  }));
+  // The bar floats as long as the pointer moves.
+  await page.evaluate(() => setInterval(() => document.dispatchEvent(new Event("pointermove")), 100));
+  const earlier = await controls();
+  await demo.alarm();
+  await page.locator(".alarm-bar").waitFor();
+  await page.screenshot({ path: `${FOLDER}new-alarm.png` });
+  const later = await controls();
+  await page.context().close();
+  assert.deepEqual([later, later.map(({ isFree }) => isFree)], [earlier, [true, true, true]]);
+});
+
 for (const [person, paths] of Object.entries(SCREENS)) {
   test(`the pages of ${person}`, async (t) => {
-    const page = await demo.as(person);
-    // Any page can be the first one that a person opens.
+    // Without a graphics card, the pulse of an alarm keeps a core busy.
+    const page = await demo.as(person, { reducedMotion: "reduce" });
+    t.after(() => page.context().close());
+    if (person === "gus") ids.ALARM = await demo.alarm();
     const devtools = await page.context().newCDPSession(page);
     await devtools.send("Network.enable");
-    await devtools.send("Network.setCacheDisabled", { cacheDisabled: true });
     const [violations, sizes] = [[], []];
-    for (const path of paths) {
+    for (const path of paths.filter((path) => WANTED.test(path))) {
+      if (path.endsWith("step=photo")) {
+        await page.context().clearCookies({ name: "spalla_language" });
+        await (await Reader.of(page)).send("/kiosk?step=register", { name: "Kim Kiosk", host: "Anna Host" }, /kiosk/);
+      }
       const name = `${person}${path.toLowerCase().replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}`;
-      const result = await checkViews(page, path.replace(/VISIT|RUN|ALARM/, (key) => ids[key]), name);
+      const address = path.replace(/[A-Z]{3,}/, (key) => ids[key]);
+      const result = await checkViews(page, devtools, address, name).catch((error) => ({ size: 0, violations: [`${name}: ${error.message}`] }));
       violations.push(...result.violations);
       if (!HAS_PICTURE.test(path)) sizes.push({ size: result.size, text: `${path} loads ${result.size} bytes` });
     }
@@ -104,7 +140,6 @@ for (const [person, paths] of Object.entries(SCREENS)) {
     t.diagnostic(sizes.slice(0, 2).map(({ text }) => text).join("; "));
     violations.push(...sizes.filter(({ size }) => size >= PAGE_LEN_MAX).map(({ text }) => text));
     assert.deepEqual([...violations, ...page.problems], []);
-    await page.context().close();
   });
 }
 
