@@ -98,6 +98,15 @@ test("the manual shows its screenshots", async () => {
   await page.context().close();
 });
 
+test("with reduced motion, the numbers of the editor's lines stand beside the text", async () => {
+  const page = await demo.as("ada", { reducedMotion: "reduce" });
+  await page.open("/flows/edit");
+  const number = await page.locator(".CodeMirror-code .CodeMirror-linenumber").first().boundingBox();
+  const line = await page.locator(".CodeMirror-code .CodeMirror-line").first().boundingBox();
+  await page.context().close();
+  assert.ok(number.x + number.width <= line.x + 1, JSON.stringify({ number, line }));
+});
+
 test("a new alarm neither covers nor moves a control of the console", async () => {
   const page = await demo.as("olga", { viewport: { width: 1280, height: 720 } });
   await page.open("/doors?site=hq");
