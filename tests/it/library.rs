@@ -120,7 +120,8 @@ do: [ { pause: { wait: PT1H } } ]";
 #[tokio::test]
 async fn each_building_runs_a_flow_with_its_own_settings() {
     let mesh = Mesh::start(PROGRAM, &["leeds", "pune"]).await;
-    let doors = ["leeds", "pune"].map(|site| format!("{{ kind: device, id: {site}/gate, profile: turnstile }}\n---\n")).concat();
+    let doors =
+        ["leeds", "pune"].map(|site| format!("{{ kind: device, id: {site}/gate, title: Gate, profile: turnstile }}\n---\n")).concat();
     let author =
         "{ kind: role, name: here, allows: [ view, flows ], sites: [ pune ] }\n---\n{ kind: person, id: ada, roles: [ here ] }\n---";
     let node = &mesh.nodes[1];
@@ -129,6 +130,9 @@ async fn each_building_runs_a_flow_with_its_own_settings() {
     assert!(refusal(node, "flow settings it/gate --set limt=3").contains("did you mean `limit`?"));
     run(node, "flow settings it/gate --set limit=7");
     assert_eq!(run(node, "flow settings it/gate --site leeds --set door=leeds/gate")["is_on"], true);
+
+    let everywhere = run(node, "flow settings it/gate").to_string().to_lowercase();
+    assert!(everywhere.contains("gate (leeds)") && everywhere.contains("gate (pune)"), "{everywhere}");
 
     let ada = node.api.log_in("ada").await;
     let form = "/flows/settings/it/gate?site=pune";

@@ -83,7 +83,7 @@ fn offer_buildings(mesh: &State, schema: &mut serde_json::Value, sites: &[SiteId
     schema["required"] = [json!("site")].into_iter().chain(others).collect::<Vec<_>>().into();
 }
 
-fn site_title(mesh: &State, site: &str) -> String {
+pub(super) fn site_title(mesh: &State, site: &str) -> String {
     mesh.sites.get(site).map(|known| &*known.title).filter(|title| !title.is_empty()).unwrap_or(site).to_owned()
 }
 

@@ -1,5 +1,6 @@
 //! The settings of a flow in a building, with everything that a form needs, and changes of single values.
 
+use super::requests::site_title;
 use super::start_rights::TOKEN_PREFIX;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -20,6 +21,7 @@ use spalla_shared::resource::{FlowSettings, Person, Resource};
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
+use std::collections::HashMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -246,8 +248,24 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
         _ => None,
     };
     let title = |name: &str, own: &str| declared_title(name).as_deref().unwrap_or(own).to_owned();
-    let choices: Vec<_> = here.map(|(name, choice)| SettingChoice { value: (*name).into(), title: title(&name, &choice.title) }).collect();
-    (choices.len() <= CHOICES_MAX).then_some(choices)
+    let choices: Vec<_> =
+        here.map(|(name, choice)| (SettingChoice { value: (*name).into(), title: title(&name, &choice.title) }, choice.sites)).collect();
+    if choices.len() > CHOICES_MAX {
+        return None;
+    }
+    // Many buildings have a "Main entrance".
+    let mut uses: HashMap<String, usize> = HashMap::new();
+    for (choice, _) in choices.iter().filter(|(choice, _)| site.is_none() && !choice.title.is_empty()) {
+        *uses.entry(choice.title.clone()).or_default() += 1;
+    }
+    let distinct = choices.into_iter().map(|(mut choice, sites)| {
+        if !sites.is_empty() && uses.get(&choice.title).is_some_and(|count| *count > 1) {
+            let buildings: Vec<String> = sites.iter().map(|site| site_title(state, site.as_str())).collect();
+            choice.title = format!("{} ({})", choice.title, buildings.join(", "));
+        }
+        choice
+    });
+    Some(distinct.collect())
 }
 
 /// The events with which the devices of this setting start the flow. Empty if they can also start it in another way, or do not start it.
