@@ -73,6 +73,7 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     desk.an_accepted_name_is_compared_with_the_watch_list().await;
     desk.flows_reach_the_phones_of_active_people().await;
     desk.the_permission_for_connections_redirects_no_message().await;
+    desk.a_repeated_request_enters_one_visit().await;
     desk.wait_for(&silent, "The service did not respond").await;
     assert_eq!(desk.texts_to("+447700900999").len(), 1, "a text that may have left is not repeated");
 
@@ -113,6 +114,18 @@ impl Desk {
         let visit = json!({ "site": "hq", "visitor": { "name": name, "phone": phone }, "host": "zoe", "from": from, "until": until });
         let created = self.api().post("/visits", &visit).await;
         created.body["data"]["id"].as_str().unwrap_or_else(|| panic!("{}", created.text)).to_owned()
+    }
+
+    async fn a_repeated_request_enters_one_visit(&self) {
+        let [start, end, later] = [1, 2, 3].map(|hours| spalla_broker::clock::wall_now().plus(hours * 3_600_000).to_rfc3339());
+        for (name, from, until) in [("Nora Now", None, None), ("Edda End", None, Some(end)), ("Stan Start", Some(start), None)] {
+            let mut visit = json!({ "visitor": { "name": name }, "host": "zoe", "from": from, "until": until, "key": "once" });
+            let (first, second) = (self.api().post("/visits", &visit).await, self.api().post("/visits", &visit).await);
+            assert!(first.body["data"]["id"].is_string(), "{}", first.text);
+            assert_eq!(first.body["data"]["id"], second.body["data"]["id"], "{}", second.text);
+            visit["until"] = json!(later);
+            assert_eq!(self.api().post("/visits", &visit).await.status, 409, "another end is another request");
+        }
     }
 
     async fn scan(&self, visit: &str, scan: &str) -> String {

@@ -34,7 +34,7 @@ pub fn routes() -> Routes {
 async fn create(app: App, principal: Principal, CreateVisit { body: new }: CreateVisit) -> Result<Data<VisitChanged>, ApiError> {
     let site = new.site.as_ref().map_or_else(|| app.config.site.clone(), SiteId::new);
     let (reception, booking, repeats) = check(&app, &principal, &site, &new)?;
-    let id = new_id(&app, &principal.actor, new.key.as_deref(), &booking);
+    let id = new_id(&app, &principal.actor, new.key.as_deref(), &without_default_times(&booking, &new));
     let by = principal.actor.clone();
     let response = if !reception.has_journeys() {
         start_flow(&app, &reception, &id, &booking, &principal).await?
@@ -140,6 +140,16 @@ pub(super) fn new_id(app: &App, by: &Actor, key: Option<&str>, booking: &Booking
         id = derived_id(id.as_str());
     }
     id
+}
+
+/// Leaves out what depends on the clock, and so differs when the request is repeated.
+fn without_default_times(booking: &Booking, new: &NewVisit) -> Booking {
+    let mut stated = booking.clone();
+    if new.from.is_none() {
+        let until = if new.until.is_some() { booking.terms.until } else { Timestamp::default() };
+        stated.terms = Terms { from: Timestamp::default(), until, is_daily: !new.around_the_clock, ..stated.terms };
+    }
+    stated
 }
 
 fn derived_id(seed: &str) -> InstanceId {
