@@ -69,6 +69,8 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     let desk = Desk::start().await;
     let silent = desk.invite("Sam Silent", Some("+44 7700 900999")).await;
     let anna = desk.only_a_valid_document_admits().await;
+    let runs = desk.api().get("/instances?flow=spalla/visitor").await.text;
+    assert!(runs.contains(r#""business_name":"Anna Müller""#), "{runs}");
     desk.a_badge_is_printed_once_and_a_failure_is_shown(&anna).await;
     desk.an_accepted_name_is_compared_with_the_watch_list().await;
     desk.flows_reach_the_phones_of_active_people().await;

@@ -84,6 +84,9 @@ pub struct InstanceItem {
     pub started_at: Time,
     pub ended_at: Option<Time>,
     pub business_key: Option<String>,
+    /// The name of the person, device or visitor whose id is `business_key`, if the caller may see it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub business_name: Option<String>,
     pub started_by: Actor,
     /// The current task of each token.
     pub positions: Vec<InstancePosition>,

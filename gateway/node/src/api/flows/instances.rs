@@ -6,6 +6,7 @@ use super::start_rights::require_cancel;
 use super::versions;
 use crate::api::group_selection::group_id;
 use crate::api::pagination::{self, first_sorted};
+use crate::api::records::names;
 use crate::api::sight::{SeenInstance, Sight};
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
@@ -15,6 +16,7 @@ use spalla_api::flows::instances::{
     InstanceDetails, InstanceIncident, InstanceItem, InstanceOperated, InstanceOperation, InstancePosition, ListInstances, OperateInstance,
     ShowInstance,
 };
+use spalla_api::records::names::id_in;
 use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
 use spalla_engine::Command;
 use spalla_engine::command::OperatorAction;
@@ -126,12 +128,26 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
     has_more |= items.len() > limit;
     items.truncate(limit);
     let next = items.last().filter(|_| has_more).map(|(at, item)| format!("{},{}", at.millis(), item.id));
-    Ok(pagination::page(&app, items.into_iter().map(|(_, item)| item).collect(), total, next))
+    let mut items: Vec<InstanceItem> = items.into_iter().map(|(_, item)| item).collect();
+    add_names(&app, &principal, &mut items);
+    Ok(pagination::page(&app, items, total, next))
+}
+
+fn add_names(app: &App, principal: &Principal, items: &mut [InstanceItem]) {
+    // In the input of a flow, the id of a visit can have a prefix.
+    let ids = |item: &InstanceItem| -> Vec<String> {
+        item.business_key.iter().flat_map(|key| [id_in(key), key.trim_start_matches("visit-").to_owned()]).collect()
+    };
+    let found = names::by_id(app, principal, &items.iter().flat_map(ids).collect());
+    for item in items {
+        item.business_name = ids(item).iter().find_map(|id| found.get(id)).cloned();
+    }
 }
 
 async fn show(app: App, principal: Principal, ShowInstance { id }: ShowInstance) -> Result<Read<InstanceDetails>, ApiError> {
     let seen = Sight::of(&app, &principal).instance(&app, &id).await?;
     let (_, mut data) = details(&seen)?;
+    add_names(&app, &principal, std::slice::from_mut(&mut data.instance));
     if seen.sees_data {
         let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(|error| ApiError::internal(error.to_string()))?;
         (data.trace, data.trace_cut) = (Some(trace.rows.iter().map(trace_entry).collect()), trace.next.is_some());
@@ -225,6 +241,7 @@ fn running_row(group: &GroupId, instance: &Instance) -> InstanceItem {
         started_at: instance.started_at.into(),
         ended_at: None,
         business_key: instance.business_key.as_ref().map(ToString::to_string),
+        business_name: None,
         started_by: instance.started_by.clone(),
         positions: positions.collect(),
         incident,
@@ -244,6 +261,7 @@ fn finished_row(row: &InstanceRow) -> InstanceItem {
         started_at: row.started_at.into(),
         ended_at: row.ended_at.map(Into::into),
         business_key: row.business_key.clone(),
+        business_name: None,
         started_by: row.started_by.clone(),
         positions: Vec::new(),
         incident: None,

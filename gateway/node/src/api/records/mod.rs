@@ -5,7 +5,7 @@ pub mod audit;
 pub mod audit_file;
 mod cases;
 pub mod history;
-mod names;
+pub mod names;
 
 use super::Routes;
 

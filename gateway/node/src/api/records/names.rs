@@ -26,16 +26,20 @@ async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAudi
 
 /// Sets `names` in each record.
 pub(super) fn add_to(app: &App, principal: &Principal, records: &mut [AuditRecord]) {
-    if records.is_empty() {
-        return;
-    }
-    let wanted: BTreeSet<String> = records.iter().flat_map(ids).collect();
-    let found = select(app, principal, Some(&wanted), |id, _| wanted.contains(id));
-    let names: BTreeMap<String, String> = found.into_iter().map(|(_, AuditName { id, name })| (id, name)).collect();
+    let names = by_id(app, principal, &records.iter().flat_map(ids).collect());
     for record in records {
         let named = ids(record).into_iter().filter_map(|id| names.get(&id).cloned().map(|name| (id, name)));
         record.names = Some(named.collect());
     }
+}
+
+/// The names that the caller may see. No state may be locked.
+pub fn by_id(app: &App, principal: &Principal, wanted: &BTreeSet<String>) -> BTreeMap<String, String> {
+    if wanted.is_empty() {
+        return BTreeMap::new();
+    }
+    let found = select(app, principal, Some(wanted), |id, _| wanted.contains(id));
+    found.into_iter().map(|(_, AuditName { id, name })| (id, name)).collect()
 }
 
 /// Every text of a record that may be an id.
