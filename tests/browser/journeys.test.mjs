@@ -176,11 +176,24 @@ test("a guard opens a door by holding a button, never with an old page", async (
 test("a guard acknowledges an alarm on the floor plan, with a note", async () => {
   await demo.forceDoor();
   const page = await as("gus");
+  // A headless browser shows no notifications, and always has the focus.
+  await page.addInitScript(() => {
+    document.hasFocus = () => false;
+    window.Notification = class extends EventTarget {
+      static permission = "granted";
+      constructor(title) {
+        super();
+        window.notified = title;
+      }
+      close() {}
+    };
+  });
   await page.open("/doors?site=plant");
   const alarm = page.locator(".alarm", { hasText: "Opened by force" });
   await alarm.waitFor();
   await until("the picture of the camera", () => alarm.locator(".alarm-picture img").evaluate((image) => image.naturalWidth > 0));
   assert.match(await page.title(), /^⚠ /);
+  assert.ok(await page.evaluate(() => document.title.startsWith(`⚠ ${window.notified} `)));
   await alarm.getByRole("button", { name: "Forward to Greta Guard" }).click();
   await alarm.getByText("Forwarded to Greta Guard").waitFor();
   await alarm.locator("input[name=note]").fill("A delivery in a hurry");

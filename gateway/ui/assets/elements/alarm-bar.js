@@ -1,4 +1,4 @@
-// Makes an alarm that waits for this person interrupt them: with a sound, a vibration, and the title of the tab.
+// Makes an alarm that waits for this person interrupt them: with a sound, a vibration, the title of the tab, and a notification.
 
 const SOUND_INTERVAL = 5000;
 // Hertz, each for one beat.
@@ -9,6 +9,8 @@ const REST_TIME = 3000;
 
 const notice = document.getElementById("alarm-notice");
 const { classList } = document.documentElement;
+// Phones and tablets show only the notifications of a service worker.
+const canNotify = isSecureContext && "Notification" in window && !/Android|Mobile/.test(navigator.userAgent);
 const title = document.title;
 /** @type {AudioContext | undefined} */
 let audio;
@@ -18,6 +20,8 @@ let repetition;
 let rest;
 /** The alarm that sounds, with the number of its repetitions. */
 let sounding = "";
+/** @type {Notification | undefined} */
+let notification;
 let hadBar = Boolean(notice?.firstElementChild);
 
 // Browsers allow sound only after somebody has used the page. Until then, the bar shows a button.
@@ -38,6 +42,19 @@ function sound() {
   if (navigator.userActivation?.hasBeenActive) navigator.vibrate?.([200, 100, 200]);
 }
 
+/** @param {HTMLElement} bar */
+function notify(bar) {
+  if (!canNotify || Notification.permission !== "granted" || document.hasFocus()) return;
+  const body = bar.querySelector("p > span")?.textContent ?? bar.querySelector("p")?.textContent ?? "";
+  // With the same tag, several tabs show one notification.
+  notification = new Notification(bar.dataset.title ?? title, { body, tag: sounding, requireInteraction: true });
+  notification.addEventListener("click", () => window.focus());
+}
+
+function offerNotifications() {
+  document.getElementById("allow-notifications")?.toggleAttribute("hidden", !canNotify || Notification.permission !== "default");
+}
+
 function waitForRest() {
   clearTimeout(rest);
   rest = setTimeout(() => classList.remove("bar-floats"), REST_TIME);
@@ -56,15 +73,20 @@ function update() {
   sounding = alarm;
   document.title = alarm ? `⚠ ${bar?.dataset.title} – ${title}` : title;
   clearInterval(repetition);
+  notification?.close();
   const isOnce = bar?.dataset.once !== undefined;
-  if (!alarm || (isOnce && isOlder)) return;
+  if (!bar || !alarm || (isOnce && isOlder)) return;
   sound();
   if (!isOnce) repetition = setInterval(sound, SOUND_INTERVAL);
+  notify(bar);
 }
 
 if (notice) {
   new MutationObserver(update).observe(notice, { childList: true, subtree: true, attributeFilter: ["data-alarm"] });
   for (const kind of ["click", "keydown"]) document.addEventListener(kind, () => audio?.state === "suspended" && audio.resume());
   for (const kind of ["pointerdown", "pointermove"]) document.addEventListener(kind, () => classList.contains("bar-floats") && waitForRest());
+  for (const kind of ["focus", "pagehide"]) window.addEventListener(kind, () => notification?.close());
+  document.getElementById("allow-notifications")?.addEventListener("click", () => Notification.requestPermission().then(offerNotifications));
+  offerNotifications();
   update();
 }
