@@ -22,7 +22,10 @@ pub(super) const REASON_UNREACHABLE: &str = "site-unreachable";
 /// mode only in an interlock, which a fire release lifts.
 pub(super) fn needs_answer(mesh: &State, presentation: &Presentation) -> bool {
     let door = &presentation.door;
-    mesh.revocations.reported.contains_key(&door.site()) && (!presentation.is_exit() || interlock::is_interlocked(mesh, door))
+    let site = door.site();
+    // A site that has lost its last gateway is asked again as soon as it has a new one, even before that has reported.
+    let can_answer = |upto: &u64| *upto > 0 || mesh.nodes.values().any(|node| node.site == site);
+    mesh.revocations.reported.get(&site).is_some_and(can_answer) && (!presentation.is_exit() || interlock::is_interlocked(mesh, door))
 }
 
 /// In the group of the door's site.

@@ -42,6 +42,16 @@ fn the_lockdown_and_the_blocks_of_the_building_apply() {
 }
 
 #[test]
+fn a_lockdown_applies_before_the_replacement_of_a_gateway_has_reported() {
+    let mut campus = campus();
+    campus.order(DoorMode::LockedDown);
+    let gateways = std::mem::take(&mut campus.mesh.state.nodes);
+    campus.mesh.apply(Command::Block(BlockCommand::Confirm { site: "plant".into(), upto: 1 })).reply.unwrap();
+    campus.mesh.state.nodes = gateways;
+    assert_eq!(READERS.map(|reader| present(&mut campus, reader, ANNA)), ["lockdown"; 2]);
+}
+
+#[test]
 fn without_an_answer_only_exits_and_emergency_credentials_open() {
     for reader in READERS {
         let mut campus = campus();
