@@ -285,7 +285,8 @@ fn run_page(feed: &CompiledFeed, example: &FeedExample, context: &PageContext) -
 
 fn describe(request: &OutgoingRequest) -> String {
     let query: Vec<String> = request.query.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    let query = if query.is_empty() { String::new() } else { format!("?{}", query.join("&")) };
+    let separator = if request.url.contains('?') { '&' } else { '?' };
+    let query = if query.is_empty() { String::new() } else { format!("{separator}{}", query.join("&")) };
     format!("{} {}{query}", request.method.as_str(), request.url)
 }
 
