@@ -121,6 +121,7 @@ fn with_contact(door: &DeviceRow) -> impl Iterator<Item = &DeviceId> {
 fn alarm_of(WorkItemRow { id, to, created_at: at, title: text, data, .. }: WorkItemRow) -> OpenAlarm {
     let (alarm, device) = (data["alarm"].as_str().map(str::to_owned), data["device"].as_str().map(DeviceId::new));
     OpenAlarm {
+        happened_at: None,
         id,
         to,
         may_answer: None,

@@ -71,6 +71,8 @@ pub struct OpenAlarm {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_answer: Option<bool>,
     pub at: Time,
+    /// The time that the device gives, if it has reported the alarm late.
+    pub happened_at: Option<Time>,
     /// The title of the work item.
     pub text: String,
     /// `alarm` in the data of the work item, such as `forced`.

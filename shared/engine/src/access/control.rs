@@ -48,8 +48,6 @@ pub const REFUSED_EVENT: &str = "spalla.device.refused";
 
 /// A presentation whose time differs more than this from the log's time opens no door: the person has probably left, or a clock is wrong.
 pub const PRESENTATION_AGE_MAX_MS: u64 = 10_000;
-/// An older decision of another system is only in the audit trail, because the step of a visit has the time of the log.
-const REPORT_AGE_MAX_MS: u64 = 120_000;
 
 /// How this group handles a device event in access control. Exactly one group decides about a presentation: that of the door's site. The mesh
 /// group decides for a door that its site group cannot reach, after asking that group, and before semantics version 3 whenever it is
@@ -110,7 +108,7 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     context.audit(Actor::device(&reader), action, door.as_str(), data);
 }
 
-/// Adds to a visit what another access control system has just decided about its pass.
+/// Adds to a visit what another access control system has decided about its pass.
 fn record_decision_of_system(context: &mut ApplyContext, event: &Event) {
     let text = |key: &str| event.data.get(key).and_then(Value::as_str);
     let denial = match &*event.kind {
@@ -119,11 +117,12 @@ fn record_decision_of_system(context: &mut ApplyContext, event: &Event) {
         _ => return,
     };
     if context.state.semantics >= DOORS
-        && context.now.since(event.time) <= REPORT_AGE_MAX_MS
         && let Some((credential, door)) = text("credentialId").zip(event.source_device())
         && system::has_door(context.state, &door)
     {
-        visit_doors::record_decision(context, &CredentialId::new(credential), &door, denial);
+        // A clock that is seconds behind must not put the step before the check-in.
+        let at = if context.now.since(event.time) > PRESENTATION_AGE_MAX_MS { event.time } else { context.now };
+        visit_doors::record_decision(context, &CredentialId::new(credential), &door, denial, at);
     }
 }
 

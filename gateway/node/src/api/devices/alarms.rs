@@ -30,6 +30,8 @@ use tokio::task::JoinSet;
 const COLLEAGUES_MAX: usize = 100;
 /// A picture that is read later, for example after a restart, does not show the moment of the alarm.
 const PICTURE_DELAY_MAX_MS: u64 = 5_000;
+/// An alarm that took longer to arrive is shown with both times.
+const REPORT_DELAY_MAX_MS: u64 = 10_000;
 /// Between two searches for new alarms.
 const PICTURE_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a response waits until this gateway has applied the change, so that the next request finds it.
@@ -227,11 +229,13 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         Titled { id: actor.to_string(), title }
     };
     let picture = app.alarm_pictures.get(&item.id);
+    let happened_at = item.data.get("at").and_then(|at| Timestamp::parse_rfc3339(at.as_str()?));
     OpenAlarm {
         id: item.id.clone(),
         to: item.to.to_string(),
         may_answer: Some(sight.may_answer(&mesh, item, Some(site))),
         at: item.created_at.into(),
+        happened_at: happened_at.filter(|at| item.created_at.since(*at) > REPORT_DELAY_MAX_MS).map(Into::into),
         text: text.to_string(),
         alarm: item.data.get("alarm").and_then(|alarm| alarm.as_str()).map(str::to_owned),
         title: device.as_ref().and_then(|id| mesh.devices.get(id)).map(|entry| entry.device.title.to_string()),

@@ -128,6 +128,7 @@ visit-next-early = { $name } ist zu früh: Der Ausweis öffnet erst ab { $from }
 visit-next-no-pass = { $name } ist zugelassen, hat aber keinen Ausweis, der jetzt eine Tür öffnet.
 visit-next-overstayed = Die gebuchte Zeit ist vorbei ({ $until }). Verlängern Sie den Besuch, oder checken Sie { $name } aus.
 visit-next-away = { $name } ist außer Haus und kann bis { $until } wiederkommen.
+visit-next-back = Der Besuch ist beendet, aber der Ausweis wurde erneut zum Eintritt benutzt. { $name } ist vielleicht im Gebäude: Informieren Sie den Wachdienst.
 visit-next-gone = Der Besuch ist beendet. Es ist nichts mehr zu tun.
 visit-next-refused = { $name } darf nicht hinein. Der Besuch ist beendet.
 visit-next-cancelled = Der Besuch findet nicht statt.

@@ -128,6 +128,7 @@ visit-next-early = { $name } is early: the pass opens no door before { $from }.
 visit-next-no-pass = { $name } is admitted, but has no pass that opens a door now.
 visit-next-overstayed = The booked time ended at { $until }. Extend the visit, or sign { $name } out.
 visit-next-away = { $name } is out, and can come back until { $until }.
+visit-next-back = The visit is over, but its pass was used to enter again. { $name } may be in the building: tell the guards.
 visit-next-gone = The visit is over. Nothing is left to do.
 visit-next-refused = { $name } cannot go in. The visit is over.
 visit-next-cancelled = The visit does not take place.

@@ -25,6 +25,7 @@ pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'stati
     if context.state.group.site().is_some() {
         let data = Value::object([("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))]);
         let alarm = new_event(context, &format!("{DEVICE_EVENTS}{ALARM}"), &door, &door, data);
+        let alarm = Event { time: event.time.min(context.now), ..alarm };
         context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
         relay::enqueue_event(context, &alarm, None);
         context.events.push_back(alarm);

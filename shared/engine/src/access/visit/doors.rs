@@ -40,10 +40,10 @@ pub(crate) fn pass_rule(state: &State, now: Timestamp, credential: &CredentialId
 }
 
 /// Records the decision about a pass. `denial`: the reason why the door stays closed.
-pub(crate) fn record_decision(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, denial: Option<Arc<str>>) {
+pub(crate) fn record_decision(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, denial: Option<Arc<str>>, at: Timestamp) {
     let Some((id, visit)) = owned_visit(context.state, credential) else { return };
     let kind = if denial.is_some() { StepKind::DoorDenied } else { StepKind::DoorGranted };
-    let step = Step::new(kind, context.now, Actor::device(door)).about(door.as_str()).with_text(denial);
+    let step = Step::new(kind, at, Actor::device(door)).about(door.as_str()).with_text(denial);
     register::commit(context, &id, visit, vec![step]);
 }
 
@@ -55,7 +55,14 @@ pub(crate) fn record_passage(context: &mut ApplyContext, credential: &Credential
     let Some(pass) = &journey.pass else { return };
     let (is_entrance, is_room) = (pass.entrances.contains(door), pass.rooms.contains(door));
     let is_inner = context.state.devices.get(door).is_some_and(|door| door.device.inner);
+    let is_after_end = |at: Timestamp| visit.left_at.is_some_and(|left_at| left_at < at);
+    let is_by_system = is_after_end(at) && context.state.devices.get(door).is_some_and(|door| door.device.connection.is_some());
+    let last_move = journey.steps.iter().rfind(|step| matches!(step.kind, StepKind::Returned | StepKind::Left));
+    let is_back = last_move.is_some_and(|step| step.kind == StepKind::Returned && is_after_end(step.at));
     let kind = match visit.state {
+        // Another system may still accept the pass. The visit stays over.
+        VisitState::Gone if enters && is_by_system && !is_back && (is_entrance || is_room) => StepKind::Returned,
+        VisitState::Gone if !enters && is_back && is_entrance && !is_inner => StepKind::Left,
         VisitState::Away if enters && (is_entrance || is_room) => {
             visit.come_in(&mut journey, at);
             StepKind::Returned
