@@ -70,6 +70,7 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
     controller.set_down(true);
     api.declare("{ kind: person, id: p1, active: false }").await;
     lobby::wait_for(&api, 1, Removing).await;
+    until("the roll call warns of the door", async || api.get("/muster/hq").await.data().get("doors_offline_since").cloned()).await;
     until("the revocation names the system that has not confirmed it", async || {
         let rows = api.try_call(ListRevocations { person: "p1".into() }).await?.data;
         rows.first()?.confirmation.unconfirmed.first()?.title.ends_with("(Hikvision)").then_some(())

@@ -85,6 +85,9 @@ pub struct MusterList {
     pub may_mark: bool,
     /// This gateway has no contact to the mesh: people whom other sites or flows of the mesh know may be missing.
     pub isolated: bool,
+    /// Since when a door or a reader of the building has had no connection. Passages there may be missing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub doors_offline_since: Option<Time>,
     /// By name.
     pub people: Vec<MusterPerson>,
     /// Absent on the last page.

@@ -14,7 +14,7 @@ const USE_TIME = 4000;
 const PAUSE = 1000;
 const PAUSE_PER_ROW = 4;
 const MARKS_PER_REQUEST = 100;
-const TOPICS = ["muster", "areas", "visits"];
+const TOPICS = ["muster", "areas", "visits", "devices"];
 const URGENT_FIRST = ["needs-help", "missing", "open", "safe"];
 const PLAIN_LETTERS = new Map([["ß", "ss"], ["ø", "o"], ["ł", "l"], ["đ", "d"], ["ı", "i"], ["’", "'"]]);
 

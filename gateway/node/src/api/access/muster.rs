@@ -87,11 +87,13 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         to_everybody: message.is_to_everybody,
     });
     drop(mesh);
+    let doors_offline_since = doors_offline_since(&group.state().read(), &site).map(Time);
     let data = MusterList {
         site: site.to_string(),
         started_at: roll_call.started_at.map(Time),
         may_mark: false,
         isolated,
+        doors_offline_since,
         people,
         next: None,
         totals,
@@ -101,6 +103,19 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         can_send_links,
     };
     Ok(Read { data, freshness: group.freshness() })
+}
+
+/// The beginning of the longest outage among the devices that report passages.
+fn doors_offline_since(state: &spalla_engine::State, site: &SiteId) -> Option<Timestamp> {
+    let offline = state.devices.values().filter(|known| known.attached.is_none() && known.device.id.site() == *site);
+    let at_doors = offline.filter(|known| {
+        let reports = |name: &str| {
+            let profile = state.profiles.get(&known.device.profile);
+            profile.is_some_and(|profile| profile.capabilities.iter().any(|capability| capability.events.contains_key(name)))
+        };
+        known.device.opens.is_some() || reports("admitted") || reports("passed")
+    });
+    at_doors.filter_map(|known| Some(known.outage.as_ref()?.since)).min()
 }
 
 /// The row of one person, also if they have left. Thousands ask for theirs at once, so it does not build the list. `None`: nothing is

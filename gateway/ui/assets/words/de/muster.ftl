@@ -20,6 +20,7 @@ muster-unsent = noch nicht gesendet
 muster-out-of-date = { $site } ist nicht erreichbar. Diese Liste kann veraltet sein: Wer seitdem gekommen oder gegangen ist, wird nicht richtig angezeigt.
 muster-no-quorum = Dieses Gateway kann gerade nichts eintragen. Ihre Einträge bleiben auf diesem Telefon und werden später gesendet.
 muster-partial = Es sind zu viele Personen für eine Seite. Die Zahlen und die Suche umfassen alle; die Suche braucht eine Verbindung.
+muster-doors-offline = Auf dieser Liste fehlen vielleicht Personen: Mindestens eine Tür meldet seit { $time } nicht, wer kommt und geht.
 muster-isolated = Das Gebäude ist von den anderen getrennt. Die Liste zeigt, was seine eigenen Türen melden und was vorher bekannt war.
 muster-printed = Gedruckt am { $date } um { $time }
 muster-finish = Zählung beenden

@@ -20,6 +20,7 @@ muster-unsent = not sent yet
 muster-out-of-date = { $site } cannot be reached. This list can be out of date: people who have come or gone since are not shown correctly.
 muster-no-quorum = This gateway cannot record marks right now. They are kept on this phone and sent later.
 muster-partial = There are too many people for one page. The numbers and the search include everybody; the search needs a connection.
+muster-doors-offline = People may be missing from this list: at least one door has not reported who comes and goes since { $time }.
 muster-isolated = The building is cut off from the others. The list shows what its own doors report, and what was known before.
 muster-printed = Printed on { $date } at { $time }
 muster-finish = Finish the roll call
