@@ -11,10 +11,6 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-const SIA_PORT: u16 = 12_300;
-/// Not 8081, which the API of a second gateway on the same host has.
-const ZKTECO_PORT: u16 = 8_181;
-
 /// The listeners for devices. At least one address is required, here or in `tls`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -98,6 +94,10 @@ impl TlsFiles {
 }
 
 impl Devices {
+    pub const SIA_PORT: u16 = 12_300;
+    /// Not 8081, which the API of a second gateway on the same host has.
+    pub const ZKTECO_PORT: u16 = 8_181;
+
     /// All configured addresses with their settings.
     pub fn addresses(&self) -> Vec<(&'static str, SocketAddr)> {
         let tls = self.tls.as_ref();
@@ -111,11 +111,11 @@ impl Devices {
     }
 
     pub fn sia_address(&self) -> SocketAddr {
-        self.sia.unwrap_or_else(|| self.beside_mqtt(SIA_PORT))
+        self.sia.unwrap_or_else(|| self.beside_mqtt(Self::SIA_PORT))
     }
 
     pub fn zkteco_address(&self) -> SocketAddr {
-        self.zkteco.unwrap_or_else(|| self.beside_mqtt(ZKTECO_PORT))
+        self.zkteco.unwrap_or_else(|| self.beside_mqtt(Self::ZKTECO_PORT))
     }
 
     /// In no network that devices could not reach this gateway from before.
@@ -295,6 +295,14 @@ impl Number for Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn drivers_listen_only_where_mqtt_does() {
+        for ip in ["127.0.0.1", "[::1]", "192.0.2.7", "0.0.0.0"] {
+            let devices = Devices { listen: format!("{ip}:1883").parse().ok(), ..Devices::default() };
+            assert_eq!(format!("{} {}", devices.sia_address(), devices.zkteco_address()), format!("{ip}:12300 {ip}:8181"));
+        }
+    }
 
     #[test]
     fn defaults_are_within_bounds_and_configured_values_are_used() {

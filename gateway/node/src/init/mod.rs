@@ -187,6 +187,8 @@ struct NewGateway {
     device_hosts: Vec<String>,
     /// All listeners are local.
     loopback: bool,
+    /// Number of earlier gateways on the same host.
+    port_offset: u16,
     devices_port: Option<u16>,
     devices_tls_port: Option<u16>,
     mesh_port: u16,
@@ -268,6 +270,7 @@ fn assign_gateways(options: &InitOptions) -> Result<Vec<NewGateway>, InitError> 
             host: spec.host.clone(),
             device_hosts: spec.device_hosts.clone(),
             loopback,
+            port_offset: u16::try_from(same_host_count).unwrap_or(u16::MAX),
             devices_port: (loopback || options.plain_mqtt).then(|| port(options.ports.devices)).transpose()?,
             devices_tls_port: (!loopback).then(|| port(options.ports.devices_tls)).transpose()?,
             mesh_port: port(options.ports.mesh)?,

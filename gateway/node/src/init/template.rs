@@ -1,7 +1,7 @@
 //! The commented configuration file of a gateway.
 
 use super::{InitOptions, NewGateway};
-use crate::config::{DeviceLimits, Gateway, Timing};
+use crate::config::{DeviceLimits, Devices, Gateway, Timing};
 use spalla_history::{Kind, Retention};
 use std::fmt::Write;
 
@@ -37,6 +37,10 @@ pub fn config(options: &InitOptions, own: &NewGateway, peers: &[Gateway], joined
         Some(address) => format!("[devices.tls]\nlisten = {address}\n{DEVICE_CERTIFICATE}"),
         None => format!("# [devices.tls]\n# listen = \"0.0.0.0:8883\"\n# {}", DEVICE_CERTIFICATE.replace('\n', "\n# ")),
     };
+    let [sia, zkteco] = [("sia", Devices::SIA_PORT), ("zkteco", Devices::ZKTECO_PORT)].map(|(key, port)| match own.port_offset {
+        0 => format!("# {key} = \"0.0.0.0:{port}\""),
+        offset => format!("{key} = {}", quoted(&own.listen_address(port.saturating_add(offset)))),
+    });
     format!(
         r#"# Configuration of gateway {node} at site {site_comment}. Relative paths are relative to this file.
 # Environment variables override settings: SPALLA_API__LISTEN=127.0.0.1:9000 sets `listen` in [api].
@@ -63,9 +67,9 @@ workbooks = "workbooks"
 # The same over WebSocket (subprotocol `mqtt`).
 # websocket = "0.0.0.0:8083"
 # Alarm panels (SIA DC-09, TCP and UDP) and ZKTeco devices. Each port is open only while such a device is declared.
-# Default: these ports, at the IP address of MQTT.
-# sia = "0.0.0.0:12300"
-# zkteco = "0.0.0.0:8181"
+# Default: 12300 and 8181, at the IP address of MQTT. Each gateway on a machine needs its own.
+{sia}
+{zkteco}
 # Accept clients without a password. Anyone who can reach the port can then impersonate any device.
 allow_anonymous = false
 
