@@ -197,7 +197,8 @@ fn plain(message: &str) -> String {
 /// The first letters of the first and last word of a name.
 fn initials(name: &str) -> String {
     // Without titles such as "Dr.".
-    let words: Vec<&str> = name.split_whitespace().skip_while(|word| word.len() > 2 && word.ends_with('.') && *word != name).collect();
+    let words = name.split_whitespace().skip_while(|word| word.len() > 2 && word.ends_with('.') && *word != name);
+    let words: Vec<&str> = words.filter(|word| word.starts_with(char::is_alphanumeric)).collect();
     let letters = [words.first(), words.last().filter(|_| words.len() > 1)];
     letters.into_iter().flatten().filter_map(|word| word.chars().next()).flat_map(char::to_uppercase).collect()
 }

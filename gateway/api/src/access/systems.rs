@@ -75,6 +75,8 @@ pub struct AccessSystem {
 pub struct SystemPlace {
     pub place: Titled,
     pub is_area: bool,
+    /// The number of the door, if the system takes no other level for it.
+    pub suggested_level: Option<String>,
     pub level: Option<String>,
 }
 

@@ -50,7 +50,10 @@ impl Driver for SiaDriver {
                 continue;
             }
             let failure = if listeners.is_empty() { listener::start(self.listen, &panels, &mut listeners).await.err() } else { None };
-            panels.supervise(failure.map(|error| Trouble::new("no-receiver", format!("cannot listen on {}: {error}", self.listen))));
+            panels.supervise(
+                self.listen.port(),
+                failure.map(|error| Trouble::new("no-receiver", format!("cannot listen on {}: {error}", self.listen))),
+            );
         }
     }
 }

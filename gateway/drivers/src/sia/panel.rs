@@ -62,11 +62,11 @@ impl Panels {
     }
 
     /// Takes silent panels offline. `of_receiver`: why none can reach the gateway.
-    pub fn supervise(&self, of_receiver: Option<Trouble>) {
+    pub fn supervise(&self, port: u16, of_receiver: Option<Trouble>) {
         for panel in self.0.lock().iter() {
             let (mut link, SiaWiring { account, source, silence_s, .. }) = (panel.link.lock(), &panel.wiring);
             if link.received_at.is_none_or(|at| at.elapsed().as_secs() >= u64::from(*silence_s)) {
-                let text = format!("no message of account {account} from {source}; check the receiver and the test interval in the panel");
+                let text = format!("no message of account {account} from {source} at port {port}; check the panel's receiver settings");
                 let trouble = of_receiver.clone().or(link.fault.clone()).unwrap_or_else(|| Trouble::new("no-message", text));
                 link.reporter.disconnect(Some(trouble));
             }

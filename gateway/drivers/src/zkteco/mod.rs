@@ -76,7 +76,7 @@ impl Driver for ZktecoDriver {
                     let is_needed = !terminals.is_empty() || !self.controllers.all().is_empty();
                     listener = if is_needed { Some(self.keep_listening(listener.take()).await) } else { None };
                     let trouble = listener.as_ref().and_then(|bound| bound.as_ref().err()).map(|text| Trouble::new("no-listener", text));
-                    terminals.iter().for_each(|terminal| terminal.supervise(trouble.clone()));
+                    terminals.iter().for_each(|terminal| terminal.supervise(self.listen.port(), trouble.clone()));
                 }
                 Some((stream, peer)) = accept(listener.as_ref().and_then(|bound| bound.as_ref().ok())) => {
                     let source = peer.ip().to_canonical();

@@ -57,10 +57,10 @@ impl Terminal {
     }
 
     /// `of_listener`: why no terminal can reach the gateway.
-    pub fn supervise(&self, of_listener: Option<Trouble>) {
+    pub fn supervise(&self, port: u16, of_listener: Option<Trouble>) {
         let mut state = self.state.lock();
         if state.contact_at.is_none_or(|at| at.elapsed() >= SILENCE_MAX) {
-            let text = format!("no call of {} from {}; check the cloud server setting of the terminal", self.serial, self.source);
+            let text = format!("no call of {} from {} at port {port}; check its cloud server setting", self.serial, self.source);
             state.reporter.disconnect(Some(of_listener.unwrap_or_else(|| Trouble::new("no-call", text))));
         } else {
             let text = "its newest entry is unreadable, or not of the last day; check the clock of the terminal";

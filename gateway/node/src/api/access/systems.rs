@@ -185,13 +185,15 @@ fn locations(app: &App) -> Vec<Location> {
 
 fn declared(mesh: &State, name: &str) -> Option<AccessSystem> {
     let connection = mesh.connections.get(name)?;
-    mesh.connector(&connection.connector)?.access_capabilities()?;
+    let has_door_levels = mesh.connector(&connection.connector)?.access_capabilities()?.door_levels;
     let devices = mesh.devices.iter().filter(|(_, known)| known.device.connection.as_deref() == Some(name));
     let doors: BTreeSet<&DeviceId> = devices.map(|(id, _)| id).collect();
     let areas = mesh.areas.values().filter(|area| area.doors.iter().any(|door| doors.contains(door)));
     let place = |place: Titled, is_area| {
         let level = connection.access.as_ref().and_then(|access| access.levels.get(place.id.as_str())).map(ToString::to_string);
-        SystemPlace { place, is_area, level }
+        let door = mesh.devices.get(&DeviceId::new(place.id.as_str())).filter(|_| has_door_levels);
+        let suggested_level = door.and_then(|door| door.device.system_door()).map(|(_, number)| number.to_string());
+        SystemPlace { place, is_area, suggested_level, level }
     };
     let areas = areas.map(|area| place(titles::titled(&area.name, Some(&area.shown_title())), true));
     Some(AccessSystem {

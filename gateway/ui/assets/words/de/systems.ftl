@@ -73,4 +73,5 @@ event-spalla-device-ended-access = Zutritt trotz beendeter Berechtigung
 passage-why-ended-access = Eingelassen, obwohl diese Berechtigung beendet ist. War die Tür nicht verbunden, lag der Zutritt vielleicht davor.
 alarm-reported-late = verspätet gemeldet ({ $time })
 alarm-maybe-before-end = Die Berechtigung endete vielleicht erst nach diesem Zutritt.
+alarm-who-entered = Nachsehen, wer eingetreten ist
 alarm-in-zone = Meldergruppe { $zone }

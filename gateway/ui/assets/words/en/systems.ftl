@@ -73,4 +73,5 @@ event-spalla-device-ended-access = Entry with access that has ended
 passage-why-ended-access = Let in although this access has ended. If the door was offline, the entry may have come first.
 alarm-reported-late = reported late ({ $time })
 alarm-maybe-before-end = The access may have ended only after this entry.
+alarm-who-entered = See who entered
 alarm-in-zone = Zone { $zone }

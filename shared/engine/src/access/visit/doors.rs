@@ -40,7 +40,13 @@ pub(crate) fn pass_rule(state: &State, now: Timestamp, credential: &CredentialId
 }
 
 /// Records the decision about a pass. `denial`: the reason why the door stays closed.
-pub(crate) fn record_decision(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, denial: Option<Arc<str>>, at: Timestamp) {
+pub(crate) fn record_decision(
+    context: &mut ApplyContext,
+    credential: &CredentialId,
+    door: &DeviceId,
+    denial: Option<Arc<str>>,
+    at: Timestamp,
+) {
     let Some((id, visit)) = owned_visit(context.state, credential) else { return };
     let kind = if denial.is_some() { StepKind::DoorDenied } else { StepKind::DoorGranted };
     let step = Step::new(kind, at, Actor::device(door)).about(door.as_str()).with_text(denial);
