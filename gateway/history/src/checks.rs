@@ -86,6 +86,7 @@ impl Checks {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::RecordSink;
     use crate::tests::{mesh, open, records};
     use spalla_engine::state::audit::AuditChain;
 

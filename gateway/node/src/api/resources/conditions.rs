@@ -12,7 +12,7 @@ pub(super) fn findings(resources: &[Resource]) -> Vec<String> {
     let mut findings = Vec::new();
     for resource in resources {
         let (kind, name) = resource.kind_and_name();
-        if KINDS.iter().any(|known| *known == kind) {
+        if KINDS.contains(&kind) {
             for text in assignments(&serde_json::to_value(resource).unwrap_or_default(), "") {
                 findings.push(format!("{kind} {name}: the condition `{text}` assigns with `=`, which counts as true; compare with `==`"));
             }
