@@ -83,7 +83,7 @@ class Gateway:
         self.folder, self.config, self.log, self.sia_port = folder, folder / "spalla.toml", folder / "log", free_port()
         self.zkteco_port = free_port()
         listeners = f'sia = "127.0.0.1:{self.sia_port}"\nzkteco = "127.0.0.1:{self.zkteco_port}"\n'
-        text = self.config.read_text().replace("\n[devices]\n", f"\n[devices]\n{listeners}")
+        text = re.sub(r"(?m)^(sia|zkteco) = .*\n", "", self.config.read_text()).replace("\n[devices]\n", f"\n[devices]\n{listeners}")
         self.config.write_text(text + "\n[http_calls]\nallow_local = true\n")
         self.url = "http://" + re.search(r'^\[api\].*?^listen = "(.*?)"', text, re.M | re.S)[1]
         self.mqtt_port = int(re.search(r'^\[devices\].*?^listen = ".*?:(\d+)"', text, re.M | re.S)[1])
