@@ -1,5 +1,6 @@
 //! Adapts flows that rely on the first release. A deployed flow and its file get the same changes, so the file still applies as unchanged.
 
+use crate::command_output;
 use serde_json::Value;
 use spalla_shared::event::DEVICE_EVENTS;
 use spalla_shared::flow::{self, document, expression_part};
@@ -50,8 +51,8 @@ pub(crate) fn translate(original: &Document) -> Option<Document> {
         });
     }
     // These words may also be the user's own, so the output changes and the comparison does not.
-    let reads_old_status = text.contains(".status") && text.contains(r#"\"transported\""#);
-    let reads_old_field = text.contains(".said") && text.contains("unconfirmed");
+    let reads_old_status = text.contains(".status") && text.contains(r#"\"transported\""#) && command_output::meets(&flow, "\"transported\"");
+    let reads_old_field = text.contains(".said") && text.contains("unconfirmed") && command_output::meets(&flow, ".said");
     if (reads_old_status || reads_old_field) && !text.contains(r#"\"delivered\""#) {
         walk(&mut flow, &restore_output);
     }

@@ -8,6 +8,7 @@
 
 pub mod audit;
 pub mod command_line;
+mod command_output;
 pub mod data;
 pub mod documents;
 mod fields;
