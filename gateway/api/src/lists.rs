@@ -85,7 +85,7 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::MarkedRows => "rows that are hidden or struck through",
             ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
-            ListRemarkKind::StillDeactivated => "in the list without a status, and still deactivated",
+            ListRemarkKind::StillDeactivated => "in the list without a status or ended by another source, and still deactivated",
             ListRemarkKind::MissingOperators => "operators who are not in the list, and stay active",
         };
         write!(out, "{what}: {}", self.about)

@@ -38,7 +38,7 @@ pub struct ImportArgs {
     /// Import nothing if more people are missing. Default: a tenth of the rows, at least 5.
     #[arg(long, value_name = "COUNT", requires = "prune")]
     prune_max: Option<usize>,
-    /// What to do with rows that are hidden or struck through. Without it, a workbook that has any is refused.
+    /// What to do with rows that are hidden or struck through. Without it, they only take access away, and --prune is refused.
     #[arg(long, value_name = "CHOICE", value_parser = ["skip", "read", "deactivate"])]
     marked_rows: Option<String>,
 }
@@ -55,13 +55,17 @@ fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
 /// Rows that cannot be read are listed, and nothing is applied.
 pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<ExitCode> {
     let (list, dry_run) = (&args.list, args.list.dry_run);
-    let plan = plan(client, &read(args)?, args.prune, args.marked_rows.as_deref().and_then(MarkedRows::parse)).await?;
+let marked_rows = args.marked_rows.as_deref().and_then(MarkedRows::parse).or((!args.prune).then_some(MarkedRows::Restrict));
+let plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
     if !plan.problems.is_empty() {
         bail!(refusal(list, ErrorCode::Invalid, 0, &describe(&plan.problems)));
     }
     let rows = plan.people.iter().filter(|one| one.row.is_some()).count();
     if !json {
         print_plan(&plan, args.prune);
+if args.marked_rows.is_none() && plan.remarks.iter().any(|remark| remark.kind == ListRemarkKind::MarkedRows) {
+outln!("hidden and struck rows only take access away; choose otherwise with --marked-rows skip, read or deactivate");
+}
     }
     // An export that broke off must not lock out a company.
     let (missing, missing_max) = (plan.missing.len(), args.prune_max.unwrap_or((rows / 10).max(5)));

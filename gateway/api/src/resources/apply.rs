@@ -126,6 +126,9 @@ pub struct DeclaredResources {
     /// The ids of those whom a feed or SCIM keeps up to date. Only for callers with the permission `people`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub people_of_systems: Option<Vec<String>>,
+    /// The ids of the deactivated people whom no document or list brings back. Only for callers with the permission `people`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deactivated_elsewhere: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

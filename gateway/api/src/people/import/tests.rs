@@ -13,9 +13,11 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         { "id": "Anna", "name": "Anna", "roles": ["guard"], "cards": ["7"], "contact": { "email": "anna@example.com" } },
         { "id": "u7", "name": "Ben", "roles": [], "contact": { "email": "ben" } },
         { "id": "tom", "name": "Tom", "roles": [], "active": false },
+        { "id": "gone", "name": "Gone", "roles": [], "active": false },
         person("ben", "host"), person("me", "hr"), person("olga", "operator"), person("tablet", "kiosk@hq"), person("fed", "host"),
     ]);
-    let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "people_of_systems": ["fed", "u7"] });
+    let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "deactivated_elsewhere": ["gone"],
+        "people_of_systems": ["fed", "u7"] });
     let column = |name: &str| SheetColumn { heading: name.into(), field: (name != "Remark").then(|| name.into()) };
     let row = |(number, line): (usize, &&str)| SheetRow {
         number,
@@ -148,6 +150,19 @@ fn a_struck_row_gives_access_only_by_choice() {
         let plan = plan_at(&["id", "vera", "anna|~", "nina|~"], false, MarkedRows::parse(choice), "2027-01-15T12:00:00Z");
         assert_eq!((plan.problems.len(), effects_of(&plan).as_slice()), (problems, expected), "{choice}");
     }
+}
+
+#[test]
+fn without_a_choice_a_struck_row_only_takes_access_away() {
+let lines = ["id|active|cards", "anna|yes|8|~", "tom|yes||~", "nina|yes|9|~", "fed|no||~"];
+let plan = plan_at(&lines, false, Some(MarkedRows::Restrict), "2027-01-15T12:00:00Z");
+assert_eq!(effects_of(&plan), [Effect::Changes, Effect::Stays, Effect::Goes]);
+assert!(plan.problems.is_empty() && plan.people[0].person.cards.is_empty());
+}
+
+#[test]
+fn a_list_does_not_promise_the_return_of_a_leaver_of_another_source() {
+assert_eq!(effects_of(&plan(&["id|active", "tom|yes", "gone|yes"], false)), [Effect::Changes, Effect::Stays]);
 }
 
 #[test]
