@@ -60,6 +60,9 @@ pub struct PersonRow {
     /// Only for callers with the permission `people`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub department: Option<String>,
+    /// The e-mail address, if one is set apart from the id. Only for callers with the permission `people`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
     /// The end of the newest login link that has not been used. Only for callers with the permission `people`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link_until: Option<Time>,
