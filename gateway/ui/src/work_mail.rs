@@ -13,8 +13,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let WorkDraft { language, organisation, building, link, .. } = *draft;
     let say = |key: &str| words(language, key, &[]);
     let title = if draft.is_change { say("work-mail-change") } else { work_titles::translate(language, draft.title) };
-    let short: String = title.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(SUBJECT_LEN_MAX).collect();
-    let subject = words(language, "work-mail-subject", &[("title", short)]);
+    let subject = words(language, "work-mail-subject", &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let (hint, open) = (say("work-mail-hint"), say("work-mail-link"));
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();
@@ -28,4 +27,22 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         String::new()
     });
     (subject, text, html)
+}
+
+/// One line, which ends with a whole word.
+fn shortened(title: &str) -> String {
+    let line = title.split_whitespace().collect::<Vec<_>>().join(" ");
+    let start: String = line.chars().take(SUBJECT_LEN_MAX).collect();
+    if start == line { line } else { format!("{}…", start.rsplit_once(' ').map_or(start.as_str(), |(whole, _)| whole)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_subject_ends_between_words() {
+        assert_eq!(shortened("Check\n the login"), "Check the login");
+        assert!(shortened(&"Schlüssels ".repeat(20)).ends_with(" Schlüssels…"));
+    }
 }
