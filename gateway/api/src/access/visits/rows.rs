@@ -60,6 +60,9 @@ pub struct HostRow {
     pub id: String,
     /// Null if no such person is declared.
     pub name: Option<String>,
+    /// The host is deactivated.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_left: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

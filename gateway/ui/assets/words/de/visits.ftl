@@ -11,6 +11,7 @@ visit-inside = Im Haus
 visit-overstayed = Überfällig
 visit-gone = Gegangen
 visit-refused = Nicht eingelassen
+visit-host-left = Die besuchte Person ist ausgeschieden. Klären Sie, wer den Gast stattdessen empfängt, oder beenden Sie den Besuch.
 visit-to = besucht { $host }
 visit-host = Gastgeber
 visit-room = Raum

@@ -11,6 +11,7 @@ visit-inside = In the building
 visit-overstayed = Overstayed
 visit-gone = Left
 visit-refused = Not admitted
+visit-host-left = The host has left the organisation. Find out who receives the visitor instead, or end the visit.
 visit-to = visits { $host }
 visit-host = Host
 visit-room = Room

@@ -54,6 +54,7 @@ pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) ->
         },
         host: visit.host.as_ref().map(|host| HostRow {
             id: host.to_string(),
+            has_left: has_left(mesh, host),
             name: mesh.people.get(host).map(|person| person.name.to_string()).filter(|name| !name.is_empty()),
         }),
         room: text(&visit.room),
