@@ -107,6 +107,10 @@ impl CompiledFeed {
         }
         let (zone, has_bookings) = (booking::zone(&context.zone), self.feed.emit.as_deref() == Some(booking::EVENT));
         let zone = if has_bookings { zone? } else { zone.unwrap_or(jiff::tz::TimeZone::UTC) };
+        // Before it is decoded, because a page can also be valid XML.
+        if answer.is_success() && answer.body.as_str().is_some_and(begins_as_page) {
+            check_content(answer)?;
+        }
         let answer = &*self.request.decode_in(answer, &View::new(zone.clone(), context.now))?;
         let mut variables = context.variables();
         variables.extend(answer.variables(&context.parameters));
@@ -175,6 +179,11 @@ pub fn is_greater(next: &Value, known: &Value) -> bool {
         (Value::String(next), Value::String(known)) => next > known,
         _ => next.as_f64().zip(known.as_f64()).is_some_and(|(next, known)| next > known),
     }
+}
+
+fn begins_as_page(text: &str) -> bool {
+    let start = format!("{text:.500}").to_ascii_lowercase();
+    start.contains("<html") || start.contains("<!doctype html")
 }
 
 /// A proxy or a login page that answers with 200 must not count as a list without records.
