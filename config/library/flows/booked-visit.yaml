@@ -153,6 +153,7 @@ do:
                 - which:
                     switch:
                       - deleted: { when: .change == "deleted", then: cancelled }
+                      - same: { when: '$context.visit != null and [ .change, .name, .place, .from, .until ] == ($context.booking | [ "updated", .name, .place, .from, .until ])', then: change }
                       - moved: { when: .change == "updated", then: moved }
                       - arrived: { then: isHere }
                 - cancelled:

@@ -25,6 +25,8 @@ given:
   responses: [ { function: hrms.findPerson, response: { id: anna@example.com, active: true, name: Anna } }, { function: tickets.create, response: { id: '7' } } ]
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
+  - event: { type: visit.changed, source: 'connection:calendar', data: { change: updated, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lifts, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
+  - expect: { at: [ change, untilOver ], notCalled: [ { function: tickets.close } ] }
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: updated, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Vega', host: anna@example.com, from: '2026-11-24T09:00:00Z', until: '2026-11-24T11:00:00Z' } }
   - expect: { visit: { from: '2026-11-24T09:00:00.000Z', room: vega }, called: [ { function: tickets.close }, { function: tickets.create, with: { title: 'Prepare the room vega for Vera Vogel, 2026-11-24 10:00 (Europe/Berlin)' } }, { function: visit.notify, with: { about: change } } ] }
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: deleted, id: v1 } }
