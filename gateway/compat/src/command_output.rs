@@ -84,10 +84,10 @@ impl Trail<'_> {
             Value::Array(items) => items.iter().filter(|item| self.reads(item, carries)).count() > 0,
             Value::Object(fields) => fields.values().filter(|field| self.reads(field, carries)).count() > 0,
             Value::String(text) => {
-// The step after an index continues its path.
-let joined = text.replace("[0].", ".");
-let mut paths = joined.split(|letter: char| !is_in_name(letter) && !"$.".contains(letter));
-let reads = paths.any(|path| self.is_in_context(path) || carries && is_in_input(path));
+                // The step after an index continues its path.
+                let joined = text.replace("[0].", ".");
+                let mut paths = joined.split(|letter: char| !is_in_name(letter) && !"$.".contains(letter));
+                let reads = paths.any(|path| self.is_in_context(path) || carries && is_in_input(path));
                 self.is_met |= reads && text.contains(self.word);
                 reads
             }

@@ -51,7 +51,8 @@ pub(crate) fn translate(original: &Document) -> Option<Document> {
         });
     }
     // These words may also be the user's own, so the output changes and the comparison does not.
-    let reads_old_status = text.contains(".status") && text.contains(r#"\"transported\""#) && command_output::meets(&flow, "\"transported\"");
+    let reads_old_status =
+        text.contains(".status") && text.contains(r#"\"transported\""#) && command_output::meets(&flow, "\"transported\"");
     let reads_old_field = text.contains(".said") && text.contains("unconfirmed") && command_output::meets(&flow, ".said");
     if (reads_old_status || reads_old_field) && !text.contains(r#"\"delivered\""#) {
         walk(&mut flow, &restore_output);

@@ -55,17 +55,17 @@ fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
 /// Rows that cannot be read are listed, and nothing is applied.
 pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<ExitCode> {
     let (list, dry_run) = (&args.list, args.list.dry_run);
-let marked_rows = args.marked_rows.as_deref().and_then(MarkedRows::parse).or((!args.prune).then_some(MarkedRows::Restrict));
-let plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
+    let marked_rows = args.marked_rows.as_deref().and_then(MarkedRows::parse).or((!args.prune).then_some(MarkedRows::Restrict));
+    let plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
     if !plan.problems.is_empty() {
         bail!(refusal(list, ErrorCode::Invalid, 0, &describe(&plan.problems)));
     }
     let rows = plan.people.iter().filter(|one| one.row.is_some()).count();
     if !json {
         print_plan(&plan, args.prune);
-if args.marked_rows.is_none() && plan.remarks.iter().any(|remark| remark.kind == ListRemarkKind::MarkedRows) {
-outln!("hidden and struck rows only take access away; choose otherwise with --marked-rows skip, read or deactivate");
-}
+        if args.marked_rows.is_none() && plan.remarks.iter().any(|remark| remark.kind == ListRemarkKind::MarkedRows) {
+            outln!("hidden and struck rows only take access away; choose otherwise with --marked-rows skip, read or deactivate");
+        }
     }
     // An export that broke off must not lock out a company.
     let (missing, missing_max) = (plan.missing.len(), args.prune_max.unwrap_or((rows / 10).max(5)));

@@ -146,7 +146,7 @@ impl Import<'_> {
         let (mut unknown_roles, mut deactivated, mut renamed) = (BTreeSet::new(), Vec::new(), Vec::new());
         let month_first = last_days::order(rows().filter_map(|row| row.cell("valid_until")));
         let today = self.today();
-let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
+        let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
         for row in rows() {
             let planned = choice(row.number).ok_or(RowProblem::Marked).and_then(|choice| {
                 let (mut person, before) = reader.person(&row)?;
@@ -163,9 +163,9 @@ let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flat
                     let day = last_days::read(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
                     person.valid_until = Some(day).filter(|day| !day.is_empty() || before.is_some_and(|known| known.valid_until.is_some()));
                 }
-if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
-restrict(&mut person, before);
-}
+                if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
+                    restrict(&mut person, before);
+                }
                 let is_over = person.valid_until.as_ref().is_some_and(|day| !day.is_empty() && *day < today);
                 person.active.take_if(|active| *active && (is_over || kept_out.contains(&person.id)));
                 let leaves = is_over || has_left(&person);
@@ -186,7 +186,7 @@ restrict(&mut person, before);
                 Ok(Planned { effect, ..planned })
             });
             match planned {
-Ok(planned) if planned.effect == Effect::Comes && choice(row.number) == Some(MarkedRows::Restrict) => {}
+                Ok(planned) if planned.effect == Effect::Comes && choice(row.number) == Some(MarkedRows::Restrict) => {}
                 Ok(planned) => plan.people.push(planned),
                 Err(problem) => {
                     plan.problems.push(RefusedRow { row: Some(row.number), who: row.line("id").or_else(|| row.name()), problem })
@@ -203,11 +203,11 @@ Ok(planned) if planned.effect == Effect::Comes && choice(row.number) == Some(Mar
         plan
     }
 
-/// The date in the building where a day ends last; without buildings, in the time zone where it does.
-fn today(&self) -> String {
-let earliest = self.declared.sites.iter().filter_map(|site| site.local_time.clone()).min();
-format!("{:.10}", earliest.unwrap_or_else(|| Timestamp(self.now.0 - 12 * 3_600_000).to_rfc3339()))
-}
+    /// The date in the building where a day ends last; without buildings, in the time zone where it does.
+    fn today(&self) -> String {
+        let earliest = self.declared.sites.iter().filter_map(|site| site.local_time.clone()).min();
+        format!("{:.10}", earliest.unwrap_or_else(|| Timestamp(self.now.0 - 12 * 3_600_000).to_rfc3339()))
+    }
 
     /// Sets the roles and access groups of the row. Returns the roles that do not exist.
     fn assign(&self, row: &Row, person: &mut DeclaredPerson, before: Option<&DeclaredPerson>) -> Result<Vec<String>, RowProblem> {
@@ -306,17 +306,17 @@ pub fn refused_rows(people: &[Planned], details: &Value) -> Option<Vec<RefusedRo
 
 /// Takes back whatever would give the person more access than `before`.
 fn restrict(person: &mut DeclaredPerson, before: &DeclaredPerson) {
-person.roles.retain(|role| before.roles.contains(role));
-person.cards.retain(|card| before.cards.contains(card));
-if let Some(groups) = &mut person.access_groups {
-groups.retain(|group| before.access_groups.as_ref().is_some_and(|held| held.contains(group)));
-}
-person.active.take_if(|active| *active);
-let end = before.valid_until.as_deref().filter(|day| !day.is_empty());
-person.valid_until.take_if(|day| day.is_empty() || end.is_some_and(|end| day.as_str() > end));
-// Rules admit by department and by number plate.
-person.department = None;
-person.contact.clone_from(&before.contact);
+    person.roles.retain(|role| before.roles.contains(role));
+    person.cards.retain(|card| before.cards.contains(card));
+    if let Some(groups) = &mut person.access_groups {
+        groups.retain(|group| before.access_groups.as_ref().is_some_and(|held| held.contains(group)));
+    }
+    person.active.take_if(|active| *active);
+    let end = before.valid_until.as_deref().filter(|day| !day.is_empty());
+    person.valid_until.take_if(|day| day.is_empty() || end.is_some_and(|end| day.as_str() > end));
+    // Rules admit by department and by number plate.
+    person.department = None;
+    person.contact.clone_from(&before.contact);
 }
 
 fn has_left(person: &DeclaredPerson) -> bool {

@@ -154,15 +154,15 @@ fn a_struck_row_gives_access_only_by_choice() {
 
 #[test]
 fn without_a_choice_a_struck_row_only_takes_access_away() {
-let lines = ["id|active|cards", "anna|yes|8|~", "tom|yes||~", "nina|yes|9|~", "fed|no||~"];
-let plan = plan_at(&lines, false, Some(MarkedRows::Restrict), "2027-01-15T12:00:00Z");
-assert_eq!(effects_of(&plan), [Effect::Changes, Effect::Stays, Effect::Goes]);
-assert!(plan.problems.is_empty() && plan.people[0].person.cards.is_empty());
+    let lines = ["id|active|cards", "anna|yes|8|~", "tom|yes||~", "nina|yes|9|~", "fed|no||~"];
+    let plan = plan_at(&lines, false, Some(MarkedRows::Restrict), "2027-01-15T12:00:00Z");
+    assert_eq!(effects_of(&plan), [Effect::Changes, Effect::Stays, Effect::Goes]);
+    assert!(plan.problems.is_empty() && plan.people[0].person.cards.is_empty());
 }
 
 #[test]
 fn a_list_does_not_promise_the_return_of_a_leaver_of_another_source() {
-assert_eq!(effects_of(&plan(&["id|active", "tom|yes", "gone|yes"], false)), [Effect::Changes, Effect::Stays]);
+    assert_eq!(effects_of(&plan(&["id|active", "tom|yes", "gone|yes"], false)), [Effect::Changes, Effect::Stays]);
 }
 
 #[test]

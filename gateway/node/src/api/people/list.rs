@@ -29,8 +29,10 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
         let sees_logins = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
         let links = if sees_logins { valid_links(&state, now) } else { BTreeMap::new() };
         let matches = |person: &&Person| {
-let email = person.contact.get("email").filter(|_| sees_logins);
-            search.as_ref().is_none_or(|search| [&person.id, &person.name].into_iter().chain(email).any(|text| folded(text).contains(search)))
+            let email = person.contact.get("email").filter(|_| sees_logins);
+            search
+                .as_ref()
+                .is_none_or(|search| [&person.id, &person.name].into_iter().chain(email).any(|text| folded(text).contains(search)))
                 && query.role.as_deref().is_none_or(|role| permission::holds_anywhere(&state, person, role))
                 && query.active.is_none_or(|active| person.is_active() == active)
                 && query.awaits_login.is_none_or(|awaits| awaits_login(&state, &links, person) == awaits)
@@ -56,7 +58,7 @@ let email = person.contact.get("email").filter(|_| sees_logins);
             has_login: sees_logins.then(|| has_login(&person.id)),
             has_left: !person.is_active(),
             department: person.department.as_deref().filter(|name| sees_logins && !name.is_empty()).map(Into::into),
-email: person.contact.get("email").filter(|_| sees_logins).map(ToString::to_string),
+            email: person.contact.get("email").filter(|_| sees_logins).map(ToString::to_string),
             link_until: links.get(&*person.id).map(|until| (*until).into()),
         };
         (page.iter().map(row).collect(), total, next)

@@ -330,11 +330,11 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
         });
         let is_kept = |source: &Source| matches!(source, Source::Feed(_) | Source::Scim);
         let of_systems = state.provenance.people.iter().filter(|(_, sources)| sources.fields.iter().any(|(source, _)| is_kept(source)));
-let lasts = |one: &Departure| one.source != Source::LastDay && !one.is_ended_by(&Source::of_declaration(&principal.actor));
-let leavers = state.people.values().filter(|person| !person.is_active() && state.semantics >= spalla_shared::semantics::GOVERNANCE);
-let kept_out = leavers.filter(|person| departures(&state, &person.id).iter().any(lasts));
+        let lasts = |one: &Departure| one.source != Source::LastDay && !one.is_ended_by(&Source::of_declaration(&principal.actor));
+        let leavers = state.people.values().filter(|person| !person.is_active() && state.semantics >= spalla_shared::semantics::GOVERNANCE);
+        let kept_out = leavers.filter(|person| departures(&state, &person.id).iter().any(lasts));
         DeclaredResources {
-deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),
+            deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),
             people_of_systems: sees_contacts.then(|| of_systems.map(|(id, _)| id.to_string()).collect()),
             profiles: profiles.collect(),
             pools: pools(&state, &viewed),

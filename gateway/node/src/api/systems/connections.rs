@@ -58,6 +58,9 @@ fn summary(state: &spalla_engine::State, connection: &Connection, activity: Opti
     let problem = activity.and_then(|activity| activity.problem.as_ref());
     let alarms = state.connection_alarms.iter().filter(|(alarm, _)| alarm.connection == connection.name);
     let alarms = alarms.filter(|(alarm, _)| !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }));
+    // The alarm itself ends a few seconds later.
+    let is_accepted = activity.and_then(|activity| activity.login).is_some_and(|(_, is_refused)| !is_refused);
+    let alarms = alarms.filter(|(alarm, _)| !(is_accepted && alarm.cause == Cause::LoginRefused));
     ConnectionRow {
         name: connection.name.to_string(),
         title: connection.title.to_string(),
