@@ -21,7 +21,6 @@ use spalla_shared::resource::{FlowSettings, Person, Resource};
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
-use std::collections::HashMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -254,7 +253,7 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
         return None;
     }
     // Many buildings have a "Main entrance".
-    let mut uses: HashMap<String, usize> = HashMap::new();
+    let mut uses: BTreeMap<String, usize> = BTreeMap::new();
     for (choice, _) in choices.iter().filter(|(choice, _)| site.is_none() && !choice.title.is_empty()) {
         *uses.entry(choice.title.clone()).or_default() += 1;
     }
