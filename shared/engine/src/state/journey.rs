@@ -55,6 +55,9 @@ pub struct Journey {
     /// The visitor as entered before each correction. The history still has these texts, so an erasure needs them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former: Vec<Visitor>,
+    /// Ids of the passes that a correction has withdrawn. Records still refer to them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_passes: Vec<Arc<str>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

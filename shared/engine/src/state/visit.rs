@@ -112,6 +112,15 @@ impl Visit {
         self.journey.as_ref().map_or_else(|| format!("visitor-{id}").into(), |journey| journey.visitor_id.clone())
     }
 
+    pub fn former_passes(&self) -> &[Arc<str>] {
+        self.journey.as_ref().map(|journey| journey.former_passes.as_slice()).unwrap_or_default()
+    }
+
+    /// The id of the pass, and those of withdrawn ones.
+    pub fn passes(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.credential.iter().chain(self.former_passes())
+    }
+
     /// The name of the visitor, also as they have signed and before a correction.
     pub fn names(&self) -> impl Iterator<Item = &Arc<str>> {
         let signed = self.journey.as_ref().and_then(|journey| journey.signature.as_ref()).map(|signature| &signature.name);

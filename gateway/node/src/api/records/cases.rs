@@ -17,6 +17,7 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
     let relations = app.history.relations(group, records.iter().map(|record| record.seq).collect()).await?;
     let (rights, visits) = (Rights::of(app, principal), app.visits());
     let flows = flows(app);
+    let withdrawn = visits.select(|id, visit| (!visit.former_passes().is_empty()).then(|| (id.clone(), visit.clone())));
     let viewed = principal.sites(&app.group.state().read(), Verb::View);
     for (record, relations) in records.iter_mut().zip(relations) {
         let RecordRelations { instance, flow, business_key, site, question } = relations;
@@ -25,7 +26,8 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
         let visit: Option<(InstanceId, Visit)> = own
             .or_else(|| instance.clone())
             .and_then(|id| visits.find_by(|state| Some(state.visit_of_instance(&id)?.0)))
-            .or_else(|| pass.map(CredentialId::new).and_then(|pass| visits.find_by(|state| Some(state.visit_of_pass(&pass)?.0))));
+            .or_else(|| pass.map(CredentialId::new).and_then(|pass| visits.find_by(|state| Some(state.visit_of_pass(&pass)?.0))))
+            .or_else(|| withdrawn.iter().find(|(_, visit)| visit.former_passes().iter().any(|former| Some(&**former) == pass)).cloned());
         let mesh = app.group.state().read();
         let named = [id_in(&record.subject), id_in(record.actor.as_str())].map(DeviceId::new);
         let site = (record.group.site())
@@ -69,12 +71,12 @@ fn flows(app: &App) -> BTreeMap<String, Flow> {
     flows.collect()
 }
 
-/// The ids by which records name a case: its own, and for a visit those of its instance and its pass.
+/// The ids by which records name a case: its own, and for a visit those of its instance and its passes.
 pub(super) fn ids(app: &App, case: &str) -> Vec<String> {
     let visit = app.visits().find(&InstanceId::new(case));
     let instance = visit.as_ref().and_then(|visit| visit.journey.as_ref()?.instance.as_ref()).map(ToString::to_string);
-    let pass = visit.and_then(|visit| visit.credential).map(|pass| pass.to_string());
-    [Some(case.to_owned()), instance, pass].into_iter().flatten().collect()
+    let passes = visit.iter().flat_map(Visit::passes).map(ToString::to_string);
+    [Some(case.to_owned()), instance].into_iter().flatten().chain(passes).collect()
 }
 
 /// The instances of the mesh group that run for a building. The history knows the building only of those that have ended.

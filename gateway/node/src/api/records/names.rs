@@ -76,11 +76,14 @@ fn select(
     }
     let rights = Rights::of(app, principal);
     let visits = app.visits().select(|id, visit| {
-        let names = [Some(id.as_str()), visit.credential.as_deref()].map(|id| named(id?, &visit.visitor.name));
-        (rights.sees(visit) && names.iter().any(Option::is_some)).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
+        // Several visits can have one visitor, whom a list would then repeat.
+        let visitor = ids.and(visit.journey.as_ref()).map(|journey| &journey.visitor_id);
+        let own = visit.passes().chain(visitor).map(|id| &**id).chain([id.as_str()]);
+        let names: Vec<AuditName> = own.filter_map(|id| named(id, &visit.visitor.name)).collect();
+        (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
     });
     // Keys are compared as texts.
     let visits =
-        visits.into_iter().flat_map(|(age, names)| names.into_iter().flatten().map(move |one| (format!("1,{age:020},{}", one.id), one)));
+        visits.into_iter().flat_map(|(age, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
     declared.into_iter().map(|one| (format!("0,{}", one.id), one)).chain(visits).collect()
 }

@@ -278,6 +278,7 @@ fn a_pass_ends_when_an_address_is_replaced_or_removed() {
             groups.relay();
             let (copy, journey) = visit(&groups.mesh, "v");
             assert!(!is_valid(&groups.site) && copy.credential.is_none(), "{fields}");
+            assert!(copy.passes().map(|pass| &**pass).eq(groups.site.state.credentials.values().map(|pass| pass.id.as_str())));
             let last: Vec<_> = journey.steps.iter().rev().take(2).map(|step| (step.kind, step.subject.as_deref())).collect();
             assert_eq!(last, [(StepKind::PassWithdrawn, None), (StepKind::Corrected, Some(fields))]);
         }

@@ -71,7 +71,7 @@ fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> 
         if !erase_visit(id, visit, erasure) {
             continue;
         }
-        passes.extend(visit.credential.as_ref().map(CredentialId::new));
+        passes.extend(visit.passes().map(CredentialId::new));
         let is_open = visit.journey.is_some() && !visit.state.has_ended();
         if !is_open && visit.state != VisitState::Inside && !state.instances.contains_key(id) {
             removed.push(id.clone());
