@@ -75,6 +75,7 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     desk.an_accepted_name_is_compared_with_the_watch_list().await;
     desk.flows_reach_the_phones_of_active_people().await;
     desk.the_permission_for_connections_redirects_no_message().await;
+    desk.a_replaced_address_hides_the_pass_at_the_tablet().await;
     desk.a_repeated_request_enters_one_visit().await;
     desk.wait_for(&silent, "The service did not respond").await;
     assert_eq!(desk.texts_to("+447700900999").len(), 1, "a text that may have left is not repeated");
@@ -128,6 +129,17 @@ impl Desk {
             visit["until"] = json!(later);
             assert_eq!(self.api().post("/visits", &visit).await.status, 409, "another end is another request");
         }
+    }
+
+    async fn a_replaced_address_hides_the_pass_at_the_tablet(&self) {
+        let id = self.invite("Tom Typo", Some("+44 7700 900555")).await;
+        let arrival = self.rita.api.post("/kiosk/check-in", &json!({ "code": self.visit(&id).await["journey"]["code"] })).await;
+        let token = arrival.data()["token"].as_str().unwrap_or_else(|| panic!("{}", arrival.text));
+        let address = format!("/guests/{}", spalla_api::segment(token));
+        assert!(self.api().get(&address).await.body["link"].is_string());
+        self.api().post(&format!("/visits/{id}/correct"), &json!({ "visitor": { "name": "Tom Typo" } })).await;
+        let shown = self.api().get(&address).await;
+        assert!(shown.status == 200 && shown.body["link"].is_null(), "{}", shown.text);
     }
 
     async fn scan(&self, visit: &str, scan: &str) -> String {

@@ -180,7 +180,9 @@ fn select(app: &App, matches: impl Fn(&Journey) -> bool) -> Vec<(InstanceId, Vis
 }
 
 fn arrival(app: &App, visit: InstanceId, shows_pass: bool) -> Data<KioskArrival> {
-    let asks_photo = app.visits().find(&visit).is_some_and(|found| photos::is_wanted(app, &visit, &found));
-    let link = VisitLink { visit, shows_pass, until: Some(app.group.now().plus(LINK_TIME_MS)), corrections: 0 };
+    let found = app.visits().find(&visit);
+    let asks_photo = found.as_ref().is_some_and(|found| photos::is_wanted(app, &visit, found));
+    let corrections = found.and_then(|found| found.journey).map_or(0, |journey| journey.former.len());
+    let link = VisitLink { visit, shows_pass, until: Some(app.group.now().plus(LINK_TIME_MS)), corrections };
     Data { data: KioskArrival { token: app.authenticator.visit_token(&link), asks_photo } }
 }
