@@ -75,7 +75,7 @@ async fn an_alarm_interrupts_until_a_guard_takes_it_and_ends_with_an_outcome() {
     assert_eq!(gus.get(&format!("/api/v1/sites/hq/alarms/{id}/picture")).await.status, 404);
 
     gate.publish(&login.event_topic("position").replace("/event/", "/state/"), b"\"jammed\"", false).await.expect("acknowledged");
-    until("a jam is an alarm", async || bar(&gus).await.contains("Blocked").then_some(())).await;
+    until("a jam is an alarm", async || bar(&gus).await.contains("Jammed").then_some(())).await;
     assert!(gus.page("/doors").await.contains("value=\"forward:gwen\""), "one press forwards it");
 
     let refused =

@@ -83,7 +83,6 @@ fn select(
         (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
     });
     // Keys are compared as texts.
-    let visits =
-        visits.into_iter().flat_map(|(age, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
+    let visits = visits.into_iter().flat_map(|(age, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
     declared.into_iter().map(|one| (format!("0,{}", one.id), one)).chain(visits).collect()
 }

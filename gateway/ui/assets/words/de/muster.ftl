@@ -43,19 +43,13 @@ cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spal
 
 # A warden’s message, and the page behind its link
 muster-message-all = Nachricht an alle
-muster-links-help = { $count ->
-    [one] Eine Person ist noch nicht als sicher eingetragen. Sie erhält eine E-Mail mit einem Link zum Antworten.
-   *[other] { $count } Personen sind noch nicht als sicher eingetragen. Jede erhält eine E-Mail mit ihrem eigenen Link zum Antworten.
-} Die Antworten erscheinen in der Liste.
+muster-links-help = Alle, die noch nicht als sicher eingetragen sind, erhalten eine E-Mail mit ihrem eigenen Link zum Antworten. Die Antworten erscheinen in der Liste.
 muster-links-subject = Betreff
 muster-links-text = Nachricht
 muster-links-default-subject = Sind Sie in Sicherheit? Zählung: { $site }
 muster-links-default-text = Die Brandschutzhelfer prüfen, ob alle in Sicherheit sind ({ $site }). Verlassen Sie das Gebäude, und gehen Sie zum Sammelplatz. Öffnen Sie dann diesen Link, und antworten Sie.
 muster-links-lockdown-text = { $site } ist abgeriegelt. Folgen Sie den Anweisungen des Sicherheitsdienstes. Wenn Sie an einem sicheren Ort sind, öffnen Sie diesen Link, und antworten Sie.
-muster-links-send = { $count ->
-    [one] An eine Person senden
-   *[other] An { $count } Personen senden
-}
+muster-links-send = Nachricht senden
 muster-links-sent = Um { $time } wurde { $reached } von { $people } Personen ein Link zum Antworten gesendet.
 muster-links-outcome = An { $reached } von { $people } gesendet. Sie bleiben offen, bis sie antworten oder Sie sie eintragen.
 muster-links-missed = Nicht erreicht: anrufen oder suchen

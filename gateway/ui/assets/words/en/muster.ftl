@@ -43,19 +43,13 @@ cover-fire-no-panel = This building has no fire alarm panel that reports to Spal
 
 # A warden’s message, and the page behind its link
 muster-message-all = Message everybody
-muster-links-help = { $count ->
-    [one] One person is not marked as safe. They get an e-mail with a link to answer.
-   *[other] { $count } people are not marked as safe. Each gets an e-mail with their own link to answer.
-} Answers appear on the roll call.
+muster-links-help = Everybody who is not marked as safe gets an e-mail with their own link to answer. Answers appear on the roll call.
 muster-links-subject = Subject
 muster-links-text = Message
 muster-links-default-subject = Are you safe? Roll call at { $site }
 muster-links-default-text = The fire wardens of { $site } are checking that everybody is safe. Leave the building and go to the muster point. Then open this link and answer.
 muster-links-lockdown-text = { $site } is locked down. Follow the instructions of security. When you are in a safe place, open this link and answer.
-muster-links-send = { $count ->
-    [one] Send to one person
-   *[other] Send to { $count } people
-}
+muster-links-send = Send the message
 muster-links-sent = At { $time }, { $reached } of { $people } people were sent a link to answer.
 muster-links-outcome = Sent to { $reached } of { $people }. They stay on the list until they answer or you mark them.
 muster-links-missed = Not reached: call them or look for them

@@ -80,7 +80,8 @@ pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), Api
     let link = VisitLink::verify(token, &app.group.state().read(), now);
     let found = link.and_then(|link| app.visits().find(&link.visit).map(|visit| (link, visit)));
     let found = found.filter(|(link, visit)| link.until.is_some() || !is_readdressed(visit, link.corrections));
-    let (link, visit) = found.ok_or_else(|| ApiError::not_found("this link is not valid: it is incomplete, too old or replaced; ask your host"))?;
+    let (link, visit) =
+        found.ok_or_else(|| ApiError::not_found("this link is not valid: it is incomplete, too old or replaced; ask your host"))?;
     // Whoever is at the tablet may have had the code from the wrong address.
     let link = VisitLink { shows_pass: link.shows_pass && !is_readdressed(&visit, link.corrections), ..link };
     // A series has one invitation, whose link leads to the next of its visits.
