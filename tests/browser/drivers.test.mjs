@@ -65,8 +65,8 @@ test("a guard reads the reports of a panel, for which no one has edited a file",
   await gateway.api("/apply", "{ kind: person, id: gus@example.com, name: Gus, roles: [ guard ] }");
   const [guard, panel] = [await gateway.as("gus@example.com"), createSocket("udp4").unref()];
   await until("the report is shown", async () => {
-    panel.send('\n72C50020"SIA-DCS"0001L0#1234[#1234|NCL1]\r', 12300, "127.0.0.1");
+    panel.send('\n4D550020"SIA-DCS"0001L0#1234[#1234|NBA1]\r', 12300, "127.0.0.1");
     await guard.goto("/devices/soho/panel");
-    return (await guard.innerText("#device-events")).includes("Armed");
+    return (await guard.innerText("#device-events")).includes("Burglary");
   });
 });
