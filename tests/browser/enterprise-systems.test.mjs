@@ -178,6 +178,7 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
   await controller("down", { down: false });
   await until("she is on the roll call again", async () => (await rollCall(page, "tower")).join() === "Vera Müller", TIME);
   await page.open(visit);
+  await showsIn("#visit-next", /its pass was used to enter again/);
   await showsIn("#visit-journey", /Hikvision[^]*Removal confirmed/);
   assert.equal(await lobbyOpens(code), false);
   await reader.code(code);

@@ -1,6 +1,8 @@
 //! People in a simulated Hikvision controller, with real gateways that lose responses and are killed.
 
 use crate::PROGRAM;
+use crate::isolated_site::wait_mirrored;
+use serde_json::json;
 use spalla_api::access::blocks::ListRevocations;
 use spalla_api::access::systems::SystemRecordState::{Confirmed, Removed, Removing};
 use spalla_api::mesh::status::ShowGatewayStatus;
@@ -100,4 +102,48 @@ async fn no_delayed_request_of_a_put_restores_access() {
     mesh.kill_all();
     assert_eq!(controller.state().carry_out_withheld(), steps.len());
     assert_eq!(opened(), [false, false, true]);
+}
+
+#[tokio::test]
+async fn late_events_keep_their_time_in_alarms_and_visits() {
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let (controller, api) = (lobby::connect(&mesh).await, mesh.nodes[0].api.clone());
+    let flow = std::fs::read_to_string(spalla_tests::mesh::config_folder().join("flows/visitor.yaml")).expect("a flow");
+    let resources = [
+        flow.as_str(),
+        "{ kind: area, name: main-entrance, doors: [ hq/lobby ] }",
+        "{ kind: settings, flow: spalla/visitor, values: { id_check: none, approval: never } }",
+        "{ kind: person, id: zoe, name: Zoe, roles: [ host ] }",
+        "{ kind: person, id: p9, cards: [ '9' ], active: false }",
+    ];
+    api.declare(&resources.join("\n---\n")).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let created = api.post("/visits", &json!({ "site": "hq", "visitor": { "name": "Vera Lind" }, "host": "zoe" })).await;
+    let visit = format!("/visits/{}", created.body["data"]["id"].as_str().unwrap_or_else(|| panic!("{}", created.text)));
+    api.post(&format!("{visit}/check-in"), &json!({})).await;
+    let code = until("the controller has the pass", async || controller.state().cards.keys().next().cloned()).await;
+
+    mesh.kill_all();
+    let at = Timestamp(wall_now().millis() / 1_000 * 1_000 - 180_000);
+    controller.add_person("17", "Olga", "9");
+    for card in ["9", code.as_str()] {
+        controller.state().present(1, card, at.to_rfc3339().parse().expect("a time"));
+    }
+    mesh.start_all();
+    mesh.wait_ready().await;
+    let alarm = until("the guards are called", async || {
+        let alarms = api.try_get("/sites/hq/alarms").await?;
+        alarms.body["data"].as_array()?.iter().find(|alarm| alarm["alarm"] == "ended-access").cloned()
+    })
+    .await;
+    let step = until("the visit has the decision of the door", async || {
+        let shown = api.try_get(&visit).await?;
+        shown.body["steps"].as_array()?.iter().find(|step| step["kind"] == "door-granted" || step["kind"] == "door-denied").cloned()
+    })
+    .await;
+    // The connector takes a slow response for a difference between the clocks.
+    for time in [&alarm["happened_at"], &step["at"]] {
+        let time = time.as_str().and_then(Timestamp::parse_rfc3339);
+        assert!(time.is_some_and(|time| time.0.abs_diff(at.0) < 30_000), "{at}: {alarm} {step}");
+    }
 }

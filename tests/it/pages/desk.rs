@@ -76,6 +76,7 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     desk.flows_reach_the_phones_of_active_people().await;
     desk.the_permission_for_connections_redirects_no_message().await;
     desk.a_replaced_address_hides_the_pass_at_the_tablet().await;
+    desk.records_name_the_visitor_of_a_withdrawn_pass(&anna).await;
     desk.a_repeated_request_enters_one_visit().await;
     desk.wait_for(&silent, "The service did not respond").await;
     assert_eq!(desk.texts_to("+447700900999").len(), 1, "a text that may have left is not repeated");
@@ -140,6 +141,20 @@ impl Desk {
         self.api().post(&format!("/visits/{id}/correct"), &json!({ "visitor": { "name": "Tom Typo" } })).await;
         let shown = self.api().get(&address).await;
         assert!(shown.status == 200 && shown.body["link"].is_null(), "{}", shown.text);
+    }
+
+    async fn records_name_the_visitor_of_a_withdrawn_pass(&self, anna: &str) {
+        let pass = self.visit(anna).await["credential"].as_str().expect("a pass").to_owned();
+        let corrected = self.api().post(&format!("/visits/{anna}/correct"), &json!({ "visitor": { "name": "Anna Müller" } })).await;
+        assert!(corrected.status < 300, "{}", corrected.text);
+        until("the pass is withdrawn", async || (self.visit(anna).await["credential"] != pass.as_str()).then_some(())).await;
+        let record = until("the records of the visit have the withdrawal", async || {
+            let found = self.api().get(&format!("/audit?group=site:hq&action=credential.revoked&names=true&case={anna}")).await;
+            found.data().as_array()?.iter().find(|record| record["subject"] == pass.as_str()).cloned()
+        })
+        .await;
+        assert_eq!(record["names"][pass.as_str()], "Anna Müller", "{record}");
+        assert_eq!(record["context"]["case"]["id"], anna, "{record}");
     }
 
     async fn scan(&self, visit: &str, scan: &str) -> String {
