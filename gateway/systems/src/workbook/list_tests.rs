@@ -144,5 +144,12 @@ fn rows_that_are_hidden_or_struck_through_are_reported() {
     let sheet = workbook.add_worksheet();
     sheet.write_column(0, 0, ["Email", "plain@a", "hidden@a"]).unwrap().set_row_hidden(2).unwrap();
     sheet.write_with_format(3, 0, "struck@a", &struck).unwrap().write_blank(1, 1, &struck).unwrap();
-    assert_eq!(Vec::from_iter(read(workbook.save_to_buffer().unwrap()).unwrap().marked_rows), [3, 4]);
+    let bold = rust_xlsxwriter::Format::new().set_bold();
+    sheet.write_rich_string(4, 0, &[(&struck, "partly"), (&bold, "@a")]).unwrap();
+    sheet.write_rich_string(5, 0, &[(&bold, "bold"), (&bold, "@a")]).unwrap();
+    assert_eq!(Vec::from_iter(read(workbook.save_to_buffer().unwrap()).unwrap().marked_rows), [3, 4, 5]);
+
+    let inline = r#"<row><c t="inlineStr"><is><r><rPr><strike/></rPr><t>7</t></r></is></c></row><row><c><v>0</v></c></row>
+        <x14:conditionalFormatting><font><strike/></font></x14:conditionalFormatting>"#;
+    assert_eq!(Vec::from_iter(super::marked_rows::find(inline, "", "<si><r><rPr><strike/></rPr></r></si>")), [1]);
 }

@@ -5,31 +5,52 @@ use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 use std::collections::BTreeSet;
 
-/// Their numbers, from 1.
-pub(super) fn find(sheet: &str, styles: &str) -> BTreeSet<usize> {
+/// Their numbers, from 1. `strings`: the table of shared strings. A struck part of one cell is enough.
+pub(super) fn find(sheet: &str, styles: &str, strings: &str) -> BTreeSet<usize> {
     let (struck, mut marked) = (struck_formats(styles), BTreeSet::new());
-    let (mut row, mut is_struck) = (0_usize, false);
-    for tag in tags(sheet) {
+    let strings = struck_strings(strings);
+    let (mut row, mut is_struck, mut is_shared) = (0_usize, false, false);
+    for (tag, text) in tags(sheet) {
         if is(&tag, "row") {
             row = number(&tag, "r").unwrap_or(row.saturating_add(1));
             marked.extend(attribute(&tag, "hidden").is_some_and(is_true).then_some(row));
         } else if is(&tag, "c") {
             is_struck = number(&tag, "s").is_some_and(|format| struck.get(format) == Some(&true));
-        } else if is_struck && (is(&tag, "v") || is(&tag, "is")) {
+            is_shared = attribute(&tag, "t").as_deref() == Some("s");
+        } else if is(&tag, "v") || is(&tag, "is") {
+            let has_struck_part = is_shared && text.trim().parse::<usize>().is_ok_and(|index| strings.get(index) == Some(&true));
+            marked.extend((is_struck || has_struck_part).then_some(row));
+        } else if strikes(&tag) {
             marked.insert(row);
+        } else if is(&tag, "conditionalFormatting") {
+            // These follow the cells, and can have fonts of their own.
+            break;
         }
     }
     marked
 }
 
+/// For each shared string, whether a part of it is struck through.
+fn struck_strings(strings: &str) -> Vec<bool> {
+    let mut struck: Vec<bool> = Vec::new();
+    for (tag, _) in tags(strings) {
+        if is(&tag, "si") {
+            struck.push(false);
+        } else if let Some(last) = struck.last_mut() {
+            *last |= strikes(&tag);
+        }
+    }
+    struck
+}
+
 /// For each format of cells. The fonts come before these, and the fonts of conditional formats after them.
 fn struck_formats(styles: &str) -> Vec<bool> {
     let (mut fonts, mut formats) = (Vec::new(), Vec::new());
-    for tag in tags(styles) {
+    for (tag, _) in tags(styles) {
         if is(&tag, "font") {
             fonts.push(false);
-        } else if let Some(font) = fonts.last_mut().filter(|_| is(&tag, "strike")) {
-            *font = attribute(&tag, "val").is_none_or(is_true);
+        } else if let Some(font) = fonts.last_mut().filter(|_| strikes(&tag)) {
+            *font = true;
         } else if is(&tag, "cellXfs") {
             formats.clear();
         } else if is(&tag, "xf") {
@@ -39,10 +60,26 @@ fn struck_formats(styles: &str) -> Vec<bool> {
     formats
 }
 
-fn tags(xml: &str) -> impl Iterator<Item = BytesStart<'_>> {
+/// Each with the text up to the next tag.
+fn tags(xml: &str) -> impl Iterator<Item = (BytesStart<'_>, &str)> {
+    let xml = xml.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(xml);
-    let events = std::iter::from_fn(move || reader.read_event().ok().filter(|event| !matches!(event, Event::Eof)));
-    events.filter_map(|event| if let Event::Start(tag) | Event::Empty(tag) = event { Some(tag) } else { None })
+    std::iter::from_fn(move || {
+        loop {
+            match reader.read_event().ok()? {
+                Event::Eof => return None,
+                Event::Start(tag) | Event::Empty(tag) => {
+                    let rest = usize::try_from(reader.buffer_position()).ok().and_then(|end| xml.get(end..)).unwrap_or_default();
+                    return Some((tag, rest.split('<').next().unwrap_or_default()));
+                }
+                _ => {}
+            }
+        }
+    })
+}
+
+fn strikes(tag: &BytesStart) -> bool {
+    is(tag, "strike") && attribute(tag, "val").is_none_or(is_true)
 }
 
 fn is(tag: &BytesStart, name: &str) -> bool {

@@ -114,7 +114,10 @@ impl Package {
         let (workbook, sheet) = (self.workbook()?, self.sheet(sheet)?);
         let styles = self.relationships(&workbook)?.into_iter().find(|relationship| relationship.kind.ends_with("/styles"));
         let styles = styles.map(|styles| self.part(&styles.target)).transpose()?.unwrap_or_default();
-        Ok(marked_rows::find(&self.part(&sheet)?, &styles))
+        let strings = self.relationships(&workbook)?.into_iter().find(|relationship| relationship.kind.ends_with("/sharedStrings"));
+        // Some programs refer to this part without writing it.
+        let strings = strings.and_then(|strings| self.part(&strings.target).ok()).unwrap_or_default();
+        Ok(marked_rows::find(&self.part(&sheet)?, &styles, &strings))
     }
 
     /// Removes all cells of a sheet.
