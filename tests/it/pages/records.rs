@@ -48,7 +48,7 @@ async fn wardens_and_auditors_find_what_they_need() {
 
     let form = node.api.get("/flows/spalla/fire-release/settings?site=hq").await;
     assert_eq!(form.data()["settings"][1]["too_few_people"], 1, "two votes of one guard: {}", form.text);
-    people_answer_by_link_and_the_report_names_the_others(&gus, &Browser::log_in(&node.api, "wanda").await, &mail).await;
+    people_answer_by_link_and_the_report_names_the_others(&node.api, &gus, &Browser::log_in(&node.api, "wanda").await, &mail).await;
     the_records_of_a_visitor_have_the_answer(&node.api, &gus, &olga).await;
 
     let report = olga.api.get("/audit/report?site=hq").await;
@@ -72,7 +72,7 @@ async fn wardens_and_auditors_find_what_they_need() {
     }
 }
 
-async fn people_answer_by_link_and_the_report_names_the_others(gus: &Browser, wanda: &Browser, mail: &SmtpServer) {
+async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &Browser, wanda: &Browser, mail: &SmtpServer) {
     let page = wait_for(gus, "/muster/hq", "Ben Porter").await;
     assert!(page.contains("href=\"tel:+49301234\""), "{page}");
     let send = async |text| gus.submit("/muster/hq/message", "/muster/hq/message", &[("subject", "Drill"), ("text", text)]).await.text;
@@ -86,6 +86,17 @@ async fn people_answer_by_link_and_the_report_names_the_others(gus: &Browser, wa
     let (link, anna) = (format!("/safe/{token}"), Browser::of(Api::new(gus.api.base.clone(), "")));
     assert!(anna.page(&link).await.contains("Anna Host"));
     assert_eq!(gus.api.get("/muster/hq").await.data()["totals"]["safe"], 0, "mail scanners open every link");
+    let readdress = async |email: &str| {
+        let contact = json!({ "phone": "+49 30 1234", "email": email });
+        api.declare(&format!("{{ kind: person, id: anna@example.com, name: Anna Host, contact: {contact} }}")).await;
+    };
+    readdress("host@example.com").await;
+    wait_for(&anna, &link, "This link no longer works").await;
+    anna.submit(&link, &link, &[("state", "safe")]).await;
+    assert_eq!(gus.api.get("/muster/hq").await.data()["totals"]["safe"], 0, "a stranger may read the former address");
+    readdress("anna@example.com").await;
+    let question = wait_for(&anna, &link, "Anna Host").await;
+    assert!(question.contains("once you are in a safe place"), "in a lockdown, that is not outside: {question}");
     assert!(anna.submit(&link, &link, &[("state", "safe")]).await.text.contains("You are marked as safe."));
     assert!(anna.page(&format!("{link}A")).await.contains("This link no longer works"));
     let page = gus.page("/muster/hq").await;

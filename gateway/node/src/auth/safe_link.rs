@@ -5,6 +5,8 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use coset::cwt::ClaimsSetBuilder;
 use ed25519_dalek::SigningKey;
+use lettre::Address;
+use sha2::{Digest, Sha256};
 use spalla_engine::State;
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
@@ -20,13 +22,20 @@ pub struct SafeLink {
     pub person: Arc<str>,
     /// A link from before the end of a roll call says nothing about the next one.
     pub sent_at: Timestamp,
+    /// The [`address_hash`] of its recipient. Links of earlier versions have none.
+    pub sent_to: Option<String>,
+}
+
+pub fn address_hash(address: &Address) -> String {
+    hex::encode(&Sha256::digest(address.to_string().to_lowercase().as_bytes())[..8])
 }
 
 impl SafeLink {
     /// `None` if the claims cannot be encoded.
     pub fn token(&self, key: &SigningKey) -> Option<String> {
         let claims = ClaimsSetBuilder::new().subject(self.person.to_string()).audience(self.site.to_string());
-        let claims = claims.cwt_id(self.sent_at.millis().to_be_bytes().to_vec()).build();
+        let mut claims = claims.cwt_id(self.sent_at.millis().to_be_bytes().to_vec()).build();
+        claims.issuer.clone_from(&self.sent_to);
         Some(BASE64_URL_SAFE_NO_PAD.encode(signed_claims::sign(claims, Purpose::RollCall, key)?))
     }
 
@@ -36,6 +45,6 @@ impl SafeLink {
         let keys = |key_id: &[u8]| signed_claims::public_keys(state, Purpose::RollCall, key_id);
         let claims = signed_claims::verify(&bytes, Purpose::RollCall, keys).ok()?;
         let sent_at = Timestamp(i64::from_be_bytes(claims.cwt_id?.try_into().ok()?));
-        Some(Self { site: SiteId::new(claims.audience?), person: claims.subject?.into(), sent_at })
+        Some(Self { site: SiteId::new(claims.audience?), person: claims.subject?.into(), sent_at, sent_to: claims.issuer })
     }
 }

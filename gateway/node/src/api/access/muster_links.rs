@@ -10,13 +10,14 @@ use super::muster::{commit, own_row, whole_list};
 use crate::api::systems::mail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
-use crate::auth::safe_link::SafeLink;
+use crate::auth::safe_link::{SafeLink, address_hash};
 use crate::visits::people_inside::Known;
 use futures::StreamExt;
 use lettre::Address;
 use spalla_api::access::muster::{MusterPerson, NotReachedPerson};
 use spalla_api::access::muster_links::{AnswerSafeLink, SafeLinkView, SafeLinksSent, SafeMessage, SendSafeLinks, ShowSafeLink};
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_engine::State;
 use spalla_engine::access::muster::IDLE_MAX_MS;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::state::muster::{MarkState, NotReached};
@@ -59,7 +60,8 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
     let until = Instant::now() + SEND_TIME_MAX;
     let mut sends = Vec::new();
     for (person, address) in people.iter().zip(addresses(&app, &site, &people)?) {
-        let link = SafeLink { site: site.clone(), person: person.id.as_str().into(), sent_at: now };
+        let sent_to = address.as_ref().ok().map(address_hash);
+        let link = SafeLink { site: site.clone(), person: person.id.as_str().into(), sent_at: now, sent_to };
         sends.push(send_one(&app, &mailer, &body, link, address, until));
     }
     let outcomes: Vec<Result<(), NotReached>> = futures::stream::iter(sends).buffered(CONNECTIONS_MAX).collect().await;
@@ -85,11 +87,15 @@ fn addresses(app: &App, site: &SiteId, people: &[MusterPerson]) -> Result<Vec<Re
         if mesh.people.get(person.id.as_str()).is_some_and(|known| !known.is_active()) {
             return Err(NotReached::Inactive);
         }
-        let of_guest = known.visits.get(person.id.as_str()).and_then(|visit| visit.visitor.email.as_deref());
-        let of_guest = of_guest.and_then(|text| unmark(text).as_deref().unwrap_or(text).parse().ok());
-        of_guest.or_else(|| address_of(&mesh, &person.id)).ok_or(NotReached::NoAddress)
+        current_address(&mesh, &known, &person.id).ok_or(NotReached::NoAddress)
     };
     Ok(people.iter().map(address).collect())
+}
+
+fn current_address(mesh: &State, known: &Known, person: &str) -> Option<Address> {
+    let of_guest = known.visits.get(person).and_then(|visit| visit.visitor.email.as_deref());
+    let of_guest: Option<Address> = of_guest.and_then(|text| unmark(text).as_deref().unwrap_or(text).parse().ok());
+    of_guest.or_else(|| address_of(mesh, person))
 }
 
 async fn send_one(
@@ -130,16 +136,21 @@ async fn answer(app: App, AnswerSafeLink { token, body }: AnswerSafeLink) -> Res
 }
 
 fn invalid() -> ApiError {
-    ApiError::not_found("this link is incomplete, or its roll call is over; report to a fire warden in person")
+    ApiError::not_found("this link is incomplete or withdrawn, or its roll call is over; report to a fire warden in person")
 }
 
-/// A link ends with its roll call, and after the time for which a mark counts.
+/// A link ends with its roll call, after the time for which a mark counts, and when its address is replaced: a stranger may have it.
 fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let link = SafeLink::verify(token, &app.group.state().read()).ok_or_else(invalid)?;
     let group = app.local_group(&GroupId::of_site(&link.site))?;
     let finished_at = group.state().read().roll_call.last_finished_at;
     let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
-    if is_over { Err(invalid()) } else { Ok(link) }
+    // One lock at a time.
+    let local = Known::of_person(&group.state().read(), &link.site, &link.person);
+    let mesh = app.group.state().read();
+    let address = current_address(&mesh, &Known::of_person(&mesh, &link.site, &link.person).merge(local), &link.person);
+    let is_readdressed = link.sent_to.is_some() && link.sent_to != address.as_ref().map(address_hash);
+    if is_over || is_readdressed { Err(invalid()) } else { Ok(link) }
 }
 
 fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {

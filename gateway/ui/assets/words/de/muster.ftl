@@ -56,15 +56,15 @@ muster-links-missed = Nicht erreicht: anrufen oder suchen
 muster-links-no-mail = Dieses Gateway kann keine E-Mails senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
 muster-links-all-safe = Alle auf der Liste sind als sicher eingetragen.
 safe-title = Sind Sie in Sicherheit?
-safe-help = Antworten Sie, sobald Sie das Gebäude verlassen haben. Wenn Sie in Sicherheit sind, wird nicht mehr nach Ihnen gesucht.
+safe-help = Antworten Sie, sobald Sie an einem sicheren Ort sind. Wenn Sie in Sicherheit sind, wird nicht mehr nach Ihnen gesucht.
 safe-yes = Ich bin in Sicherheit
 safe-no = Ich brauche Hilfe
 safe-is-safe = Sie sind als sicher eingetragen.
-safe-stay = Bleiben Sie bis zur Entwarnung draußen.
+safe-stay = Bleiben Sie bis zur Entwarnung an einem sicheren Ort.
 safe-needs-help = Die Liste zeigt, dass Sie Hilfe brauchen.
 safe-call = Das ist kein Notruf. Wählen Sie jetzt den Notruf.
 safe-over = Dieser Link gilt nicht mehr
-safe-over-help = Die Zählung ist beendet, oder der Link ist unvollständig. Melden Sie sich im Notfall persönlich bei einem Brandschutzhelfer.
+safe-over-help = Die Zählung ist beendet, oder der Link ist unvollständig oder zurückgezogen. Melden Sie sich im Notfall persönlich bei einem Brandschutzhelfer.
 
 # Reports of roll calls
 drill-reports = Frühere Zählungen

@@ -56,15 +56,15 @@ muster-links-missed = Not reached: call them or look for them
 muster-links-no-mail = This gateway cannot send e-mails. Call people by tapping their name on the roll call.
 muster-links-all-safe = Everybody on the roll call is marked as safe.
 safe-title = Are you safe?
-safe-help = Answer once you are outside the building. The fire wardens stop looking for you if you are safe.
+safe-help = Answer once you are in a safe place. The fire wardens stop looking for you if you are safe.
 safe-yes = I am safe
 safe-no = I need help
 safe-is-safe = You are marked as safe.
-safe-stay = Stay outside until the all-clear.
+safe-stay = Stay in a safe place until the all-clear.
 safe-needs-help = The roll call shows that you need help.
 safe-call = This does not call the emergency services. Call them now.
 safe-over = This link no longer works
-safe-over-help = Its roll call is over, or the link is incomplete. If there is an emergency, report to a fire warden in person.
+safe-over-help = Its roll call is over, or the link is incomplete or withdrawn. If there is an emergency, report to a fire warden in person.
 
 # Reports of roll calls
 drill-reports = Past roll calls
