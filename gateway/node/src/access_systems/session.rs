@@ -159,7 +159,11 @@ impl Session {
 
     /// Returns after their commit. After an error, they must be read again.
     pub async fn report_events(&self, events: &[Value]) -> Result<(), String> {
-        for event in events {
+        // Some systems list the newest first. An event without a time happens now.
+        let seconds = |event: &Value| event.get("time").and_then(Value::as_f64).unwrap_or(f64::MAX);
+        let mut events = events.to_vec();
+        events.sort_by(|one, other| seconds(one).total_cmp(&seconds(other)));
+        for event in &events {
             let Some((device, profile)) = text(event, "door").and_then(|door| self.doors.get(&door)) else { continue };
             let (name, id) = text(event, "name").zip(text(event, "id")).ok_or("the connector returns an event without `name` or `id`")?;
             // The id may be long, or name a person.

@@ -17,6 +17,8 @@ use std::sync::Arc;
 
 /// An ID scanner has read a document. Data: `{valid, name}` or `{valid, visitId}`.
 pub const DOCUMENT_READ: &str = "spalla.device.document-read";
+/// The times of more recent passages may be out of order only because clocks differ.
+const LATE_MS: u64 = 10_000;
 
 /// What the visit says about its pass at a door.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,11 @@ pub(crate) fn record_passage(context: &mut ApplyContext, credential: &Credential
     let is_over = Hours::of(context.state, &visit).period(context.now).is_none();
     let Some(mut journey) = visit.journey.take().filter(|journey| journey.moved_at.is_none_or(|moved_at| moved_at <= at)) else { return };
     let Some(pass) = &journey.pass else { return };
+    // Another system may report its newest events first. An entry of somebody who is inside does not change `moved_at`.
+    let later = context.state.presence.get(&journey.visitor_id).filter(|seen| seen.at > at && context.now.since(at) > LATE_MS);
+    if !enters && later.is_some_and(|seen| seen.inside && (pass.entrances.contains(&seen.device) || pass.rooms.contains(&seen.device))) {
+        return;
+    }
     let (is_entrance, is_room) = (pass.entrances.contains(door), pass.rooms.contains(door));
     let is_inner = context.state.devices.get(door).is_some_and(|door| door.device.inner);
     let is_after_end = |at: Timestamp| visit.left_at.is_some_and(|left_at| left_at < at);

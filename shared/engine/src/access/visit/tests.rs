@@ -3,6 +3,8 @@
 use super::hours::Hours;
 use super::recognition::{known_visitor, name_key};
 use crate::command::{Command, Reply, VisitCommand};
+use crate::context::ApplyContext;
+use crate::state::presence::LastSeen;
 use crate::mesh::relay::tests::GroupPair;
 use crate::record::RecordBody;
 use crate::state::State;
@@ -11,7 +13,7 @@ use crate::state::visit::{Booking, Visit, VisitState, Visitor};
 use crate::tests::harness::Harness;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
-use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, GroupId, InstanceId};
 use spalla_shared::resource::{Resource, read};
 use spalla_shared::time::Timestamp;
 
@@ -282,5 +284,23 @@ fn a_pass_ends_when_an_address_is_replaced_or_removed() {
             let last: Vec<_> = journey.steps.iter().rev().take(2).map(|step| (step.kind, step.subject.as_deref())).collect();
             assert_eq!(last, [(StepKind::PassWithdrawn, None), (StepKind::Corrected, Some(fields))]);
         }
+    }
+}
+
+#[test]
+fn a_late_exit_does_not_undo_a_later_entry() {
+    for (exit_ms, expected) in [(1_000, VisitState::Inside), (3_000, VisitState::Away)] {
+        let mut groups = groups();
+        walk_in(&mut groups.site, "v", "Vera").unwrap();
+        let (start, state, door) = (groups.site.at, &mut groups.site.state, DeviceId::new("hq/lobby"));
+        let vera = state.visits.get_mut(&InstanceId::new("v")).unwrap();
+        let pass = CredentialId::new(vera.credential.as_ref().unwrap());
+        let journey = vera.journey.as_deref_mut().unwrap();
+        journey.pass.as_mut().unwrap().entrances.push(door.clone());
+        let person = journey.visitor_id.clone();
+        state.presence.insert(person, LastSeen { inside: true, site: door.site(), zone: None, device: door.clone(), at: start.plus(2_000) });
+        let index = state.applied + 1;
+        super::doors::record_passage(&mut ApplyContext::new(state, index, start.plus(60_000)), &pass, &door, false, start.plus(exit_ms));
+        assert_eq!(visit(&groups.site, "v").0.state, expected);
     }
 }
