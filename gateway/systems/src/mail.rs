@@ -144,10 +144,23 @@ impl Mailer {
 
     /// Sends one letter to one address, and repeats after temporary errors until the deadline; later attempts are up to the caller. `id`
     /// becomes the Message-ID: it is the same when the call is repeated, and different for each letter. Returns the response of the server.
-    pub async fn send_letter(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, Problem> {
+    /// `is_current` is asked before each repetition.
+    pub async fn send_letter(
+        &self,
+        id: &str,
+        to: Address,
+        letter: &Letter,
+        until: Instant,
+        is_current: impl Fn() -> bool,
+    ) -> Result<String, Problem> {
         loop {
             match self.attempt(id, &to, letter, until).await {
-                Err(failure) if failure.is_temporary() && Instant::now() + RETRY_DELAY < until => tokio::time::sleep(RETRY_DELAY).await,
+                Err(failure) if failure.is_temporary() && Instant::now() + RETRY_DELAY < until => {
+                    tokio::time::sleep(RETRY_DELAY).await;
+                    if !is_current() {
+                        return Err(failure.problem);
+                    }
+                }
                 result => return result.map_err(|failure| failure.problem),
             }
         }

@@ -8,6 +8,8 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE, URL_SAFE_NO_PAD};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use spalla_api::systems::mail::SetMailServer;
+use spalla_systems::mail::{Letter, Mailer, Outbox, ServerInFile, ServerInForce};
+use spalla_systems::secrets::SecretFolder;
 use spalla_tests::smtp_server::SmtpServer;
 use spalla_tests::{Api, Mesh, until};
 use std::sync::Arc;
@@ -171,4 +173,22 @@ async fn use_stand_in(api: &Api, port: u16, secret: &str) {
     assert_eq!(server.as_object_mut().and_then(|fields| fields.remove("has_password")), Some(json!(true)));
     (server["host"], server["port"], server["password"]) = (json!("127.0.0.1"), json!(port), json!(secret));
     api.call(SetMailServer { body: serde_json::from_value(server).expect("settings") }).await.expect("saved");
+}
+
+#[tokio::test]
+async fn a_letter_is_repeated_only_while_it_is_current() {
+    let is_sent = async |is_current: bool| {
+        let server = SmtpServer::start(None).await;
+        let file = ServerInFile { server: format!("smtp://127.0.0.1:{}", server.port), from: "door@example.com".into(), login: None };
+        let mailer = Mailer::new(ServerInForce::File(file), SecretFolder::default(), Outbox::default());
+        let letter = Letter { subject: "Invitation".into(), text: "Welcome".into(), ..Letter::default() };
+        let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(60);
+        server.defer(Some("vera@example.com"));
+        let meanwhile = || {
+            server.defer(None);
+            is_current
+        };
+        mailer.send_letter("1", "vera@example.com".parse().expect("an address"), &letter, deadline, meanwhile).await.is_ok()
+    };
+    assert_eq!(tokio::join!(is_sent(true), is_sent(false)), (true, false));
 }

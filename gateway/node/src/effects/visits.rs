@@ -283,7 +283,7 @@ impl<'a> Message<'a> {
             let (mailer, address) = mailer.zip(recipient.address.clone())?;
             let letter = self.letter(recipient, mailer);
             let sent = match REPEATED_BY_FLOW.contains(&self.about) {
-                true => Box::pin(mailer.send_letter(&key, address, &letter, mail_until)).await,
+                true => Box::pin(mailer.send_letter(&key, address, &letter, mail_until, || self.is_current())).await,
                 false => Box::pin(mailer.send_or_queue(&key, address, &letter, mail_until)).await,
             };
             Some(sent.map(|_| "mail"))
@@ -302,6 +302,13 @@ impl<'a> Message<'a> {
             delivery.letter = Some(Box::pin(self.post(&key, recipient, until)).await.map(|()| "webhook"));
         }
         delivery
+    }
+
+    /// Otherwise, it could arrive after the message about a change or a cancellation.
+    fn is_current(&self) -> bool {
+        let version = |visit: &Visit| (visit.state.has_ended(), visit.journey.as_ref().map(|journey| journey.revision));
+        let state = self.context.group.state().read();
+        self.series.iter().all(|(id, written)| state.visits.get(id).is_some_and(|visit| version(visit) == version(written)))
     }
 
     fn draft(&self, recipient: &Recipient) -> Mail {
