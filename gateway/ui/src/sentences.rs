@@ -42,6 +42,7 @@ impl Words {
             values.set("text", text);
         }
         let key = match &*action {
+            "access.admitted" if field("direction") == "out" => "let-somebody-out".to_owned(),
             "note" if !has_subject => "note-without-subject".to_owned(),
             "work-item.voted" if matches!(field("choice").as_str(), "approve" | "reject" | "acknowledge") => {
                 format!("voted-{}", field("choice"))
@@ -191,6 +192,8 @@ mod tests {
             ),
             ("effect.failed", "node:1", "hq/gate", ended("lock", "refused"), "Failed: Gate"),
             ("access.denied", "system", "hq/gate", json!({ "reason": "wrong-door" }), "Gate stayed closed: wrong door"),
+            ("access.admitted", "system", "hq/gate", json!({ "direction": "out" }), "Gate let somebody out"),
+            ("access.admitted", "system", "hq/gate", json!({}), "Gate let somebody in"),
             ("event.received", "system", "", fire, "Panel: fire alarm"),
             ("work-item.voted", "user:anna", ID, json!({ "choice": "approve" }), "Anna Host approved"),
             ("work-item.voted", "user:anna", ID, json!({ "choice": "coming" }), "Anna Host answered: I am coming"),

@@ -25,6 +25,7 @@ record-instance-cancelled = Ein Ablauf wurde abgebrochen
 record-access-granted = { $what } hat den Zutritt für { $holder } erlaubt
 record-access-denied = { $what } blieb zu: { $reason }
 record-access-admitted = { $what } hat jemanden eingelassen
+let-somebody-out = { $what } hat jemanden hinausgelassen
 record-access-refused = { $what } hat jemanden abgewiesen
 record-credential-issued = Ein Ausweis wurde ausgestellt
 record-credential-revoked = Ein Ausweis wurde entzogen

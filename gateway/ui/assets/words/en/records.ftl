@@ -25,6 +25,7 @@ record-instance-cancelled = A flow was cancelled
 record-access-granted = { $what } granted access to { $holder }
 record-access-denied = { $what } stayed closed: { $reason }
 record-access-admitted = { $what } let somebody in
+let-somebody-out = { $what } let somebody out
 record-access-refused = { $what } refused somebody
 record-credential-issued = A pass was issued
 record-credential-revoked = A pass was withdrawn
