@@ -7,9 +7,11 @@ use crate::access::{blocks, presence};
 use crate::context::ApplyContext;
 use crate::mesh::relay;
 use crate::people::last_day;
+use crate::state::State;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{CredentialId, DeviceId};
+use spalla_shared::resource::BadgeState;
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -47,19 +49,43 @@ fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
     let holder = person.as_deref().and_then(|person| state.people.get(person));
     let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
     let is_out = claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
-        || holder.is_some_and(|holder| !holder.is_active());
+        || holder.is_some_and(|holder| !holder.is_active())
+        || card.is_none() && pass.is_none() && holder.is_some_and(|holder| has_only_ended_cards(state, &holder.id, event.time));
     is_revoked
         || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, event.time))
         || blocks::find(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
+}
+
+/// For a system that names the person, but not the card.
+fn has_only_ended_cards(state: &State, person: &str, at: Timestamp) -> bool {
+    let mut cards = lookup::of_person(state, person);
+    cards.retain(|(_, badge)| badge.card.is_some());
+    !cards.is_empty() && cards.iter().all(|(_, badge)| badge.state_at(at) != BadgeState::Active)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::fixture::event;
-    use crate::state::State;
     use spalla_shared::id::GroupId;
-    use spalla_shared::resource::Person;
+    use spalla_shared::resource::{Badge, BadgeKind, Person};
+
+    #[test]
+    fn an_entry_without_a_number_is_an_alarm_if_every_card_of_the_person_is_lost() {
+        for (cards, is_alarm) in [(vec!["7"], true), (vec!["7", "8"], false), (vec![], false)] {
+            let (mut state, now) = (State::new(GroupId::mesh()), Timestamp(1_000));
+            (state.semantics, state.clock) = (DOORS, now);
+            let person = Person { id: "kai".into(), cards: cards.iter().map(|card| (*card).into()).collect(), ..Person::default() };
+            if let Some(card) = person.cards.first() {
+                let lost = Badge { state: Some(BadgeState::Lost), ..Badge::of_listed_card(&person.id, card) };
+                state.badges.declared.insert(BadgeKind::Card.id_of(card).unwrap(), lost);
+            }
+            state.index.badges.set_person(&person, true);
+            state.people.insert("kai".into(), person);
+            let admitted = event("spalla.device.admitted", "/devices/hq/door", now, r#"{"holder":"kai"}"#);
+            assert_eq!(has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted), is_alarm, "{cards:?}");
+        }
+    }
 
     #[test]
     fn an_entry_on_the_last_day_is_no_alarm_if_it_is_reported_later() {
