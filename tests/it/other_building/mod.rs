@@ -211,7 +211,11 @@ async fn the_own_building_is_open(company: &Company) {
     for (role, api) in company.limited.iter().filter(|(role, _)| role != "kiosk") {
         let browser = Browser::of(api.clone());
         let home = browser.get("/").await.location;
-        let shown = browser.get(&home).await;
+        let mut shown = browser.get(&home).await;
+        if home == "/muster" {
+            assert_eq!(shown.location, "/muster/hq", "{role}");
+            shown = browser.get("/muster/hq").await;
+        }
         assert_eq!(shown.status, 200, "{role} at {home}: {}", shown.text);
     }
     // A role for a building is given on the page of the person.
