@@ -50,7 +50,7 @@ fn no_feed_passes_a_card_on_or_drops_a_leaver_silently() {
     for (old, new) in [("", ""), ("1", "2")] {
         let has_keys = !old.is_empty();
         let (leaver, successor, relative) = ((old, "e@a", EVA, false), (new, "e@a", "Emil Kaiser", true), (new, "e@a", "Emil Ernst", true));
-        // The declared name, whether an earlier run has listed her, the records, and the outcome.
+        // The declared name, whether the feed already knows her, the records, and the outcome.
         for (name, is_listed, mut records, expected) in [
             (EVA, true, vec![leaver, successor], (false, true)),
             (EVA, false, vec![leaver, successor], (false, true)),
