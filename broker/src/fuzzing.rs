@@ -14,6 +14,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 /// Small, so that fuzz inputs reach the limit.
 const PACKET_SIZE_MAX: u32 = 4096;
 
+/// Reads the bytes as a message in the store.
+pub fn decode_stored(bytes: &[u8]) {
+    crate::store::message_encoding::decode(&bytes.to_vec().into());
+}
+
 /// Decodes a client's bytes, fed `chunk` bytes at a time. Returns one line per packet, and the error that ended decoding,
 /// if any.
 pub fn decode_packets(bytes: &[u8], chunk: usize) -> Vec<String> {

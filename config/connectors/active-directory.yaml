@@ -58,7 +58,7 @@ feeds:
     map: |
       if .userAccountControl then . else error("the login may not read userAccountControl, so a disabled account would count as active") end
       | { id: .[$parameters.id][0], name: ((.displayName // .cn)[0]), contact: { email: ((.mail // [ null ])[0]), phone: ((.telephoneNumber // [ null ])[0]) },
-        groups: ((.groups // []) + (.department // [])) }
+        formal_name: .cn[0], groups: ((.groups // []) + (.department // [])) }
         + (if (.department // []) != [] then { department: .department[0] } else {} end)
     deleted: |
       ((.userAccountControl // [ "0" ])[0] | tonumber / 2 | floor % 2) == 1

@@ -53,6 +53,7 @@ feeds:
     map: |
       if .status == null then error("the API key may not see the status of this employee") else . end
       | { id: (.workEmail | if . then ascii_downcase else null end), name: ([ (.preferredName | select(. != "")) // .firstName, .lastName | values ] | join(" ")),
+          formal_name: ([ .firstName, .lastName | values ] | join(" ")),
           contact: { email: .workEmail, phone: (.mobilePhone // .workPhone) }, department: .departmentName, groups: [ .departmentName | values ] }
     deleted: .status != null and .status != "Active"
     full_sync_every: PT5M

@@ -131,7 +131,9 @@ streams:
           keep: >-
             .DoorStatusCollection | values | { states: [ .rows[]? | select((.status // -1 | tonumber) >= 0 and (flag(32) | not))
               | { door: .door_id.id, open: { "true": true, "false": false }[.opened | tostring],
-                  mode: (if flag(512) or flag(2048) and (flag(256) | not) then "held-open" elif flag(256) or flag(1024) then "held-shut" else "normal" end) } ] }
+                  mode: (if flag(512) or flag(2048) and (flag(256) | not) then "held-open"
+                         elif .unlocked | tostring | IN("1", "true") then "unlocked"
+                         elif flag(256) or flag(1024) then "held-shut" else "normal" end) } ] }
       returns: '{ states }'
       examples:
         - exchanges:
@@ -140,6 +142,10 @@ streams:
           output: { states: [ { door: '3', open: false, mode: held-shut } ] }
         - exchanges: [ { request: POST /doors/status, response: { DoorStatusCollection: { rows: [ { door_id: { id: '3' }, status: '0' } ] } } } ]
           output: { states: [ { door: '3', open: null, mode: normal } ] }
+        - exchanges:
+            - request: POST /doors/status
+              response: { DoorStatusCollection: { rows: [ { door_id: { id: '3' }, status: '1024', unlocked: 'true' } ] } }
+          output: { states: [ { door: '3', open: null, mode: unlocked } ] }
   events:
     transport: poll
     every: PT3S

@@ -39,7 +39,7 @@ feeds:
       | .response[]? | objects | .propstat[]? | .prop[]? | objects | .["calendar-data"][]? | (.["#text"]? // .) | objects | (.events[], .unreadable[])
       | (.organizer.email | if own then . else null end) as $host
       | select($host or .organizer.email == null or any(.attendees[]; .answer == "accepted" and (.email | own))) | del(.attendees, .description) as $event
-      | [ .attendees[] | select((.kind | . == null or . == "individual" or . == "unknown") and .answer != "declined" and .answer != "delegated")
+      | [ (.organizer, .attendees[]) | objects | select((.kind | . == null or . == "individual" or . == "unknown") and .answer != "declined" and .answer != "delegated")
           | select(.email | strings | contains("@") and (own | not)) ]
       | if length > 200 then { event: $event, guest: .[0], problem: "it has more than 200 guests; import them as a list" } else { event: $event, guest: .[], host: $host } end
     key: .event.uid[-160:] + "/" + (.event.occurrence | if . then . + "/" else "" end) + .guest.email[0:70]

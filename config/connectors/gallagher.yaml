@@ -55,13 +55,29 @@ doors:
             - { request: GET /access_zones/40, response: { commands: { lockDown: { href: 'https://cc:8904/api/access_zones/40/lock_down' } } } }
             - { request: POST /40/lock_down, status: 204 }
     resume:
-      steps: [ *zone, { request: *commands, keep: '{ command: (.commands.cancelLockDown | link) }' }, *act ]
+      steps:
+        - *zone
+        - when: .locked_down | length > 0
+          request: &doors { path: /api/doors, query: '{ fields: "id,entryAccessZone", sort: "id", top: 10000 }' }
+          keep: '{ is_shared: any(.results[] | select(.id | IN($with.locked_down[])) | .entryAccessZone | values; link == $with.zone) }'
+        - when: 'if .is_shared then error("its zone stays locked until the lockdown of its other doors has ended") else true end'
+          request: *commands
+          keep: '{ command: (.commands.cancelLockDown | link) }'
+        - *act
       examples:
         - with: { door: '332' }
           exchanges:
             - *door
-            - { request: GET /access_zones/40, response: { commands: { cancelLockDown: { href: 'https://cc:8904/api/access_zones/40/cancel_lock_down' } } } }
-            - { request: POST /40/cancel_lock_down, status: 204 }
+            - &offer { request: GET /access_zones/40, response: { commands: { cancelLockDown: { href: 'https://cc:8904/api/access_zones/40/cancel_lock_down' } } } }
+            - &cancel { request: POST /40/cancel_lock_down, status: 204 }
+        - with: { door: '332', locked_down: [ '333' ] }
+          exchanges:
+            - *door
+            - &zones
+              request: GET /api/doors
+              response: { results: [ { id: '333', entryAccessZone: { href: 'https://cc:8904/api/access_zones/40' } }, { id: '334' } ] }
+          error: its zone stays locked
+        - { with: { door: '332', locked_down: [ '334' ] }, exchanges: [ *door, *zones, *offer, *cancel ] }
 access:
   limits: { cards_max: 8, card_length_max: 20, pins: false, name_bytes_max: 50, precision_seconds: 60, id_max: 9999999999 }
   put:
@@ -145,7 +161,7 @@ streams:
     every: PT15S
     read:
       steps:
-        - request: { path: /api/doors, query: '{ fields: "id,entryAccessZone", sort: "id", top: 10000 }' }
+        - request: *doors
           keep: '{ zones: ([ .results[] | { key: .id, value: (.entryAccessZone.href | values | split("/")[-1]) } ] | from_entries) }'
         - request: { method: POST, path: /api/items/updates, body: '{ itemIds: (.doors + [ .zones[.doors[]] | values ] | unique) }' }
           searches: true
@@ -153,7 +169,8 @@ streams:
             def shows($flag): any(.statusFlags[]?; . == $flag);
             INDEX(.updates[]; .id) as $items | { states: [ $items[$with.doors[]] | select(shows("open") or shows("closed"))
               | { door: .id, open: shows("open"),
-                  mode: (if shows("secure") and ($items[$with.zones[.id] // ""] | shows("lockedDown")) then "held-shut" else "normal" end) } ] }
+                  mode: (if shows("unlocked") then "unlocked"
+                         elif shows("secure") and ($items[$with.zones[.id] // ""] | shows("lockedDown")) then "held-shut" else "normal" end) } ] }
       returns: '{ states }'
       examples:
         - with: { doors: [ '332', '333', '334' ] }
@@ -167,7 +184,13 @@ streams:
                   - { id: '333', statusFlags: [ controllerOffline ] }
                   - { id: '334', statusFlags: [ open, unlocked, secure ] }
                   - { id: '40', statusFlags: [ lockedDown, secure ] }
-          output: { states: [ { door: '332', open: false, mode: held-shut }, { door: '334', open: true, mode: normal } ] }
+          output: { states: [ { door: '332', open: false, mode: held-shut }, { door: '334', open: true, mode: unlocked } ] }
+        - with: { doors: [ '333' ] }
+          exchanges:
+            - *zones
+            - request: POST /api/items/updates
+              response: { updates: [ { id: '333', statusFlags: [ closed, unlocked, secure ] }, { id: '40', statusFlags: [ lockedDown ] } ] }
+          output: { states: [ { door: '333', open: false, mode: unlocked } ] }
   events:
     transport: long-poll
     read:

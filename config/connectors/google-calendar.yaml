@@ -48,8 +48,8 @@ feeds:
       | (if .organizer.email | is_calendar then .creator else .organizer end | .email | if own then ascii_downcase else null end) as $host
       | select($answer != "declined" and ($host or $answer == "accepted"))
       | (del(.attendees) + if .recurringEventId and $day then { id: (.recurringEventId + "/" + $day) } else {} end) as $event
-      | [ .attendees[]? | select(.resource != true and .self != true and .responseStatus != "declined")
-          | select(.email | strings | own or is_calendar | not) | { name: .displayName, email: (.email | ascii_downcase) } ]
+      | [ (.organizer, .attendees[]?) | objects | select(.resource != true and .self != true and .responseStatus != "declined")
+          | select(.email | strings | own or endswith("calendar.google.com") | not) | { name: .displayName, email: (.email | ascii_downcase) } ]
       | if length > 200 then { event: $event, guest: .[0], problem: "it has more than 200 guests; import them as a list" } else { event: $event, guest: .[], host: $host } end
     next_page: .nextPageToken
     key: .event.id[-180:] + "/" + .guest.email[0:70]

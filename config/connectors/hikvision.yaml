@@ -166,16 +166,29 @@ access:
           - &found { request: POST /UserInfo/Search, response: { UserInfoSearch: { responseStatusStrg: OK, UserInfo: [ *person ] } } }
           - { request: PUT /UserInfo/Delete, body: { UserInfoDelCond: { EmployeeNoList: [ { employeeNo: '90000001' } ] } }, response: { statusCode: 1 } }
       - { with: { id: '90000002' }, exchanges: [ *found ] }
+  # Some firmware returns no schedule templates, so only another one is a difference.
   read:
     steps: [ *find, *cards, *clock ]
     returns: >-
       .clock as $clock | .known as $cards | .person | values
-      | { name, cards: $cards, levels: (if .userType == "blackList" then [] else .doorRight // "" | split(",") end) }
+      | (.doorRight // "" | split(",")) as $doors
+      | [ .RightPlan[]? | select((.doorNo | tostring | IN($doors[])) and (.planTemplateNo // "" | tostring | IN("", $parameters.plan) | not)) ] as $other
+      | { name, cards: $cards, levels: (if .userType == "blackList" then [] elif $other == [] then $doors else $doors + [ "schedule" ] end) }
         + (.Valid | if .enable then { from: (.beginTime | from_local($clock)), until: (.endTime | from_local($clock) + 1) } else {} end)
     examples:
       - with: { id: '90000001' }
         exchanges: [ *found, *old-card, *time ]
         output: { name: Ada Berg, cards: [ '815' ], levels: [ '1' ], from: 1767225600, until: 1767229200 }
+      - with: { id: '90000001' }
+        exchanges:
+          - request: POST /UserInfo/Search
+            response:
+              UserInfoSearch:
+                responseStatusStrg: OK
+                UserInfo: [ { employeeNo: '90000001', name: Ada Berg, doorRight: '1', RightPlan: [ { doorNo: 1, planTemplateNo: '2' } ] } ]
+          - *old-card
+          - *time
+        output: { name: Ada Berg, cards: [ '815' ], levels: [ '1', schedule ] }
   list:
     steps:
       - request: { method: POST, path: '/AccessControl/UserInfo/Search?format=json', body: '{ UserInfoSearchCond: (search(.page // 0) + { maxResults: 30 }) }' }
@@ -193,12 +206,16 @@ streams:
           keep: '.AcsWorkStatus | select(.doorStatus)'
       returns: >-
         { states: [ .doors[] as $door | ($door | tonumber - 1) as $index | select(.doorStatus[$index])
-          | { door: $door, mode: ({ "2": "held-open", "3": "held-shut" }[.doorStatus[$index] | tostring] // "normal"),
+          | (if .doorLockStatus[$index] == 1 then "unlocked" else "held-shut" end) as $shut
+          | { door: $door, mode: ({ "2": "held-open", "3": $shut }[.doorStatus[$index] | tostring] // "normal"),
               open: { "0": false, "1": true }[.magneticStatus[$index] | tostring] } ] }
       examples:
         - with: { doors: [ '2', '3' ] }
           exchanges: [ { request: GET /AcsWorkStatus, response: { AcsWorkStatus: { doorStatus: [ 4, 3 ], magneticStatus: [ 1, 0 ] } } } ]
           output: { states: [ { door: '2', mode: held-shut, open: false } ] }
+        - with: { doors: [ '1' ] }
+          exchanges: [ { request: GET /AcsWorkStatus, response: { AcsWorkStatus: { doorStatus: [ 3 ], doorLockStatus: [ 1 ] } } } ]
+          output: { states: [ { door: '1', mode: unlocked, open: null } ] }
   live:
     transport: multipart
     read:

@@ -159,12 +159,17 @@ streams:
       steps:
         - each: 'range(0; .doors | length; 100) as $first | .doors[$first:$first + 100]'
           request: { path: /locks, query: '{ ids: (.item | join(",")), limit: 100 }' }
-          keep: 'arrays | { states: ($with.states + map(select(.online) | { door: .id, open, mode: (if .locked_down then "held-shut" else "normal" end) })) }'
+          keep: >-
+            arrays | { states: ($with.states + map(select(.online)
+              | { door: .id, open, mode: (if .unlocked then "unlocked" elif .locked_down then "held-shut" else "normal" end) })) }
       returns: '{ states }'
       examples:
         - with: { doors: [ '7', '8' ] }
           exchanges: [ { request: GET /locks, response: [ { id: 7, online: true, open: false, locked_down: true }, { id: 8, online: false } ] } ]
           output: { states: [ { door: 7, open: false, mode: held-shut } ] }
+        - with: { doors: [ '7' ] }
+          exchanges: [ { request: GET /locks, response: [ { id: 7, online: true, open: false, locked_down: true, unlocked: true } ] } ]
+          output: { states: [ { door: 7, open: false, mode: unlocked } ] }
   events:
     transport: poll
     every: PT5S

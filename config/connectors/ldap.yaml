@@ -52,7 +52,7 @@ feeds:
     key: (.nsUniqueId // .entryUUID)[0]
     map: |
       { id: .[$parameters.id][0], name: ((.displayName // .cn)[0]), contact: { email: ((.mail // [ null ])[0]), phone: ((.telephoneNumber // [ null ])[0]) },
-        groups: ((.groups // []) + (.departmentNumber // [])) }
+        formal_name: .cn[0], groups: ((.groups // []) + (.departmentNumber // [])) }
         + (if (.departmentNumber // []) != [] then { department: .departmentNumber[0] } else {} end)
     # Locked by an administrator: in OpenLDAP with `ppolicy`, in 389 Directory Server and FreeIPA. Or past its end date, which a full run finds.
     deleted: |

@@ -78,6 +78,7 @@ feeds:
     # Odoo writes `false` for an empty field.
     map: '{ id: (.work_email | if . then ascii_downcase else null end), name, contact: { email: .work_email, phone: (.work_phone // null) }, department: ((.department_id // [])[1]), groups: [ .department_id | select(.) | .[1] ] }'
     deleted: .active == false
+    missing: delete
     full_sync_every: P1D
     max_deletions_percent: 20
     into: person

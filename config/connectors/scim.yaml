@@ -42,6 +42,7 @@ feeds:
     map: |
       def main: [ .[]? ] | map(select(.primary == true)) + map(select(.type == "work")) + . | .[0].value;
       { id: .userName, name: (.displayName // .name.formatted // ([ .name.givenName, .name.familyName ] | map(select(. != null)) | join(" "))),
+        formal_name: (.name.formatted // ([ .name.givenName, .name.familyName | values ] | join(" "))),
         contact: { email: (.emails | main), phone: (.phoneNumbers | main) }, groups: [ (.groups // [])[] | .display // .value ] }
     deleted: .active == false
     full_sync_every: P1D

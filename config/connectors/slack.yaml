@@ -14,6 +14,7 @@ check: { path: /auth.test }
 check_passed: .ok
 # Slack reports errors with status 200.
 errors:
+  - { when: '.error | IN("not_authed", "invalid_auth", "account_inactive", "token_revoked", "token_expired")', means: login-refused }
   - { when: '.error | IN("ratelimited", "rate_limited", "service_unavailable")', means: try-again }
   - { when: '.error | IN("internal_error", "fatal_error")', means: unknown-outcome }
 operations:
@@ -61,6 +62,7 @@ operations:
         response: { ok: true, channel: C123ABC456, ts: '1503435956.000247' }
         output: { id: '1503435956.000247' }
       - { with: { text: Hello }, response: { ok: false, error: not_in_channel }, error: not-found }
-      - { with: { text: Hello }, response: { ok: false, error: invalid_auth }, error: refused }
+      - { with: { text: Hello }, response: { ok: false, error: msg_too_long }, error: refused }
+      - { with: { text: Hello }, response: { ok: false, error: token_expired }, error: login-refused }
       - { with: { text: Hello }, response: { ok: false, error: internal_error }, error: unknown-outcome }
       - { with: { text: Hello }, response: { ok: false, error: ratelimited }, error: try-again }

@@ -72,6 +72,7 @@ feeds:
     cursor: '.lastModifiedDateTime // "" | if test("[0-9]{10}") then capture("(?<ms>[0-9]+)").ms | tonumber / 1000 | floor | todateiso8601 else null end'
     map: '{ id: (.email | if . then ascii_downcase else null end), name: .defaultFullName, contact: { email, phone: .businessPhone }, department, groups: [ .department | select(. != null) ] }'
     deleted: '.status // "t" | IN("t", "active") | not'
+    missing: delete
     full_sync_every: PT12H
     max_deletions_percent: 20
     into: person

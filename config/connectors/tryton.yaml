@@ -137,6 +137,7 @@ feeds:
       { id: (.party.email | if . then ascii_downcase else null end), name: .party.name, groups: [ .company.rec_name ],
         contact: { email: .party.email, phone: (.party.phone | if . == "" then null else . end) } }
     deleted: .active == false
+    missing: delete
     full_sync_every: PT5M
     max_deletions_percent: 20
     into: person

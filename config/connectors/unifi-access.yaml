@@ -12,6 +12,7 @@ base: '{url}/api/v1/developer'
 headers: { accept: application/json }
 check: { path: /doors }
 check_passed: '(.code == "SUCCESS")? // false'
+errors: [ { when: .code == "CODE_ACCESS_TOKEN_INVALID", means: login-refused } ]
 doors:
   door_profile: unifi-door
   door_id: { type: string, pattern: '^[0-9a-f-]{36}$', title: Id of the door in UniFi Access }
@@ -154,8 +155,9 @@ streams:
           tolerate: [ 200, 400, 404 ]
           keep: >-
             select(.code) | { states: ($with.states + [ select(.code != "CODE_DEVICE_DEVICE_OFFLINE")
+              | (if $with.item.door_lock_relay_status == "unlock" then "unlocked" else "held-shut" end) as $shut
               | { door: $with.item.id, open: { open: true, close: false }[$with.item.door_position_status // ""],
-                  mode: ({ keep_unlock: "held-open", keep_lock: "held-shut" }[(.data.type)? // ""] // "normal") } ]) }
+                  mode: ({ keep_unlock: "held-open", keep_lock: $shut }[(.data.type)? // ""] // "normal") } ]) }
       returns: '{ states }'
       examples:
         - with: { doors: [ d1, d2, d3 ] }
@@ -165,6 +167,11 @@ streams:
             - { request: GET /doors/d1/lock_rule, response: { code: SUCCESS, data: { type: keep_lock } } }
             - { request: GET /doors/d2/lock_rule, response: { code: CODE_DEVICE_API_NOT_SUPPORTED } }
           output: { states: [ { door: d1, open: false, mode: held-shut }, { door: d2, open: null, mode: normal } ] }
+        - with: { doors: [ d1 ] }
+          exchanges:
+            - { request: GET /doors, response: { code: SUCCESS, data: [ { id: d1, is_bind_hub: true, door_lock_relay_status: unlock } ] } }
+            - { request: GET /doors/d1/lock_rule, response: { code: SUCCESS, data: { type: keep_lock } } }
+          output: { states: [ { door: d1, open: null, mode: unlocked } ] }
   events:
     transport: poll
     every: PT2S

@@ -17,6 +17,8 @@ authentication: { bearer: { use: token } }
 base: '{url}/{sender}'
 check: { method: GET }
 check_passed: type == "object" and .display_phone_number != null
+# An invalid token can come with status 400.
+errors: [ { when: .error.code == 190, means: login-refused } ]
 operations:
   send:
     title: Sends a message to a phone
@@ -45,3 +47,4 @@ operations:
         response: { messaging_product: whatsapp, messages: [ { id: wamid.HBgL, message_status: accepted } ] }
         output: { id: wamid.HBgL }
       - { with: { to: '+15558675310', text: Hello }, status: 400, response: { error: { type: OAuthException, code: 100 } }, error: refused }
+      - { with: { to: '+15558675310', text: Hello }, status: 400, response: { error: { code: 190 } }, error: login-refused }

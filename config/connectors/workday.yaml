@@ -48,6 +48,7 @@ feeds:
       | { id: (.person.email | if . then ascii_downcase else null end), name: .descriptor, contact: (.person | { email, phone }),
           department: $unit.descriptor, groups: [ $unit.descriptor, $unit.id | values ] }
     deleted: 'false'
+    missing: delete
     full_sync_every: PT15M
     max_deletions_percent: 20
     into: person

@@ -205,13 +205,16 @@ do:
                               item: checkin
                               do:
                                 - removePerson:
-                                    # Marks from before the alarm belong to an earlier fire.
+                                    # Marks from before the alarm belong to an earlier fire. `sought` can name people whom no door has seen.
+                                    # Its limit keeps the context small, and leaves room for 100 beside the 500 who are counted.
                                     if: $checkin.atMs == null or $checkin.atMs >= $workflow.startedAt.epoch.milliseconds
                                     set: ${ $checkin }
                                     export:
                                       as: >-
-                                        ($context.expected - ($context.expected - ($checkin.notSafe // []))) as $again
-                                        | $context + { missing: (($context.missing + $again | unique) - ($checkin.safe // [ $checkin.personId ])) }
+                                        ($checkin.notSafe // []) as $changed | ($context.expected - ($context.expected - $changed)) as $again
+                                        | ($context.missing - $changed + $again) as $open
+                                        | ($checkin.sought // [])[0:([ 600 - ($open | length), 0 ] | max)] as $sought
+                                        | $context + { missing: (($open + $sought | unique) - ($checkin.safe // [ $checkin.personId ])) }
                   - searchAfterTimeout:
                       do:
                         - tenMinutes:
@@ -231,6 +234,7 @@ do:
         question: '${ "All clear for re-entry? " + $context.names }'
         choices: [ all-clear ]
         quorum: ${ $settings.approvals }
+        data: '${ { rollCalls: $context.buildings } }'
       export: { as: '$context + { allClear: true, cleared: $context.buildings }' }
   # A building that another instance evacuates stays released until the all-clear of that one.
   - findCleared:

@@ -143,26 +143,32 @@ input:
           type: object
           required: [ id, visitor, host, from, until ]
           properties:
-            id: { type: string, minLength: 1, maxLength: 200, examples: [ visit-1 ] }
+            id: { type: string, minLength: 1, maxLength: 200, examples: [ visit-1 ], title: Reference }
             visitor:
               type: object
+              title: Who is coming
               required: [ name ]
               properties:
-                id: { type: string, minLength: 1, maxLength: 200 }
+                id: { type: string, minLength: 1, maxLength: 200, title: Reference }
                 name: { type: string, minLength: 1, maxLength: 200, examples: [ Vera Vogel ] }
                 company: { type: [ string, 'null' ], maxLength: 200 }
-                email: { type: [ string, 'null' ], maxLength: 200, examples: [ vera@example.org ] }
-                phone: { type: [ string, 'null' ], maxLength: 200 }
+                email: { type: [ string, 'null' ], maxLength: 200, examples: [ vera@example.org ], title: E-mail address }
+                phone: { type: [ string, 'null' ], maxLength: 200, title: Mobile phone }
             host:
               type: object
               required: [ email ]
               properties:
-                email: { type: string, minLength: 1, maxLength: 200, examples: [ host@example.com ] }
+                email: { type: string, minLength: 1, maxLength: 200, examples: [ host@example.com ], title: E-mail address }
             room: { type: [ string, 'null' ], minLength: 1, maxLength: 200 }
             from: { type: string, format: date-time }
             until: { type: string, format: date-time }
-            daily: { type: boolean }
-            vehicle: { type: [ object, 'null' ], examples: [ { plate: B-AB 123, ev: true } ] }
+            daily: { type: boolean, title: Each day at these hours }
+            vehicle:
+              type: [ object, 'null' ]
+              examples: [ { plate: B-AB 123, ev: true } ]
+              properties:
+                plate: { type: [ string, 'null' ], title: Number plate }
+                ev: { type: [ boolean, 'null' ], title: Needs a charging point }
 use:
   # Those without arguments return the visit. A message that cannot be sent stops nothing; the visit shows it.
   functions:

@@ -22,14 +22,14 @@ capabilities:
 driver:
   protocol: sia
   reported_as:
-    burglary: [BA, BV, '1130', '1131', '1132', '1133', '1134', '1135', '1136', '1138', '1139', '1140']
-    fire-suspected: [FA, '111*']
+    burglary: [BA, BG, BM, BV, DF, EA, '1130', '1131', '1132', '1133', '1134', '1135', '1136', '1138', '1139', '1140']
+    fire-suspected: [FA, FG, FM, KA, SA, '111*']
     panic: [PA, HA, '112*', '1146']
-    medical: [MA, QA, '1100', '1101']
-    hazard: [GA, WA, '115*', '1162']
-    tampered: [TA, '1137', '1144']
-    power-fault: [AT, YT, '1301', '1302', '1309']
+    medical: [MA, QA, '110*']
+    hazard: [GA, WA, ZA, UA, UG, UZ, '115*', '116*']
+    tampered: [TA, AA, ES, JA, XS, '1137', '1141', '1142', '1143', '1144', '1145']
+    power-fault: [AT, YM, YP, YT, '1301', '1302', '1309']
     restored: [BR, FR, TR, AR, YR, '31*', '33*']
-    armed: [CL, CA, CF, CG, NL, '3400', '3401', '3403', '3408', '3441']
-    disarmed: [OP, OA, OG, OR, '1400', '1401', '1403', '1408']
+    armed: [CL, CA, CF, CG, CJ, CK, CP, CQ, CS, NF, NL, NM, '3400', '3401', '3403', '3408', '3441']
+    disarmed: [OP, OA, OG, OH, OJ, OK, OL, OQ, OR, OS, '1400', '1401', '1403', '1408']
     reported: ['*']

@@ -17,6 +17,17 @@ when:
   - event: { type: spalla.device.held, source: /sites/hq/devices/contact-orion, data: {} }
   - expect: { workItems: [ { to: 'role:guard', kind: approval } ] }
 ---
+scenario: Each person who enters with ended access has an alarm of their own
+given:
+  resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]
+  site: hq
+when:
+  - event: { type: spalla.device.ended-access, source: /sites/hq/devices/lock-orion, data: { holder: kai } }
+  - event: { type: spalla.device.ended-access, source: /sites/hq/devices/lock-orion, data: { holder: kai } }
+  - event: { type: spalla.device.ended-access, source: /sites/hq/devices/lock-orion, data: { credentialId: pass-1 } }
+expect:
+  running: 2
+---
 scenario: A door without a connection is an alarm, and another device only if it was chosen
 given:
   resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]

@@ -122,6 +122,21 @@ expect:
   instance: evacuation
   at: [ allClear ]
 ---
+scenario: 'Somebody whom no door has seen holds the all-clear back while a warden reports them as missing'
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.passed, source: /sites/hq/devices/turnstile-1, data: { personId: vera, direction: in } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [], notSafe: [ ida, paul ], sought: [ ida, paul ] } }
+  - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [ vera, paul ], notSafe: [], sought: [] } }
+  - expect: { instance: evacuation, at: [ collect, tenMinutes ] }
+  # The mark was a mistake, and is undone.
+  - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [], notSafe: [ ida ], sought: [] } }
+expect:
+  instance: evacuation
+  at: [ allClear ]
+---
 scenario: 'A person is missing: after ten minutes, the fire chiefs get a work item for the search'
 given:
   resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]

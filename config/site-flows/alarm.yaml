@@ -1,6 +1,6 @@
 # An alarm of a device waits until a guard acknowledges it, with a note. The page “Doors” lists the alarms of flows with the tag `form: alarm`.
 # The flow runs in the site group, so it also works while the site is disconnected. While an alarm is open, the same alarm of the same device
-# and numbered zone starts no second one: it is counted. The alarm about a lost connection also ends when the device is back.
+# and zone or person starts no second one: it is counted. The alarm about a lost connection also ends when the device is back.
 document:
   dsl: '1.0.3'
   namespace: spalla
@@ -12,7 +12,10 @@ document:
   metadata:
     spalla/scope: site
     spalla/business-key: '${ .[0].source | split("/") | .[2] + "/" + .[4] }'
-    spalla/singleton: '${ .[0].source + " " + .[0].type + ((.[0].data.zone? | numbers | " " + tostring) // "") }'
+    spalla/singleton: >-
+      ${ .[0] | [ .source, .type, (.data.zone? | numbers | tostring),
+                  (select(.type | IN("spalla.device.ended-access", "spalla.device.during-lockdown"))
+                   | (.data.holder?, .data.credentialId?) | strings) ] | join(" ") }
     spalla/settings:
       required: [ guards ]
       properties:
@@ -35,6 +38,7 @@ schedule:
       - with: { type: spalla.device.hazard }
       - with: { type: spalla.device.power-fault }
       - with: { type: spalla.device.ended-access }
+      - with: { type: spalla.device.during-lockdown }
       - with:
           type: spalla.connection.lost
           data: '${ any(.kinds[]?; IN("alarm", "lock", "barrier")) or (.device | IN($settings.devices[]?)) }'
@@ -43,7 +47,9 @@ do:
       set: >-
         ${ $workflow.input[0]
            | { device: (.source | split("/") | .[2] + "/" + .[4]), alarm: (.type | split(".") | .[2]), at: .time }
-             + ((.data.zone? | numbers | { zone: . }) // {}) }
+             + ((.data.zone? | numbers | { zone: . }) // {})
+             + ((select(.type | IN("spalla.device.ended-access", "spalla.device.during-lockdown"))
+                 | .data | objects | { holder, credentialId }) // {}) }
       export: { as: . }
   - untilRestored:
       if: ${ $context.alarm == "lost" }

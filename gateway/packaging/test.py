@@ -1,14 +1,16 @@
-"""Installs the Debian package on three machines, upgrades them at the same time, and removes it: test.py PACKAGE.deb
+"""Sets up one building from the Debian package, then installs, upgrades and removes it on three machines: test.py PACKAGE.deb
 
 The machines are containers with systemd. They share the network of this machine, where the gateways use loopback addresses.
 Needs root, and the Debian packages mmdebstrap and systemd-container.
 """
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.parse
 import urllib.request
 from pathlib import Path
 
@@ -103,10 +105,53 @@ def main(folder):
     try:
         for site in SITES:
             machines.append(Machine(folder, site))
+        check_one_building(machines[0])
         check(folder, machines)
     finally:
         for machine in machines:
             machine.stop()
+
+
+def check_one_building(machine):
+    print("one building")
+    assert "spalla-setup" in machine.install(PACKAGE), "the installation does not name the next step"
+
+    def files():
+        paths = [path for folder in ("etc/spalla", "root") for path in (machine.root / folder).rglob("*")]
+        return {path: path.is_file() and path.read_bytes() for path in paths}
+
+    def assert_refused(*arguments):
+        before = files()
+        assert machine.try_run("spalla-setup", *arguments) != 0, f"{arguments} is accepted"
+        assert files() == before, f"{arguments} has changed files"
+
+    site = "hq=127.0.0.1"
+    for arguments in ([], ["hq"], ["Head office=127.0.0.1"], [site, "--site=plant"], [site, "--json"]):
+        assert_refused(*arguments)
+    for earlier in ("etc/spalla/api.token", "var/lib/spalla/data/meta", "root/mesh-ca"):
+        (machine.root / earlier).touch()
+        assert_refused(site)
+        (machine.root / earlier).unlink()
+
+    link = re.search(r"http://\S+", machine.run("spalla-setup", site))[0]
+    assert (machine.show("ActiveState"), machine.show("UnitFileState")) == ("active", "enabled")
+    wait("the gateway is ready", lambda: is_ready(machine.port))
+    assert_refused(site)
+    assert machine.try_run("runuser", "-u", "spalla", "--", "test", "-r", "/root/mesh-ca/ca.key") == 1, "the service can read the authority"
+    page = create_account(link)
+    assert page == "/setup", f"the first operator starts on {page}"
+    machine.run("dpkg", "--purge", "spalla")
+    assert (machine.root / "root/mesh-ca/ca.key").exists(), "backups need the authority"
+
+
+def create_account(link):
+    """Sends the form of the link, and returns the path of the page that follows."""
+    origin, code = link.split("/login?code=")
+    browser = urllib.request.build_opener(urllib.request.HTTPCookieProcessor())
+    browser.open(link, timeout=30)
+    form = urllib.parse.urlencode({"code": code, "person": "olga@example.com", "password": "seven green lanterns"})
+    response = browser.open(urllib.request.Request(f"{origin}/login", form.encode(), {"Origin": origin}), timeout=30)
+    return urllib.parse.urlparse(response.url).path
 
 
 def check(folder, machines):

@@ -34,6 +34,7 @@ pub use access_system::{AccessSection, DoorsSection, STATUS_STREAM, Sequence, Se
 pub use compile::sequences::{CompiledAccess, CompiledSequence, CompiledStream, Sequences};
 pub use compile::{CompiledConnector, CompiledFeed, CompiledLogin, CompiledLookup, CompiledOperation, CompiledRequest, ConnectorError};
 pub use connection::Connection;
+pub use decode::read_anything;
 pub use decode::xml::read as read_xml;
 pub use error_rule::{ErrorRule, Meaning};
 pub use example::{Example, ExampleResult, FeedExample, RecordedResponse, run_examples};
@@ -413,6 +414,7 @@ pub enum RecordKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Missing {
+    /// As if it were reported as deleted: a person has left, whatever other feeds list.
     Delete,
     /// It has only left the query: no event reports it.
     Forget,

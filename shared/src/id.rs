@@ -178,6 +178,9 @@ impl Actor {
     pub fn flow(instance: &InstanceId) -> Self {
         Self::new(format!("flow:{instance}"))
     }
+    pub fn is_flow(&self) -> bool {
+        self.as_str().starts_with("flow:")
+    }
     /// A connection to another system.
     pub fn connection(name: &str) -> Self {
         Self::new(format!("connection:{name}"))

@@ -69,7 +69,7 @@ impl MomentReader {
         }
         // Excel writes `3-Feb-27`.
         let has_month = text.split(['-', '/']).skip(1).any(|part| month(part).is_some());
-        self.words(&if has_month { text.replacen(['-', '/'], " ", 2) } else { text })
+        self.words(&if has_month { text.replacen(['-', '/'], " ", 2) } else { without_blanks_in_date(&text) })
     }
 
     fn words(&self, text: &str) -> Result<Moment, Unreadable> {
@@ -135,7 +135,9 @@ impl MomentReader {
     fn complete(&self, year: Option<i16>, month: i8, day: i8) -> Result<Date, Unreadable> {
         let date = |year: i16| Date::new(year, month, day).map_err(|_| Unreadable::Format);
         match year {
-            Some(year) if year < 100 => date(2000 + year),
+            Some(year @ ..50) => date(2000 + year),
+            // `30.06.98` can be a leaver's last day, and `31.12.99` can mean “no end”.
+            Some(50..100) => Err(Unreadable::Format),
             Some(year) => date(year),
             None => {
                 let today = self.today.ok_or(Unreadable::Format)?;
@@ -150,6 +152,26 @@ impl MomentReader {
 pub fn read_day(text: &str, month_first: Option<bool>) -> Result<String, Unreadable> {
     let reader = MomentReader { zone: TimeZone::UTC, today: None, month_first };
     text.parse::<Date>().or_else(|_| reader.read(text)?.date.ok_or(Unreadable::Format)).map(|day| day.to_string())
+}
+
+/// `30. 12. 2026` as `30.12.2026`. In `30. 12. 14 Uhr`, the last number is no year.
+fn without_blanks_in_date(text: &str) -> String {
+    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let continues = |last: &&mut String| match last.split('.').collect::<Vec<_>>()[..] {
+            [day, ""] => is_number(day) && word.split_once('.').is_some_and(|(month, rest)| is_number(month) && rest.len() != 2),
+            [day, month, ""] => {
+                is_number(day) && is_number(month) && word.trim_end_matches(',').parse::<u16>().is_ok_and(|year| year >= 2000)
+            }
+            _ => false,
+        };
+        match words.last_mut().filter(continues) {
+            Some(last) => last.push_str(word),
+            None => words.push(word.into()),
+        }
+    }
+    words.join(" ")
 }
 
 /// A cell with two dates or two times means neither of them alone.
@@ -233,6 +255,9 @@ mod tests {
             ("24.12.2026 9:00", "2026-12-24", "09:00:00"),
             ("24.12.26, 9.30 Uhr", "2026-12-24", "09:30:00"),
             ("Do, 24.12. um 9 Uhr", "2026-12-24", "09:00:00"),
+            ("30. 12. 2026", "2026-12-30", ""),
+            ("Mi, 30. 12. 2026, 9.30", "2026-12-30", "09:30:00"),
+            ("30. 12. 14 Uhr", "2026-12-30", "14:00:00"),
             ("2.1. 14:15", "2027-01-02", "14:15:00"),
             ("12/24/2026 9 am", "2026-12-24", "09:00:00"),
             ("12/24/2026 9:30 PM", "2026-12-24", "21:30:00"),
@@ -271,6 +296,14 @@ mod tests {
         ] {
             let read = reader(None).read(text);
             assert!(read == Err(Unreadable::Format) || text == "12", "{text}: {read:?}");
+        }
+    }
+
+    #[test]
+    fn the_century_is_never_guessed() {
+        assert_eq!(read_day("30.06.49", None).as_deref(), Ok("2049-06-30"));
+        for text in ["30.06.98", "30/06/98", "30-Jun-98", "30 June 50"] {
+            assert_eq!(read_day(text, None), Err(Unreadable::Format), "{text}");
         }
     }
 

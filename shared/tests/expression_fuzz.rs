@@ -1,5 +1,5 @@
 //! A short fuzz test on the stable toolchain: the seeds of `tests/fuzz`, and a limited number of mutations from a fixed random seed. The
-//! checks are in `tests/fuzz/bodies`. `tests/fuzz/Cargo.toml` describes how to run coverage-guided fuzzing.
+//! checks are in `tests/fuzz/bodies`. `tests/fuzz/run.sh` runs coverage-guided fuzzing.
 
 #[path = "../../tests/fuzz/bodies/expression.rs"]
 mod body;

@@ -185,6 +185,10 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
   await showsIn("#visit-progress", /Pass refused.*Side/);
   assert.equal(reader.pulses, pulses + 1);
   assert.ok(!(await company.command("audit", "tail", "--group", "site:tower", "--json")).includes(code));
+  await page.open("/visits");
+  await showsIn(".column-inside", /Vera Müller[^]*Came in again/);
+  await page.press("Sign out: Vera Müller");
+  await until("she is off the roll call", async () => (await rollCall(page, "tower")).length === 0, TIME);
 });
 
 test("a dismissal in the HRMS ends access in both systems, and the person's page shows each confirmation", async () => {
@@ -271,7 +275,7 @@ test("a visitor gets the code that UniFi makes, and everybody learns which doors
   const mail = await company.mailbox.read(visitor.email, /pass/i, TIME);
   assert.match(mail.text, /The pass does not open: Door kisi, Door uhppote/);
   // On a busy machine, the mail leaves before the confirmation.
-  const isLate = mail.text.includes("You need another code for Studio");
+  const isLate = mail.text.includes("The code for Studio is not in this message");
   assert.deepEqual(mail.attachments.slice(1).map((part) => readQrCode(part.content)), isLate ? [] : [invitation.qrCode]);
   await showsIn("main", /needs somebody to open the doors/);
   await showsIn("main", /do not work at Door kisi, Door uhppote[^]*second code for Studio/);
@@ -281,7 +285,7 @@ test("a visitor gets the code that UniFi makes, and everybody learns which doors
   await page.open(`/visits/${data.id}/pass`);
   await showsIn("main", /Not for: Studio, Door kisi[^]*Only for: Studio/);
   await page.save("two-labels");
-  assert.match(await (await fetch(mail.link)).text(), /does not open[^]*Not for[^]*Use this code instead/);
+  assert.match(await (await fetch(mail.link)).text(), /does not open[^]*Not for[^]*Use this code at/);
   await page.open("/visits");
   await page.shows("Let through by hand");
   await page.open("/alarms");

@@ -1,4 +1,4 @@
-// What keys do in forms: Enter decides nothing, and a scanner works again and again.
+// Forms: Enter decides nothing, a live update cancels no answer, and a scanner works again and again.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -67,6 +67,23 @@ for (const javaScriptEnabled of [true, false]) {
     }
   });
 }
+
+test("a live update does not cancel an answer whose response is slow", async () => {
+  const page = await gateway.as(OLGA);
+  const { item } = await start("test/approve");
+  await page.goto(`/my-work/${item.id}`);
+  const gone = page.waitForResponse(/done=work-gone/);
+  await page.route(page.url(), async (route) => {
+    if (route.request().method() !== "POST") return route.continue();
+    const response = await route.fetch({ maxRedirects: 0 });
+    await gone;
+    // Time for the page to act on the update.
+    await new Promise((resume) => setTimeout(resume, 500));
+    await route.fulfill({ response });
+  });
+  await Promise.all([page.waitForURL(/done=/), page.getByRole("button", { name: "Approve" }).click()]);
+  assert.match(page.url(), /done=work-completed/);
+});
 
 test("a required yes or no can be answered with no, and each answer has its type", async () => {
   const page = await gateway.as(OLGA, { javaScriptEnabled: false });

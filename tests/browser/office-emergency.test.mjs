@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE, TABLET, fill, rollCall } from "./company/company.mjs";
-import { decide, giveAllClear, switchOn } from "./company/emergency.mjs";
+import { decide, giveAllClear } from "./company/emergency.mjs";
 import { Staff } from "./company/staff.mjs";
 import { hold, until } from "./demo.mjs";
 
@@ -25,7 +25,9 @@ before(async () => {
   gwen = await office.hire("soho", "Gwen Ortiz", "gwen", "guard");
   tablet = await office.hire("soho", "Tablet", "tablet", "kiosk", TABLET);
   await office.receiveAt("soho", { entrances: ["soho/front"], rooms: ["soho/loft"], reception: "host" });
-  for (const flow of ["fire-release", "evacuation"]) await switchOn(office, flow, { approvals: "1" });
+  await office.operator.open("/setup/fire");
+  await office.operator.press("Switch the fire release on");
+  await office.operator.shows("The fire release is switched on");
   console.log(`set-up of the office: ${office.effort.clicks} clicks, ${office.effort.fields} fields`);
 
   await nina.open("/");
@@ -80,8 +82,11 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
 
 test("a fire drill releases the doors, reaches staff and guests, and names who was not reached", async () => {
   await office.devices["soho/loft"].stop();
+  await gwen.open("/muster/soho");
+  await gwen.press("Label as a drill");
+  await gwen.shows("This is a drill.");
   await office.devices["soho/panel"].event("fire-confirmed", { id: "drill" });
-  for (const person of [NINA, OMAR, ZOE]) assert.match((await office.mailbox.read(person, /^Fire alarm/)).text, /SoHo studio/);
+  for (const person of [NINA, OMAR, ZOE]) assert.match((await office.mailbox.read(person, /^Drill: Fire alarm/)).text, /SoHo studio/);
   await tablet.getByText("Fire alarm: leave the building now").waitFor();
   assert.deepEqual(await rollCall(gwen, "soho"), ["Omar Haddad", "Zoë O'Neill"]);
   await gwen.shows("Gwen Ortiz (no e-mail address)");
@@ -103,6 +108,9 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
   await giveAllClear(gwen, "All clear for re-entry?");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
+  await office.operator.open("/audit");
+  await office.operator.open(await office.operator.locator(".visit-case h3 a").first().getAttribute("href"));
+  assert.match(await office.operator.innerText("#records"), /invited[^]*marked Zoë O'Neill: safe/i);
 });
 
 test("a mistyped address loses its link, and no one is told to go in while the entrance has no connection", async () => {

@@ -58,7 +58,7 @@ test("staff enter with their cards on working days, and the page of the door say
   await staff.show(FRONT, "4102", /Refused: Omar Haddad\s+Outside the hours/, gus);
   await changeSchedule("Working days", ALL_DAYS);
   await staff.opens(FRONT, "4102", "Omar Haddad", gus);
-  await staff.show("soho/loft", "9999", /Refused: unknown person\s+The card, plate or code belongs to no one/, gus);
+  await staff.show("soho/loft", "9999", /Refused: unknown person\s+The card, plate or code is not known at this door/, gus);
   assert.deepEqual(Object.keys(office.openings), [FRONT]);
 });
 

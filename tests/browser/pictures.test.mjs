@@ -1,5 +1,5 @@
 // Takes the pictures of the README and the manual in the demo. They go to target/screenshots, or with `WRITE_DOCS=1` to
-// gateway/docs/images.
+// gateway/docs/images. For those, install the font Inter first.
 
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";

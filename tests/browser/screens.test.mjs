@@ -18,16 +18,16 @@ const WCAG = ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"];
 // The pages of each person; words in capitals stand for ids.
 const SCREENS = {
   rita: ["/visits", "/visits/new", "/visits/new?here=yes", "/visits/import", "/visits/VISIT", "/visits/VISIT/change", "/visits/VISIT/edit", "/visits/VISIT/pass", "/scan", "/id-check"],
-  tablet: ["/kiosk", "/kiosk?step=register", "/kiosk?step=delivery", "/kiosk/welcome?step=photo", "/kiosk/welcome", "/kiosk?step=out", "/kiosk?step=gone"],
+  tablet: ["/kiosk", "/kiosk?step=register", "/kiosk?step=delivery", "/kiosk/welcome?step=photo", "/kiosk/welcome?agreement", "/kiosk/welcome?waiting", "/kiosk/welcome?pass", "/kiosk?step=out", "/kiosk?step=gone"],
   visitor: ["/guest/GUEST", "/a/APPROVAL"],
-  anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/account", "/login"],
+  anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/requests/new?flow=spalla%2Fgroup-visit", "/account", "/login"],
   gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
   otto: ["/audit", "/reports", "/access", "/access/passages"],
-  ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/instances", "/flows/instances/RUN"],
+  ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
   emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
   carla: ["/fleet", "/lockdowns", "/events", "/reports", "/rollouts", "/rollouts?tab=copy", "/meshes", "/operators"],
   olga: [
-    "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
+    "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
     "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
     "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
@@ -43,6 +43,7 @@ before(async () => {
   mkdirSync(FOLDER, { recursive: true });
   demo = await FurnishedDemo.start();
   await demo.furnish();
+  await demo.api("/flows/spalla/group-visit/settings", { starters: ["host"] });
   const visit = await until("a visitor", async () => (await demo.api("/visits")).data.find((visit) => visit.state === "inside"), WAIT_TIME_MAX);
   const guest = await demo.follow("invite", ({ page }) => page);
   await demo.follow("scan", ({ has_id }) => has_id);
@@ -51,6 +52,32 @@ before(async () => {
 });
 after(() => demo?.stop());
 
+// What leads to each step of a visit at the tablet. The page ignores a query other than `step`.
+const TABLET_STEPS = {
+  "/kiosk/welcome?step=photo": async (page) => {
+    await demo.api("/flows/spalla/visitor/settings", { site: "hq", values: { agreement_text: "Wear your pass visibly.\nDo not take photos." } });
+    await (await Reader.of(page)).send("/kiosk?step=register", { name: "Kim Kiosk", host: "Anna Host" }, /kiosk/);
+    ids.KIM = await until("the visit is listed", async () => (await demo.api("/visits?search=Kiosk")).data[0].id);
+    await demo.keep(`/visits/${ids.KIM}`);
+  },
+  "/kiosk/welcome?agreement": (page) => until("the tablet asks for the agreement", () => shows(page, ".agreement")),
+  "/kiosk/welcome?waiting": async (page) => {
+    await (await Reader.of(page)).send("/kiosk/welcome", { name: "Kim Kiosk" }, /welcome/);
+    await until("the visitor waits", () => shows(page, ".kiosk-sign.waits"));
+    await demo.api("/flows/spalla/visitor/settings", { site: "hq", reset: ["agreement_text"] });
+  },
+  "/kiosk/welcome?pass": async (page) => {
+    await demo.api(`/visits/${ids.KIM}/id-check`, { valid: true });
+    await (await Reader.of(page)).send(await demo.approvalLink(ids.KIM), { choice: "approve" }, /\/a\//);
+    await until("the tablet shows the pass", () => shows(page, "section:has(.lucide-qr-code) .pass > svg"));
+  },
+};
+
+async function shows(tablet, selector) {
+  await tablet.open("/kiosk/welcome");
+  return tablet.locator(selector).first().isVisible();
+}
+
 // Runs in the page: the bytes that were transferred to load it, with headers. Live updates, which use `fetch`, are not part of that.
 function loadedBytes() {
   const [navigation] = performance.getEntriesByType("navigation");
@@ -58,10 +85,26 @@ function loadedBytes() {
   return [navigation, ...files].reduce((sum, entry) => sum + entry.transferSize, 0);
 }
 
+// Runs in the page: the labels that touch the edge of their button.
+function tightLabels() {
+  const isTight = (button) => {
+    const [box, texts, range] = [button.getBoundingClientRect(), document.createTreeWalker(button, NodeFilter.SHOW_TEXT), new Range()];
+    while (texts.nextNode()) {
+      range.selectNode(texts.currentNode);
+      const text = range.getBoundingClientRect();
+      const gap = Math.min(text.left - box.left, box.right - text.right, text.top - box.top, box.bottom - text.bottom);
+      if (text.width > 0 && texts.currentNode.parentElement.offsetWidth > 1 && gap < 3) return true;
+    }
+    return false;
+  };
+  return [...document.querySelectorAll(":is(button, .button):not(.plain, .switch)")].filter(isTight).map((button) => button.textContent.trim());
+}
+
 async function check(page, name, rules) {
   await page.screenshot({ path: `${FOLDER}${name}.png`, fullPage: true, animations: "disabled" });
   const found = rules ? await page.evaluate((runOnly) => axe.run(document, { runOnly, resultTypes: ["violations"] }), rules) : { violations: [] };
   const violations = found.violations.map(({ id, nodes }) => `${name}: ${id}: ${nodes.slice(0, 3).map((node) => node.html.slice(0, 150)).join(" | ")}`);
+  violations.push(...(await page.evaluate(tightLabels)).map((label) => `${name}: no room around "${label}"`));
   const isTooWide = (await page.evaluate("document.documentElement.scrollWidth")) > page.viewportSize().width;
   return isTooWide ? [...violations, `${name}: wider than the screen`] : violations;
 }
@@ -88,6 +131,8 @@ async function checkViews(page, devtools, address, name) {
   violations.push(...(await check(page, `${name}-phone`, ["target-size", "scrollable-region-focusable", "button-name", "link-name", "label"])));
   await open("de");
   violations.push(...(await check(page, `${name}-german`)));
+  const entry = page.locator(".side nav [aria-current]");
+  if (await entry.evaluateAll((all) => all.some((one) => one.getBoundingClientRect().right > innerWidth + 1))) violations.push(`${name}: its menu entry is out of view`);
   return { size, violations };
 }
 
@@ -96,6 +141,24 @@ test("the manual shows its screenshots", async () => {
   await page.open("/help/visits");
   assert.ok((await page.locator(".manual img").first().evaluate((picture) => picture.naturalWidth)) > 0);
   await page.context().close();
+});
+
+test("a list in a request gets more rows, and comes back with a mistake at its cell", async (t) => {
+  const page = await demo.as("anna");
+  t.after(() => page.context().close());
+  const field = (name) => page.locator(`[name='field.${name}']`);
+  const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10);
+  await page.open("/requests/new?flow=spalla%2Fgroup-visit");
+  const typed = { group: "University", host: "Anna Host", from: `${day}T10:00`, until: `${day}T12:00`, "visitors.name.0": "Uma Roth" };
+  for (const [name, text] of Object.entries(typed)) await field(name).fill(text);
+  await page.click("[data-add-row]");
+  await field("visitors.email.1").fill("udo@example.org");
+  await page.click("main button.primary");
+  await field("visitors.name.1").and(page.locator("[aria-invalid]")).fill("Udo Kern");
+  await page.click("main button.primary");
+  await page.click("#request a.primary");
+  await page.click("button[value=approve]");
+  await until("both are invited", async () => (await demo.api("/visits?search=University")).data.length === 2);
 });
 
 test("with reduced motion, the numbers of the editor's lines stand beside the text", async () => {
@@ -135,9 +198,9 @@ for (const [person, paths] of Object.entries(SCREENS)) {
     await devtools.send("Network.enable");
     const [violations, sizes] = [[], []];
     for (const path of paths.filter((path) => WANTED.test(path))) {
-      if (path.endsWith("step=photo")) {
+      if (path in TABLET_STEPS) {
         await page.context().clearCookies({ name: "spalla_language" });
-        await (await Reader.of(page)).send("/kiosk?step=register", { name: "Kim Kiosk", host: "Anna Host" }, /kiosk/);
+        await TABLET_STEPS[path](page);
       }
       const name = `${person}${path.toLowerCase().replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}`;
       const address = path.replace(/[A-Z]{3,}/, (key) => ids[key]);

@@ -243,6 +243,10 @@ test("the gateway of Pune dies and is replaced without a recovery in Leeds; door
   await gail.open("/buildings");
   await gail.shows("No connection");
   await gail.save("dead-gateway");
+  await until("pages name the outage", async () => (await gail.open("/muster/leeds"), gail.locator(".status-line").isVisible()));
+  assert.equal(await gail.getByRole("link", { name: "Message everybody" }).getAttribute("href"), "/muster/leeds/message");
+  await gail.open("/doors/lockdown?site=leeds");
+  assert.match(await gail.innerText("main h1"), /Leeds/);
 
   await company.replaceDead("pune");
   [sana, arjun, priya] = await Promise.all([SANA, ARJUN, PRIYA].map((person) => company.logIn("pune", person)));

@@ -1,6 +1,6 @@
-"""What connectors need of a real gateway beyond their requests: ZKTeco's calls, and the QR code that UniFi makes.
+"""What connectors need of a real gateway beyond their requests: ZKTeco's calls, UniFi's QR code, and Gallagher's zones.
 
-No package has a counterpart for either, so these simulations are Spalla's own, and are no evidence for the manual.
+No package has a counterpart for them, so these simulations are Spalla's own, and are no evidence for the manual.
 """
 
 import base64
@@ -80,6 +80,40 @@ class Unifi(BaseHTTPRequestHandler):
         pass
 
 
+class Gallagher(BaseHTTPRequestHandler):
+    """Two doors into one zone."""
+
+    def respond(self):
+        self.rfile.read(int(self.headers.get("content-length", 0)))
+        commands, zone = self.server.commands, {"entryAccessZone": {"href": "/api/access_zones/40"}}
+        is_command = self.path in ["/lockDown", "/cancelLockDown"]
+        commands += [self.path] * is_command
+        flags = ["closed", "secure"] + ["lockedDown"] * (commands[-1:] == ["/lockDown"])
+        body = zone | {
+            "results": [zone | {"id": door} for door in "12"],
+            "commands": {name: {"href": f"/{name}"} for name in ["lockDown", "cancelLockDown"]},
+            "updates": [{"id": item, "statusFlags": flags} for item in ["1", "2", "40"]],
+        }
+        self.send_response(204 if is_command else 200)
+        self.send_header("content-type", "application/json")
+        self.end_headers()
+        self.wfile.write(b"" if is_command else json.dumps(body).encode())
+
+    do_GET = do_POST = respond
+    log_message = Unifi.log_message
+
+
+def serve(case, handler, secret):
+    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    case.addCleanup(server.server_close)
+    case.addCleanup(server.shutdown)
+    for folder in (one.folder / "secrets" for one in case.gateways):
+        folder.mkdir(exist_ok=True)
+        (folder / secret).write_text("hosts: [ 127.0.0.1 ]\ntoken: simulated\n")
+    return server
+
+
 class Systems(Case):
     sites = ["hq", "lab"]
 
@@ -128,14 +162,8 @@ class Systems(Case):
         self.assertEqual(set(controller.controls), {LOCK, RESUME})
 
     def test_the_page_of_a_visitor_shows_the_code_that_the_system_has_made(self):
-        gateway, server = self.gateway, ThreadingHTTPServer(("127.0.0.1", 0), Unifi)
+        gateway, server = self.gateway, serve(self, Unifi, "unifi")
         server.visitors, server.codes = [], 0
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        for folder in (one.folder / "secrets" for one in self.gateways):
-            folder.mkdir(exist_ok=True)
-            (folder / "unifi").write_text("hosts: [ 127.0.0.1 ]\ntoken: simulated\n")
         self.connect("unifi", "unifi-access", {"url": f"http://127.0.0.1:{server.server_port}"}, "a" * 36, secrets={"token": "unifi"})
         settings = {"kind": "settings", "flow": "spalla/visitor", "site": "hq", "values": {"approval": "never", "entrances": ["hq/unifi"]}}
         gateway.apply({"kind": "person", "id": "zoe", "name": "Zoe"}, settings)
@@ -145,4 +173,25 @@ class Systems(Case):
         self.await_records("unifi", "confirmed")
         picture = base64.b64encode(PICTURE)
         until(lambda: picture in HTTP.open(f"{gateway.url}/guest/{token}", timeout=30).read(), "the page has the code")
+        page = HTTP.open(f"{gateway.url}/guest/{token}", timeout=30).read()
+        self.assertLess(page.index(picture), page.index(b"Code for signing out"))
         self.assertEqual((server.codes, gateway.files_with(picture, PICTURE)), (1, []))
+
+
+class Zones(Case):
+    def test_a_zone_stays_locked_while_one_of_its_doors_is_locked_down(self):
+        gateway, server = self.gateway, serve(self, Gallagher, "cc")
+        server.commands, parameters = [], {"url": f"http://127.0.0.1:{server.server_port}", "card_type": "1"}
+        connection = {"kind": "connection", "name": "cc", "connector": "gallagher", "parameters": parameters, "secrets": {"key": "cc"}}
+        doors = [device(f"d{door}", "gallagher-door", {"door": door}, connection="cc", egress="mechanical") for door in "12"]
+        gateway.apply(connection, *doors, *({"kind": "area", "name": f"a{door}", "doors": [f"hq/d{door}"]} for door in "12"))
+        gateway.await_status("online", "d1", "d2")
+        until(lambda: "events may be missing" in str(gateway.api("GET", "/connections/cc")["problem"]), "the lack of events is a problem")
+        for door in "12":
+            gateway.cli("door-mode", "lockdown", "hq", "--area", f"a{door}", "--reason", "drill")
+            until(lambda door=door: len(server.commands) >= int(door), "the zone is locked")
+        gateway.cli("door-mode", "end-lockdown", "hq", "--area", "a1", "--reason", "over")
+        until(lambda: "its zone stays locked" in str(gateway.api("GET", "/connections/cc")["problem"]), "the end is withheld")
+        self.assertEqual(set(server.commands), {"/lockDown"})
+        gateway.cli("door-mode", "end-lockdown", "hq", "--area", "a2", "--reason", "over")
+        until(lambda: server.commands[-1] == "/cancelLockDown", "the zone is back to normal")

@@ -43,6 +43,16 @@ class Alarms(Case):
         second = panel.dc09block(4, "ADM-CID", dc05_msg.dc05event("1234", {"code": "110", "q": "1", "zone": "5"}))
         self.assertEqual(self.answer(panel, 4, second), "ACK")
         until(lambda: {4, 5} <= {one["zone"] for one in self.gateway.api("GET", "/sites/hq/alarms?device=hq/1234")}, "an alarm per zone")
+        for number, code in [(5, "CL"), (6, "OP")]:
+            self.assertEqual(self.answer(panel, number, sia(panel, number, code)), "ACK")
+        until(lambda: {"armed", "disarmed"} <= {one["name"] for one in self.gateway.api("GET", "/devices/hq/1234/events")}, "the arming")
+        codes = dict(enumerate((f"{kind}A" for kind in "BFGHKMPQSTUWZ"), 20))
+        for zone, code in codes.items():
+            frame = panel.dc09block(zone, "SIA-DCS", dc03_msg.dc03event("1234", {"code": code, "zone": zone}))
+            self.assertEqual(self.answer(panel, zone, frame), "ACK")
+        until(lambda: {*codes} <= {one["zone"] for one in self.gateway.api("GET", "/sites/hq/alarms?device=hq/1234")}, "each type of zone")
+        first = self.gateway.api("GET", "/sites/hq/alarms?device=hq/1234&limit=7")
+        self.assertEqual({codes.get(one["zone"]) for one in first}, {f"{kind}A" for kind in "FHKMPQS"}, "dangers to life come first")
         self.gateway.await_status("no-message", "1234")
 
     def test_an_encrypting_panel_is_not_believed_without_its_key_and_the_time(self):

@@ -98,9 +98,11 @@ class Modbus(Case):
         module.do("cable cut")
         until(lambda: module.having(lost=True), "a poll is lost")
         request = {"flow": "spalla/open-door", "input": {"door": "hq/late", "command": "unlock", "reason": "test"}}
-        self.gateway.api("POST", "/instances", request)
-        self.gateway.await_result("late", "failed", "expired", "refused")
-        self.gateway.await_status("no-answer", "late")
+        # The first races with the loss of the device. One that comes after it fails without a command, so only its flow has a result.
+        for _ in range(2):
+            path = f"/instances/{self.gateway.api('POST', '/instances', request)['instance']}"
+            until(lambda path=path: self.gateway.api("GET", path)["status"] == "faulted", "the opening fails")
+            self.gateway.await_status("no-answer", "late")
         module.do("coil 9 1")
         module.do("cable good")
         self.gateway.await_status("online", "late")

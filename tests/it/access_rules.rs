@@ -167,7 +167,7 @@ async fn every_use_of_a_card_is_found_by_its_number(mesh: &Mesh, reader: &Device
     assert_eq!(json_output(&node.cli(&["access", "passages", "--card", "9999", "--json"]))["total"], 2);
     let page = Browser::log_in(api, "gina").await.page("/access/passages?card=9999").await;
     let found = between(&page, "id=\"passages\"", "</section>");
-    assert!(found.contains("belongs to no one") && found.contains("no such user") && !found.contains("Anna"), "{found}");
+    assert!(found.contains("is not known at this door") && found.contains("no such user") && !found.contains("Anna"), "{found}");
 }
 
 async fn a_review_shows_the_last_entry(api: &Api) {

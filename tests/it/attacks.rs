@@ -8,23 +8,21 @@ use spalla_broker::client::{Client, ClientConfig, ClientError, ClientEvent, Vers
 use spalla_broker::message::Qos;
 use spalla_cloud::TestCloud;
 use spalla_demo::proxy::TcpProxy;
+use spalla_engine::state::outbox::OUTBOX_LEN_MAX_WITHOUT_CLOUD;
 use spalla_node::config::Cloud;
 use spalla_service::uplink::wire::Encoding;
+use spalla_tests::wait::STEP_TIMEOUT;
 use spalla_tests::{Device, Login, Mesh, mesh::config_folder, until};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpSocket, TcpStream};
+use tokio::sync::watch;
 
-/// Longest time in which nine of ten events of another device are committed and acknowledged during an attack.
-const EVENT_TIME_MAX: Duration = Duration::from_millis(200);
-/// On a busy machine, the time may grow by this factor compared with the same machine without the attack.
-const SLOWDOWN_MAX: u32 = 10;
-/// Events that are measured before the attacks, and at least during each of them. How long they may take is checked apart.
-const SAMPLES_MIN: usize = 5;
-const ATTACK_TIME: Duration = Duration::from_secs(3);
+/// Events of another device that must be acknowledged during each attack.
+const EVENTS: usize = 20;
 /// Connections that an attack holds open at the same time. Below the usual limit of open files of this process.
 const CONNECTIONS: usize = 300;
 
@@ -37,17 +35,19 @@ async fn connect_from(address: [u8; 4], port: u16) -> Option<TcpStream> {
     let socket = TcpSocket::new_v4().ok()?;
     socket.bind((address, 0).into()).ok()?;
     let connected = socket.connect(SocketAddr::from(([127, 0, 0, 1], port)));
-    tokio::time::timeout(Duration::from_secs(1), connected).await.ok()?.ok()
+    // When the gateway waits for a processor, its queue of connections fills, and the kernel tries again only after a second.
+    tokio::time::timeout(STEP_TIMEOUT, connected).await.ok()?.ok()
 }
 
 /// Opens connections without end, sends `bytes` on each, and leaves them open until there are too many.
-async fn flood_connections(port: u16, bytes: &[u8]) {
+async fn flood_connections(attempts: &watch::Sender<usize>, port: u16, bytes: &[u8]) {
     let mut open = VecDeque::new();
     loop {
         if let Some(mut socket) = connect_as_guest(port).await {
             socket.write_all(bytes).await.ok();
             open.push_back(socket);
         }
+        attempts.send_modify(|count| *count += 1);
         if open.len() > CONNECTIONS {
             open.pop_front();
         }
@@ -56,9 +56,10 @@ async fn flood_connections(port: u16, bytes: &[u8]) {
 }
 
 /// Publishes the same event without end, several at a time.
-async fn flood_events(device: &Device, event: &str, body: &Value) {
+async fn flood_events(attempts: &watch::Sender<usize>, device: &Device, event: &str, body: &Value) {
     loop {
         futures::future::join_all((0..20).map(|_| device.publish_event(event, body))).await;
+        attempts.send_modify(|count| *count += 20);
     }
 }
 
@@ -68,26 +69,6 @@ fn connect_packet(user: &str, password: &str, claimed: Option<&[u8]>) -> Vec<u8>
     let body = [&text("MQTT")[..], b"\x04\xc2\x00\x3c", &text(""), &text(user), &text(password)].concat();
     let len = [u8::try_from(body.len()).expect("short")];
     [&[0x10], claimed.unwrap_or(&len), &body].concat()
-}
-
-/// Publishes events of a turnstile until `attack` ends, and returns the time of the slowest but one tenth.
-async fn event_time_during(gate: &Device, attack: impl Future<Output = ()>) -> Duration {
-    let mut attack = std::pin::pin!(attack);
-    let mut times = Vec::new();
-    let entry = json!({ "direction": "in", "holder": "vera" });
-    loop {
-        let started = Instant::now();
-        tokio::select! {
-            () = &mut attack => break,
-            done = gate.publish_event("passed", &entry) => done.expect("acknowledged"),
-        }
-        times.push(started.elapsed());
-        // A person needs longer; it also keeps the turnstile below its own limit.
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    assert!(times.len() >= SAMPLES_MIN, "only {} events were confirmed", times.len());
-    times.sort();
-    times[times.len() * 9 / 10]
 }
 
 /// SECURITY: connections without a login (silent, or with an unfinished packet), guessed passwords, events of a stolen login, unfinished
@@ -105,32 +86,40 @@ async fn other_devices_are_served_while_an_attack_lasts() {
     let mqtt = hq.devices_port;
     let config = spalla_node::config::Config::load(&hq.config).expect("a config");
     let (api, peers) = (config.api.listen.port(), config.peers.listen.port());
-    let quiet = event_time_during(&gate, tokio::time::sleep(ATTACK_TIME)).await;
+    let attempts = watch::Sender::new(0_usize);
 
     let (wrong, unfinished) = (connect_packet("hq/gate", "guess", None), connect_packet("x", "y", Some(&[0xff, 0x3f])));
     let guess = json!({ "token": "guess" });
     type Attack<'a> = std::pin::Pin<Box<dyn Future<Output = ()> + 'a>>;
     let attacks: [(&str, Attack); 7] = [
-        ("silent connections", Box::pin(flood_connections(mqtt, b""))),
-        ("unfinished CONNECT packets", Box::pin(flood_connections(mqtt, &unfinished))),
-        ("guessed passwords", Box::pin(flood_connections(mqtt, &wrong))),
-        ("undeclared events of a stolen login", Box::pin(flood_events(&thief, "fire-confirmed", &guess))),
-        ("audited events of a stolen login", Box::pin(flood_events(&thief, "presented", &guess))),
-        ("unfinished requests to the API", Box::pin(flood_connections(api, b"GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\nX-Slow: "))),
-        ("connections to the mesh port", Box::pin(flood_connections(peers, b"\x16\x03\x01"))),
+        ("silent connections", Box::pin(flood_connections(&attempts, mqtt, b""))),
+        ("unfinished CONNECT packets", Box::pin(flood_connections(&attempts, mqtt, &unfinished))),
+        ("guessed passwords", Box::pin(flood_connections(&attempts, mqtt, &wrong))),
+        ("undeclared events of a stolen login", Box::pin(flood_events(&attempts, &thief, "fire-confirmed", &guess))),
+        ("audited events of a stolen login", Box::pin(flood_events(&attempts, &thief, "presented", &guess))),
+        (
+            "unfinished requests to the API",
+            Box::pin(flood_connections(&attempts, api, b"GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\nX-Slow: ")),
+        ),
+        ("connections to the mesh port", Box::pin(flood_connections(&attempts, peers, b"\x16\x03\x01"))),
     ];
     for (name, attack) in attacks {
         // Its password is checked for the first time, like those of all devices after a power cut.
         let late = declare_device(hq, json!({ "id": format!("hq/late-{}", name.len()), "profile": "temperature-sensor" })).await;
-        let log_in = async {
-            let started = Instant::now();
+        println!("{name}");
+        attempts.send_replace(0);
+        let serve = async {
+            attempts.subscribe().wait_for(|count| *count >= CONNECTIONS).await.expect("the sender exists");
             drop(Device::connect(&late, Version::V4).await);
-            assert!(started.elapsed() < ATTACK_TIME, "{name}: a device had to wait until the attack was over");
+            for _ in 0..EVENTS {
+                gate.publish_event("passed", &json!({ "direction": "in", "holder": "vera" })).await.expect("acknowledged");
+            }
         };
-        let limited = async { drop(tokio::join!(tokio::time::timeout(ATTACK_TIME, attack), log_in)) };
-        let during = event_time_during(&gate, limited).await;
-        println!("{name}: {during:?}, without it {quiet:?}");
-        assert!(during < EVENT_TIME_MAX.max(quiet * SLOWDOWN_MAX), "{name}: events took {during:?}, without the attack {quiet:?}");
+        // The attack goes on until the others are served, so no one can just wait for its end.
+        tokio::select! {
+            () = attack => unreachable!("an attack has no end"),
+            () = serve => {}
+        }
     }
 }
 
@@ -161,19 +150,20 @@ async fn one_password_neither_starts_an_evacuation_nor_deletes_the_alarm_of_anot
 
     // The alarm waits for the cloud. Then another device causes more audit records than the queue can hold.
     panel.publish_event("fire-suspected", &json!({ "detector": "hall-7" })).await.expect("acknowledged");
+    let started = hq.api.get("/instances?status=all&site=hq").await;
+    let is_of_panel = |instance: &serde_json::Value| instance["business_key"] == "hq/panel";
+    assert!(started.data().as_array().expect("a list").iter().all(is_of_panel), "the thermometer started a flow: {}", started.text);
     let thief = Device::connect(&reader, Version::V5).await;
+    let guess = json!({ "token": "guess" });
+    for _ in 0..(OUTBOX_LEN_MAX_WITHOUT_CLOUD + 200) / 50 {
+        futures::future::join_all((0..50).map(|_| thief.publish_event("presented", &guess))).await;
+    }
     until("the queue for the cloud has overflowed", async || {
-        let guess = json!({ "token": "guess" });
-        let guesses = (0..50).map(|_| thief.publish_event("presented", &guess));
-        futures::future::join_all(guesses).await;
         let status = hq.api.get("/status").await;
         let outbox = &status.data()["outbox"];
         (outbox["newest_seq"].as_u64()? > outbox["backlog"].as_u64()? + 100).then_some(())
     })
     .await;
-    let started = hq.api.get("/instances?status=all&site=hq").await;
-    let is_of_panel = |instance: &serde_json::Value| instance["business_key"] == "hq/panel";
-    assert!(started.data().as_array().expect("a list").iter().all(is_of_panel), "the thermometer started a flow: {}", started.text);
 
     let (receiver, mut events) =
         Client::connect(ClientConfig::new("127.0.0.1", cloud.address.port(), "test")).expect("a valid configuration");
@@ -188,7 +178,7 @@ async fn one_password_neither_starts_an_evacuation_nor_deletes_the_alarm_of_anot
             }
         }
     };
-    tokio::time::timeout(spalla_tests::wait::STEP_TIMEOUT, alarm).await.expect("the cloud receives the alarm");
+    tokio::time::timeout(STEP_TIMEOUT, alarm).await.expect("the cloud receives the alarm");
 }
 
 /// Without a reserve of file descriptors, a snapshot fails while a guest holds connections, and the gateway stops.

@@ -177,6 +177,10 @@ async fn spreadsheets_give_no_wrong_cards_and_numbers_are_shown(hq: &Node) {
     assert_eq!(olga.get("/people/jose%40example.com").await.status, 404);
     let (is_imported, error) = import(b"carla@example.com;Carla O\x92Clean \x81\x7f --- #: {;;\r\n").await;
     assert!(is_imported && olga.page("/people/carla%40example.com").await.contains("Carla O’Clean"), "{error}");
+    let unfit = "does not fit the card format of some readers";
+    assert!(
+        olga.page("/people/jose%40example.com").await.contains(unfit) && !olga.page("/people/anna%40example.com").await.contains(unfit)
+    );
 
     let (jose, fields) = ("/people/jose%40example.com", [("id", "jose@example.com"), ("cards", "1,23457E+11")]);
     let refused = olga.submit(jose, "/people", &fields).await.text;

@@ -255,6 +255,21 @@ fn init_with_two_sites_explains_the_risk_and_offers_a_witness() {
 }
 
 #[tokio::test]
+async fn a_witness_takes_no_visits_and_a_gateway_behind_a_proxy_announces_its_address() {
+    const URL: &str = "https://pune.example";
+    let mut mesh = Mesh::init(PROGRAM, &["leeds", "pune", "witness"]);
+    mesh.configure(1, |config| config.api.url = Some(URL.into()));
+    mesh.start_all();
+    mesh.wait_ready().await;
+    let api = &mesh.nodes[0].api;
+    api.declare("{ kind: settings, flow: spalla/visitor }").await;
+    let offered = api.get("/visits/buildings").await;
+    let names: Vec<_> = offered.data().as_array().expect("a list").iter().map(|row| &row["building"]["name"]).collect();
+    assert_eq!(names, ["leeds", "pune"]);
+    until("Leeds knows the address of Pune", async || api.get("/whoami").await.text.contains(URL).then_some(())).await;
+}
+
+#[tokio::test]
 async fn with_a_witness_a_dead_gateway_is_replaced_without_recovery_and_keeps_its_blocks() {
     let mut mesh = Mesh::start(PROGRAM, &["leeds", "pune", "witness"]).await;
     let mut logins = declare_entrances(&mesh, &[0, 1]).await.remove(1);

@@ -102,9 +102,11 @@ fn only_guests_of_our_own_people_who_have_not_declined_are_expected() {
         Meeting { answer: "none", ..from_outside },
         Meeting { answer: "declined", ..from_outside },
         Meeting { guests: &[("ben@berg.example", "declined"), ("kai@plant.example.com", "none"), ("ida@example.org", "none")], ..MEETING },
+        // The organiser need not be among the attendees.
+        Meeting { guests: &[], ..from_outside },
     ];
     for connector in CONNECTORS {
-        let expected = ["0/vera@vogel.example anna@example.com", "1/sales@notexample.com"];
+        let expected = ["0/vera@vogel.example anna@example.com", "1/sales@notexample.com", "5/sales@notexample.com"];
         assert_eq!(listed(&page(connector, &meetings), &["id", "host"]), expected, "{connector}");
     }
 }

@@ -105,6 +105,7 @@ async fn a_lockdown_in_a_new_mesh_names_the_doors_that_it_has_not_locked() {
         page(&gwen, "/doors", "en", None).await.contains("Not confirmed: <strong>soho&#x2f;front").then_some(())
     })
     .await;
+    assert!(page(&gwen, "/doors/soho/front", "en", None).await.contains("Cards and passes may still open it"));
     until("a guard has the door", async || gwen.get("/work-items").await.text.contains("Lock them by hand: soho/front").then_some(()))
         .await;
     assert!(page(&gwen, "/my-work", "de", None).await.contains("Verriegeln Sie sie von Hand: soho&#x2f;front"));

@@ -58,6 +58,7 @@ async fn a_lost_response_and_a_killed_leader_leave_one_record_or_none() {
     })
     .await;
     assert_eq!(alarm["repeats"], 0, "the other entries raise no alarm");
+    assert_eq!(alarm["person"]["id"], "p9");
     let state = controller.state();
     assert_eq!((state.people.len(), state.cards.len()), (5, 5));
 }
@@ -69,6 +70,23 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
     let end = Timestamp(wall_now().millis() / 1_000 * 1_000).plus(3_600_000);
     api.declare(&format!("{{ kind: person, id: p1 }}\n---\n{{ kind: badge, holder: p1, card: '1', valid_until: '{end}' }}")).await;
     lobby::wait_for(&api, 1, Confirmed).await;
+    api.declare("{ kind: badge, holder: p1, card: '2', state: lost }").await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let record = controller.state().cards["1"].clone();
+    controller.state().cards.insert("2".into(), record);
+    api.post("/access-systems/lobby/comparison", &json!({})).await;
+    until("a lost card that was added by hand is removed", async || (!controller.state().cards.contains_key("2")).then_some(())).await;
+    lobby::wait_for(&api, 1, Confirmed).await;
+    let has_problem = async || api.get("/connections/lobby").await.data()["problem"].is_object();
+    let has_reason = async |reason: &str| api.get("/people/p1/access-systems").await.data()[0]["reason"] == reason;
+    until("the connection works", async || (!has_problem().await).then_some(())).await;
+    controller.add_person("17", "Olga", "3");
+    api.declare("{ kind: badge, holder: p1, card: '3' }").await;
+    until("a second card is refused", async || (has_reason("card-refused").await && has_problem().await).then_some(())).await;
+    assert!(controller.present(1, "1"));
+    api.declare("{ kind: badge, holder: p1, card: '3', state: lost }").await;
+    lobby::wait_for(&api, 1, Confirmed).await;
+    assert!(has_reason("never-stored").await, "the lost card still opens");
     controller.set_down(true);
     api.declare("{ kind: person, id: p1, active: false }").await;
     lobby::wait_for(&api, 1, Removing).await;
@@ -89,18 +107,32 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
 async fn no_delayed_request_of_a_put_restores_access() {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let (controller, api) = (lobby::connect(&mesh).await, mesh.nodes[0].api.clone());
-    let steps = [(1, "UserInfo/SetUp"), (2, "CardInfo/Record")];
-    for (number, step) in steps {
-        controller.fail_next(step, Fault::Withhold);
+    let steps = ["UserInfo/SetUp", "CardInfo/Record"];
+    for number in [1, 2] {
+        // In two attempts. Under one id, the first would create the record again, and the second would add its card.
+        for step in steps {
+            controller.fail_next(step, Fault::Withhold);
+        }
         api.declare(&lobby::person(number, true)).await;
-        until("the next attempt has succeeded", async || controller.present(1, &number.to_string()).then_some(())).await;
+        until("the third attempt has succeeded", async || controller.present(1, &number.to_string()).then_some(())).await;
     }
     api.declare(&format!("{}---\n{{ kind: person, id: p2, cards: [ '3' ] }}", lobby::person(1, false))).await;
     let opened = || ["1", "2", "3"].map(|card| controller.present(1, card));
     until("both cards are withdrawn", async || (opened() == [false, false, true]).then_some(())).await;
-    lobby::wait_for(&api, 1, Removing).await;
+    // The door has no `egress`, so the lockdown does not cover it.
+    mesh.nodes[0].cli_async(&["door-mode", "lockdown", "hq", "--reason", "A drill"]).await;
+    until("an entry in the lockdown is marked", async || {
+        assert!(controller.present(1, "3"));
+        api.get("/access/passages?door=hq/lobby").await.text.contains("during-lockdown").then_some(())
+    })
+    .await;
+    until("the guards learn who has entered", async || {
+        let alarms = api.get("/sites/hq/alarms").await;
+        alarms.data().as_array()?.iter().any(|alarm| alarm["alarm"] == "during-lockdown" && alarm["person"]["id"] == "p2").then_some(())
+    })
+    .await;
     mesh.kill_all();
-    assert_eq!(controller.state().carry_out_withheld(), steps.len());
+    assert_eq!(controller.state().carry_out_withheld(), 2 * steps.len());
     assert_eq!(opened(), [false, false, true]);
 }
 

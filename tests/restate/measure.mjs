@@ -5,6 +5,7 @@
 import * as restate from '@restatedev/restate-sdk'
 import { spawn } from 'node:child_process'
 import { readFileSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http2'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -107,7 +108,8 @@ async function measure(count) {
 const folder = mkdtempSync(join(tmpdir(), 'restate-'))
 const servers = Array.from({ length: SERVERS }, (_, server) => start(folder, server))
 try {
-  await restate.serve({ services: [service], port: SERVICE_PORT, logger: () => {} })
+  // `restate.serve` would listen on every address of the machine.
+  createServer(restate.createEndpointHandler({ services: [service], logger: () => {} })).listen(SERVICE_PORT, '127.0.0.1')
   for (let server = 0; server < SERVERS; server++) {
     await ready(`server ${server}`, () => fetch(`http://127.0.0.1:${port(server, 'admin')}/health`))
   }

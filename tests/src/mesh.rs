@@ -15,7 +15,7 @@ use spalla_api::records::audit::{AuditQuery, AuditRecord, AuditVerification, Sea
 use spalla_api::{Endpoint, Page};
 use spalla_demo::ports;
 use spalla_demo::proxy::TcpProxy;
-use spalla_node::config::Config;
+use spalla_node::config::{Config, Timing};
 use spalla_node::init::{BasePorts, InitOptions, SiteSpec, init};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -42,6 +42,11 @@ pub struct Mesh {
 impl Mesh {
     /// Writes the folders of one gateway per site, all on loopback, without starting them. `program` is the gateway binary.
     pub fn init(program: &str, sites: &[&str]) -> Self {
+        Self::init_with_timing(program, sites, Timing::default())
+    }
+
+    /// Like [`Self::init`], with the option `--timing` of `spalla init`.
+    pub fn init_with_timing(program: &str, sites: &[&str], timing: Timing) -> Self {
         let folder = tempfile::Builder::new().prefix("spalla-it-").tempdir().expect("a folder");
         let count = u16::try_from(sites.len()).expect("a few sites");
         let first = ports::free_block(count * 3).expect("free ports");
@@ -53,6 +58,7 @@ impl Mesh {
             ports: BasePorts { devices: first, mesh: first + count, api: first + 2 * count, ..BasePorts::default() },
             plain_mqtt: false,
             cloud_url: None,
+            timing,
         })
         .expect("init writes its files");
         let setup_code = initialized.setup_code;
@@ -217,7 +223,7 @@ impl Mesh {
 
     /// Fetches all digests at the same time, then verifies all audit trails: a trail that has grown since still contains the head that
     /// the digest names.
-    async fn common_digest(&self, group: &str) -> Result<StateDigest, String> {
+    pub(crate) async fn common_digest(&self, group: &str) -> Result<StateDigest, String> {
         let of_group = || GroupQuery { group: Some(group.into()), site: None };
         let digests = self.call_all(|| ShowStateDigest { query: of_group() }).await?;
         let digests: Vec<StateDigest> = digests.into_iter().map(|digest| digest.data).collect();

@@ -21,6 +21,7 @@ struct Received {
     /// Recipient and content.
     messages: Vec<(String, String)>,
     deferred: Option<&'static str>,
+    has_deferred: bool,
 }
 
 impl SmtpServer {
@@ -44,7 +45,13 @@ impl SmtpServer {
 
     /// The address whose mailbox is full from now on.
     pub fn defer(&self, address: Option<&'static str>) {
-        self.received.lock().expect("not poisoned").deferred = address;
+        let mut received = self.received.lock().expect("not poisoned");
+        (received.deferred, received.has_deferred) = (address, false);
+    }
+
+    /// Since the last call of [`Self::defer`].
+    pub fn has_deferred(&self) -> bool {
+        self.received.lock().expect("not poisoned").has_deferred
     }
 
     /// Waits for a message to this address. Returns it with its headers; soft line breaks and `=3D` of quoted-printable are decoded.
@@ -91,7 +98,10 @@ async fn session(socket: TcpStream, login: Option<&str>, received: Arc<Mutex<Rec
             if let Some(address) = line.strip_prefix("RCPT TO:") {
                 to = address.trim_matches(['<', '>']).to_owned();
             }
-            if received.lock().expect("not poisoned").deferred == Some(&*to) { "452 4.2.2 the mailbox is full" } else { "250 ok" }
+            let mut received = received.lock().expect("not poisoned");
+            let is_full = received.deferred == Some(&*to);
+            received.has_deferred |= is_full;
+            if is_full { "452 4.2.2 the mailbox is full" } else { "250 ok" }
         };
         write.write_all(format!("{reply}\r\n").as_bytes()).await?;
     }

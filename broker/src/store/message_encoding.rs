@@ -44,7 +44,7 @@ pub(super) fn encode(message: &Message) -> Option<Vec<u8>> {
 }
 
 /// Returns `None` for bytes that `encode` did not produce.
-pub(super) fn decode(bytes: &Bytes) -> Option<Message> {
+pub(crate) fn decode(bytes: &Bytes) -> Option<Message> {
     let head_len = u32::from_be_bytes(bytes.get(PREFIX_LEN - 4..PREFIX_LEN)?.try_into().ok()?) as usize;
     let body = head_len.checked_add(PREFIX_LEN)?;
     let header: Header = ciborium::from_reader(bytes.get(PREFIX_LEN..body)?).ok()?;

@@ -6,7 +6,7 @@
 //! commands are never stored.
 
 mod batch;
-mod message_encoding;
+pub(crate) mod message_encoding;
 mod row;
 pub(crate) mod sqlite;
 

@@ -10,6 +10,7 @@ document:
   metadata:
     spalla/business-key: ${ .group }
     spalla/singleton: ${ .group }
+    spalla/input: { host: person }
     spalla/settings:
       properties:
         reception: { format: role, default: reception, title: Who decides if the host does not answer }
@@ -19,13 +20,14 @@ input:
       type: object
       required: [ group, host, from, until, visitors ]
       properties:
-        group: { type: string, minLength: 1 }
-        host: { type: string, minLength: 1, examples: [ host@example.com ] }
-        site: { type: string, description: The building. Not needed if there is only one. }
-        from: { type: string, format: date-time }
-        until: { type: string, format: date-time }
+        group: { type: string, minLength: 1, title: Name of the group }
+        host: { type: string, minLength: 1, examples: [ host@example.com ], title: Host, description: The full name or the e-mail address. }
+        site: { type: string, title: Building, description: Not needed if there is only one. }
+        from: { type: string, format: date-time, title: From }
+        until: { type: string, format: date-time, title: Until }
         visitors:
           type: array
+          title: Visitors
           minItems: 1
           maxItems: 100
           items:
@@ -33,10 +35,10 @@ input:
             required: [ name ]
             properties:
               # An ID scanner can report this id as `visitId`.
-              id: { type: string, minLength: 1, maxLength: 200 }
-              name: { type: string, minLength: 1, maxLength: 200 }
-              email: { type: string, maxLength: 200 }
-              phone: { type: string, maxLength: 200 }
+              id: { type: string, minLength: 1, maxLength: 200, title: Reference }
+              name: { type: string, minLength: 1, maxLength: 200, title: Name }
+              email: { type: string, maxLength: 200, title: E-mail address }
+              phone: { type: string, maxLength: 200, title: Mobile phone }
 do:
   - remember:
       set: ${ . }

@@ -28,7 +28,7 @@ input:
       properties:
         site: { type: string, minLength: 1, title: Building }
         person: { type: string, minLength: 1, examples: [ anna@example.com ], title: Whose badge is lost, description: The full name or the e-mail address. }
-        card: { type: string, minLength: 1, title: Number of the lost card, description: 'Without a number, all cards of the person are blocked.' }
+        card: { type: string, minLength: 1, title: Number of the lost card, description: 'Without a number, or with a wrong one, all cards of the person are blocked.' }
         credential: { type: string, minLength: 1 }
 do:
   - remember:
@@ -63,7 +63,7 @@ do:
   - identify:
       try:
         - askReception:
-            metadata: { spalla/milestone: { title: Identity check, expect: { choice: badge for today }, next: Go to reception within an hour for a badge for the day. } }
+            metadata: { spalla/milestone: { title: Identity check, expect: { choice: badge for today }, next: Go to reception within an hour to ask for a replacement. } }
             call: human.approval
             timeout: { after: { hours: 1 } }
             with:

@@ -19,6 +19,9 @@ pub struct Sheet {
     /// About the file as a whole.
     #[serde(default)]
     pub remarks: Vec<ListRemark>,
+    /// The other sheets of the workbook that have known headings.
+    #[serde(default)]
+    pub other_sheets: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -39,6 +42,9 @@ pub struct SheetRow {
     /// It is hidden or struck through.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_marked: bool,
+    /// A conditional format that cannot be evaluated may strike it through.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unclear: bool,
 }
 
 /// Something in a list that was guessed, or has no effect.
@@ -60,6 +66,18 @@ pub enum ListRemarkKind {
     MissingOperators,
     MarkedRows,
     OtherNames,
+    UnclearRows,
+    NoStatus,
+    LaterStart,
+    OverruledSystem,
+    SimilarDepartments,
+}
+
+impl ListRemarkKind {
+    /// Whether the person who imports must choose what these rows mean.
+    pub fn needs_choice(self) -> bool {
+        matches!(self, Self::MarkedRows | Self::UnclearRows)
+    }
 }
 
 impl ListRemark {
@@ -84,8 +102,15 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::UnknownRoles => "roles that are not declared, and only receive work items and messages",
             ListRemarkKind::MarkedRows => "rows that are hidden or struck through",
             ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",
+            ListRemarkKind::UnclearRows => "rows that conditional formatting may strike through, by a rule that cannot be evaluated",
+            ListRemarkKind::NoStatus => "people with an empty status, who get or keep access; write `no` if they have left",
+            ListRemarkKind::LaterStart => "people who start later, but get access now; give them the status `no` until then",
+            ListRemarkKind::OverruledSystem => "people of another system who get another department, until that system sets it again",
+            ListRemarkKind::SimilarDepartments => "departments that access rules treat as different; use one spelling",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
-            ListRemarkKind::StillDeactivated => "in the list without a status or ended by another source, and still deactivated",
+            ListRemarkKind::StillDeactivated => {
+                "in the list without a status or ended by a last day or another source, and still deactivated"
+            }
             ListRemarkKind::MissingOperators => "operators who are not in the list, and stay active",
         };
         write!(out, "{what}: {}", self.about)

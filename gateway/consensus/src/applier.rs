@@ -1,5 +1,6 @@
 //! Applies committed entries to the state of one group, and passes their records on.
 
+use crate::bulk_changes::BulkChanges;
 use crate::halt::{Halt, StoredGroup, panic_message};
 use crate::log_store::payload_len;
 use crate::span::SpanContext;
@@ -78,7 +79,8 @@ pub struct StateView {
     /// The state's clock, advanced between two entries.
     pub clock: MonotonicClock,
     /// Bytes of log entries applied since the newest snapshot.
-    pub log_len: AtomicU64,
+    log_len: AtomicU64,
+    bulk_changes: BulkChanges,
     /// Set while the group waits for an operator, with the time since when.
     halt: RwLock<Option<(Halt, Instant)>>,
     /// The spans that proposed the newest traced entries, by index.
@@ -106,6 +108,16 @@ impl StateView {
         if spans.len() > SPANS_MAX {
             spans.pop_first();
         }
+    }
+
+    /// Whether a restart would have much to apply again. Openraft itself only counts the entries.
+    pub fn is_snapshot_due(&self, log_len_max: u64) -> bool {
+        self.log_len.load(Ordering::Relaxed) > log_len_max || self.bulk_changes.is_snapshot_due(Instant::now())
+    }
+
+    pub fn note_snapshot(&self) {
+        self.log_len.store(0, Ordering::Relaxed);
+        self.bulk_changes.clear();
     }
 
     fn wake_watchers(&self) {
@@ -163,6 +175,7 @@ impl Applier {
             applied: watch::Sender::new(0),
             clock: MonotonicClock::new(SLOW_CLOCK_RATE_TENTHS),
             log_len: AtomicU64::new(0),
+            bulk_changes: BulkChanges::default(),
             halt: RwLock::new(None),
             spans: Mutex::default(),
         };
@@ -284,6 +297,7 @@ impl Applier {
         position.last_log_id = Some(log_id);
         drop(position);
         self.view.log_len.fetch_add(len, Ordering::Relaxed);
+        self.view.bulk_changes.note_entry(records.len());
         // Also without records: the history keeps track of the newest index. Whoever sees that index can read the records.
         self.sink.append(&self.group, index, records);
         self.view.applied.send_if_modified(|applied| {
@@ -412,7 +426,7 @@ impl Applier {
         *position = meta.clone();
         *self.view.halt.write() = None;
         drop(position);
-        self.view.log_len.store(0, Ordering::Relaxed);
+        self.view.note_snapshot();
         self.view.applied.send_replace(index_of(meta));
         Ok(())
     }

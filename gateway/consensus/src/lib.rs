@@ -13,6 +13,7 @@
 //! the gateway decides when.
 
 mod applier;
+mod bulk_changes;
 mod clock_reader;
 mod error;
 mod fatal_error;

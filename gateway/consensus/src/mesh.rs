@@ -22,7 +22,7 @@ use parking_lot::{Mutex, RwLock};
 use spalla_broker::essential;
 use spalla_broker::rpc::{RpcError, Server, Service, Tls, TlsError};
 use spalla_shared::id::{GroupId, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -249,18 +249,15 @@ async fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<(DataFol
     // The mesh group starts first, because its roster has the other gateways. At the very first start it is the last one: if the gateway
     // stops before that, the next start bootstraps all groups.
     placements.sort_by_key(|placement| (placement.id == GroupId::mesh()) == is_new);
-    for placement in placements {
+    for placement in placements.iter().filter(|placement| is_new || placement.id == GroupId::mesh()) {
         let replica = host.start_replica(&placement.id).await?;
         if config.is_founding_member && is_new && placement.voters.contains(&config.node) {
             bootstrap(&replica, placement, &config.gateways).await?;
         }
     }
-    // Replicas that this gateway was asked to host later.
-    for group in stored_groups(&config.data) {
-        if host.replica(&group).is_none() {
-            host.start_replica(&group).await?;
-        }
-    }
+    // The stored groups include those that this gateway was asked to host later.
+    let groups = placements.iter().map(|placement| placement.id.clone()).chain(stored_groups(&config.data));
+    start_side_by_side(&host, groups.filter(|group| host.replica(group).is_none()).collect()).await?;
     host.ready.store(true, Ordering::Release);
     if config.is_clock_confirmed {
         host.peers.clock.confirm();
@@ -268,6 +265,18 @@ async fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<(DataFol
     tokio::spawn(essential::task("clocks of other gateways", read_other_clocks(host.clone())));
     tokio::spawn(essential::task("placement of replicas", host.clone().serve_placement_requests(placement_rx)));
     Ok((data_folder, host, server))
+}
+
+/// Loading a replica blocks its thread, and the doors wait for the last one.
+async fn start_side_by_side(host: &Arc<ReplicaHost>, groups: BTreeSet<GroupId>) -> Result<(), StartError> {
+    let starts = groups.into_iter().map(|group| {
+        let host = host.clone();
+        tokio::task::spawn_blocking(move || tokio::runtime::Handle::current().block_on(host.start_replica(&group)))
+    });
+    for started in futures::future::join_all(starts).await {
+        started.map_err(|error| StartError::Runtime(error.to_string()))??;
+    }
+    Ok(())
 }
 
 /// Bootstraps an empty group. All initial voters do this with the same membership; if the group has been bootstrapped already, nothing

@@ -57,7 +57,7 @@ pub struct SpanContext {
 
 impl SpanContext {
     /// Parses the header `traceparent` (W3C Trace Context, section 3.2). `None` if it is invalid, or the caller does not record its span.
-    fn parse(header: &str) -> Option<Self> {
+    pub fn parse(header: &str) -> Option<Self> {
         let hex = |text: &str, len: usize| {
             let is_valid = text.len() == len && text.bytes().all(|digit| digit.is_ascii_hexdigit());
             u128::from_str_radix(text, 16).ok().filter(|_| is_valid)

@@ -16,7 +16,6 @@ use spalla_engine::State;
 use spalla_shared::id::{Actor, GroupId};
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
@@ -217,7 +216,7 @@ impl RaftStateMachine<Types> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        self.view.log_len.store(0, Ordering::Relaxed);
+        self.view.note_snapshot();
         // Copying a large state takes a while, and this thread also sends heartbeats.
         let (reply_tx, reply_rx) = oneshot::channel();
         drop(self.job_tx.send(Job::Snapshot(reply_tx)).await);
@@ -290,7 +289,7 @@ async fn retry_while_out_of_files<T: Send + 'static>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::atomic::AtomicU32;
+    use std::sync::atomic::{AtomicU32, Ordering};
 
     fn fail(code: i32) -> Result<u32, SnapshotError> {
         Err(SnapshotError::Io { path: "x".into(), source: io::Error::from_raw_os_error(code) })

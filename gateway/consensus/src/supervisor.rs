@@ -12,7 +12,6 @@ use openraft::errors::Fatal;
 use openraft::{RaftMetrics, ServerState};
 use spalla_shared::id::NodeId;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -52,8 +51,8 @@ pub async fn run(replica: Arc<Replica>, leadership_tx: watch::Sender<Leadership>
             }
             changed
         });
-        if replica.view.log_len.load(Ordering::Relaxed) > replica.tuning.snapshot_len {
-            replica.view.log_len.store(0, Ordering::Relaxed);
+        if replica.view.is_snapshot_due(replica.tuning.snapshot_len) {
+            replica.view.note_snapshot();
             drop(replica.raft.trigger().snapshot().await);
         }
         if replica.view.halted_since().is_some() && is_due(hand_over_at, HAND_OVER_INTERVAL) {

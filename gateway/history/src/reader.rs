@@ -495,8 +495,10 @@ fn add_decision_conditions(conditions: &mut Where, filter: &DecisionFilter) {
     }
     if let Some((group, since)) = &filter.without_copies {
         // The time of a stored or delayed event is not that of its decision.
-        const NO_COPY: &str = "(data ->> 'decidedBy' IS NOT ? \
-             OR data ->> 'presentedAt' < ? AND coalesce(data ->> 'reason', '') NOT IN ('historical', 'too-old') OR at < ?)";
+        // An erasure moves the fields of a record into `data`.
+        const NO_COPY: &str = "(coalesce(data ->> 'decidedBy', data ->> '$.data.decidedBy') IS NOT ? \
+             OR coalesce(data ->> 'presentedAt', data ->> '$.data.presentedAt') < ? \
+             AND coalesce(data ->> 'reason', data ->> '$.data.reason', '') NOT IN ('historical', 'too-old') OR at < ?)";
         conditions.text.push(NO_COPY);
         conditions.values.extend([Sql::from(group.as_str().to_owned()), Sql::from(since.to_rfc3339()), Sql::from(since.millis())]);
     }
@@ -594,4 +596,21 @@ fn page<R, C>(mut rows: Vec<R>, limit: u32, cursor: impl Fn(&R) -> C) -> Page<R,
     rows.truncate(limit);
     let next = if more { rows.last().map(cursor) } else { None };
     Page { rows, next }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_copy_of_a_decision_stays_hidden_after_an_erasure() {
+        let folder = tempfile::tempdir().unwrap();
+        let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+        let copies = [r#"{"decidedBy":"site:hq"}"#, r#"{"erased":"x","data":{"decidedBy":"site:hq"}}"#];
+        for (seq, data) in (1_i64..).zip(copies.into_iter().chain([r#"{"erased":"x","data":{"decidedBy":"site:plant"}}"#])) {
+            connection.execute("INSERT INTO audit VALUES ('mesh', ?, 1, 9, '', 'access.denied', '', ?, '', '')", (seq, data)).unwrap();
+        }
+        let decisions = DecisionFilter { without_copies: Some((GroupId::new("site:hq"), Timestamp(0))), ..DecisionFilter::default() };
+        assert_eq!(audit_count(&connection, &AuditFilter { decisions: Some(decisions), ..AuditFilter::default() }).unwrap(), 1);
+    }
 }

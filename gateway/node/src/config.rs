@@ -191,7 +191,7 @@ impl Peers {
 
 /// Network latency between the gateways. Determines the Raft timeouts: shorter ones replace a failed leader sooner, but cause
 /// unnecessary elections on slow networks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Timing {
     /// One campus: round trips below 5 ms, and disks that sync within a few milliseconds.

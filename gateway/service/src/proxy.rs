@@ -59,6 +59,16 @@ fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
     text.parse().or_else(|_| text.parse().map(|address| SocketAddr::new(address, 0))).ok()
 }
 
+/// For fuzzing: reads the bytes as the headers that a proxy passes on.
+pub fn read_anything(bytes: &[u8]) {
+    let Ok(value) = HeaderValue::from_bytes(bytes) else { return };
+    let (mut headers, peer) = (HeaderMap::new(), SocketAddr::from(([127, 0, 0, 1], 1)));
+    headers.insert("x-forwarded-for", value.clone());
+    headers.insert(header::COOKIE, value);
+    Proxies::new(&[peer.ip()], None).client(peer, &headers);
+    crate::cookies::cookie(&headers, "session");
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,6 +3,7 @@
 use super::error::usage_error;
 use super::output::{self, outln};
 use anyhow::{Result, bail};
+use spalla_node::config::Timing;
 use spalla_node::init::{BasePorts, InitOptions, SiteReport, SiteSpec, init};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -42,6 +43,9 @@ pub struct InitArgs {
     /// URL of the cloud's MQTT broker, e.g. mqtts://broker.example:8883.
     #[arg(long, value_name = "URL")]
     cloud: Option<String>,
+    /// Network latency between the gateways. With `lan`, a failed leader is replaced soonest.
+    #[arg(long, value_enum, default_value_t)]
+    timing: Timing,
 }
 
 pub fn run(args: InitArgs, json: bool) -> Result<ExitCode> {
@@ -58,6 +62,7 @@ pub fn run(args: InitArgs, json: bool) -> Result<ExitCode> {
         ports: parse_ports(&args.ports)?,
         plain_mqtt: args.plain_mqtt,
         cloud_url: args.cloud,
+        timing: args.timing,
     })?;
     let warning = (report.sites.len() == 2).then(|| two_sites_warning(&report.authority));
     if json {

@@ -89,6 +89,7 @@ async fn show(client: &Client, json: bool) -> Result<ExitCode> {
     } else {
         print_server(body.data.server.as_ref());
         body.data.deferred.iter().for_each(|one| outln!("waiting   {} for {}: {}", one.messages, cell(&one.to), cell(&one.answer)));
+        body.data.outage.iter().for_each(|cause| outln!("warning: the last attempt has failed: {}", cell(cause)));
         body.data.warnings.iter().for_each(|warning| outln!("warning: {}", cell(warning)));
     }
     Ok(ExitCode::SUCCESS)

@@ -56,24 +56,25 @@ fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
 pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<ExitCode> {
     let (list, dry_run) = (&args.list, args.list.dry_run);
     let marked_rows = args.marked_rows.as_deref().and_then(MarkedRows::parse).or((!args.prune).then_some(MarkedRows::Restrict));
-    let plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
+    let mut plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
     if !plan.problems.is_empty() {
         bail!(refusal(list, ErrorCode::Invalid, 0, &describe(&plan.problems)));
     }
     let rows = plan.people.iter().filter(|one| one.row.is_some()).count();
-    if !json {
-        print_plan(&plan, args.prune);
-        if args.marked_rows.is_none() && plan.remarks.iter().any(|remark| remark.kind == ListRemarkKind::MarkedRows) {
-            outln!("hidden and struck rows only take access away; choose otherwise with --marked-rows skip, read or deactivate");
-        }
-    }
     // An export that broke off must not lock out a company.
     let (missing, missing_max) = (plan.missing.len(), args.prune_max.unwrap_or((rows / 10).max(5)));
     if args.prune && missing > missing_max {
+        if !json {
+            print_plan(&plan, args);
+        }
         let cause = format!("{missing} people are not in the list, more than {missing_max}; if they have left, add --prune-max {missing}");
         bail!(refusal(list, ErrorCode::Invalid, 0, &cause));
     }
     let applied = apply(client, list, &plan.people).await?;
+    applied.iter().for_each(|result| plan.correct(result));
+    if !json {
+        print_plan(&plan, args);
+    }
     let changed: usize = applied.iter().map(|result| result.changed.len()).sum();
     let pending: usize = applied.iter().flat_map(|result| &result.pending).map(Vec::len).sum();
     let findings: Vec<&String> = applied.iter().flat_map(|result| &result.findings).collect();
@@ -132,7 +133,7 @@ async fn plan(client: &Client, sheet: &Sheet, prunes: bool, marked_rows: Option<
         .plan(sheet))
 }
 
-fn print_plan(plan: &Plan, prunes: bool) {
+fn print_plan(plan: &Plan, args: &ImportArgs) {
     let line = |one: &Planned| {
         let detail = match one.effect {
             Effect::Inactive => "added as deactivated".into(),
@@ -144,12 +145,15 @@ fn print_plan(plan: &Plan, prunes: bool) {
     };
     let lines: Vec<_> = plan.people.iter().filter(|one| one.effect != Effect::Stays).map(line).collect();
     output::table(&["PLAN", "PERSON", "NAME", "DETAIL"], &lines, "no one comes, changes or goes");
-    if !prunes && !plan.missing.is_empty() {
+    if !args.prune && !plan.missing.is_empty() {
         let named = plan.missing[..plan.missing.len().min(MISSING_NAMED_MAX)].join(", ");
         let more = if plan.missing.len() > MISSING_NAMED_MAX { ", …" } else { "" };
         outln!("{} not in the list, whom only --prune deactivates: {named}{more}", plan.missing.len());
     }
     plan.remarks.iter().for_each(|remark| outln!("{remark}"));
+    if args.marked_rows.is_none() && plan.remarks.iter().any(|remark| remark.kind.needs_choice()) {
+        outln!("hidden and struck rows only take access away; choose otherwise with --marked-rows skip, read or deactivate");
+    }
 }
 
 async fn apply(client: &Client, list: &ListFile, people: &[Planned]) -> Result<Vec<AppliedResources>, CliError> {

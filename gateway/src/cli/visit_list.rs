@@ -41,6 +41,9 @@ pub async fn import(client: &Client, ImportArgs { list, site, order, marked_rows
             preview.headings.join(", ")
         )));
     }
+    if let Some(remark) = preview.remarks.iter().find(|remark| read_marked != Some(true) && remark.kind == ListRemarkKind::UnclearRows) {
+        bail!(list.unreadable(format!("it has {remark}; delete the struck rows, and confirm with --marked-rows read")));
+    }
     if let Some(remark) = preview.remarks.iter().find(|remark| read_marked.is_none() && remark.kind == ListRemarkKind::MarkedRows) {
         bail!(list.unreadable(format!("it has {remark}; choose with --marked-rows skip or read")));
     }

@@ -253,6 +253,12 @@ fn root_cause(error: &LdapError) -> String {
     cause.to_string().chars().take(200).collect()
 }
 
+/// For fuzzing: reads the text as a distinguished name.
+pub fn read_anything(text: &str) {
+    groups::domain_of(text);
+    groups::Groups::new(vec![text.into()]).resolve().of(&[text.to_owned()]);
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,7 +15,7 @@ mod transport;
 mod web_service;
 
 pub use failure::{is_queued, is_refusal};
-pub use letter::{Attachment, Letter};
+pub use letter::{Attachment, Letter, Occasion};
 pub use queue::WaitingRecipient;
 
 use self::failure::{Failure, configuration};
@@ -91,30 +91,49 @@ pub struct Outbox {
     queue: Arc<Mutex<Queue>>,
     connections: Arc<Semaphore>,
     http: HttpClient,
+    outage: Arc<Mutex<Option<String>>>,
+}
+
+/// What the queue needs from its gateway.
+pub trait QueueOwner: Sync {
+    /// With the server that is in force now.
+    fn mailer(&self) -> Option<Mailer>;
+    fn has_ended(&self, occasion: &Occasion) -> bool;
+    fn record_delivery(&self, occasion: &Occasion) -> impl Future<Output = ()> + Send;
 }
 
 impl Default for Outbox {
     fn default() -> Self {
         // The operator has chosen the server, not a flow.
-        Self { queue: Arc::default(), connections: Arc::new(Semaphore::new(CONNECTIONS_MAX)), http: HttpClient::new(LocalCalls::Allowed) }
+        Self {
+            outage: Arc::default(),
+            queue: Arc::default(),
+            connections: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            http: HttpClient::new(LocalCalls::Allowed),
+        }
     }
 }
 
 impl Outbox {
     /// Sends the deferred messages through the server that is in force by then. Runs until dropped; spawn it once.
     /// What waits is kept in `folder` for the next run.
-    pub async fn run(self, folder: PathBuf, mailer: impl Fn() -> Option<Mailer>) {
+    pub async fn run(self, folder: PathBuf, owner: impl QueueOwner) {
         let file = Arc::new(QueueFile::open(folder, self.queue.clone(), SystemTime::now()));
-        tokio::join!(file.keep_current(), self.send_due(mailer));
+        tokio::join!(file.keep_current(), self.send_due(&owner));
     }
 
-    async fn send_due(&self, mailer: impl Fn() -> Option<Mailer>) {
+    async fn send_due(&self, owner: &impl QueueOwner) {
         loop {
             let due = self.queue.lock().due(Instant::now());
-            let Some(((to, Queued { id, letter, .. }), mailer)) = due.and_then(|due| Some((due, mailer()?))) else {
+            let Some(((to, Queued { id, letter, .. }), mailer)) = due.and_then(|due| Some((due, owner.mailer()?))) else {
                 tokio::time::sleep(QUEUE_INTERVAL).await;
                 continue;
             };
+            if letter.occasion.as_ref().is_some_and(|occasion| owner.has_ended(occasion)) {
+                tracing::info!(id, "a deferred mail is out of date, and is not sent");
+                self.queue.lock().record(&to, None, Instant::now());
+                continue;
+            }
             let failure = mailer.attempt(&id, &to, &letter, Instant::now() + ATTEMPT_TIME_MAX).await.err();
             match &failure {
                 None => tracing::info!(id, "the server has accepted a deferred mail"),
@@ -122,6 +141,20 @@ impl Outbox {
                 Some(failure) => tracing::warn!(id, problem = failure.detail(), "a deferred mail is refused, and is given up"),
             }
             self.queue.lock().record(&to, failure.as_ref(), Instant::now());
+            if let (None, Some(occasion)) = (&failure, &letter.occasion) {
+                owner.record_delivery(occasion).await;
+            }
+        }
+    }
+
+    /// Why the server has failed, if it has accepted nothing since.
+    pub fn outage(&self) -> Option<String> {
+        self.outage.lock().clone()
+    }
+
+    fn note_attempt(&self, failure: Option<&Failure>) {
+        if failure.is_none_or(|failure| !failure.may_be_about_recipient) {
+            *self.outage.lock() = failure.map(|failure| failure.detail().into());
         }
     }
 
@@ -184,10 +217,14 @@ impl Mailer {
     pub async fn send(&self, id: &str, recipients: Vec<Address>, template: &str, data: &Value, until: Instant) -> Vec<(Address, Problem)> {
         let (subject, text) = text(template, data);
         let letter = Arc::new(Letter { subject, text, ..Letter::default() });
+        let count = recipients.len();
         let failed = match self.transport().await {
             Ok(transport) => Mailing { transport, id, letter: letter.clone(), until, retry_delay: RETRY_DELAY }.send(recipients).await,
             Err(problem) => recipients.into_iter().map(|address| (address, problem.clone().into())).collect(),
         };
+        if count > 0 {
+            self.outbox.note_attempt(failed.first().filter(|_| failed.len() == count).map(|(_, failure)| failure));
+        }
         let settle = |(to, failure): (Address, Failure)| {
             let problem = if failure.is_deferral { self.outbox.defer(id, &to, letter.clone(), failure) } else { failure.problem };
             (to, problem)
@@ -207,7 +244,12 @@ impl Mailer {
     }
 
     async fn attempt(&self, id: &str, to: &Address, letter: &Letter, until: Instant) -> Result<String, Failure> {
-        self.transport().await?.attempt(id, std::slice::from_ref(to), letter, until).await
+        let result = match self.transport().await {
+            Ok(transport) => transport.attempt(id, std::slice::from_ref(to), letter, until).await,
+            Err(problem) => Err(problem.into()),
+        };
+        self.outbox.note_attempt(result.as_ref().err());
+        result
     }
 
     async fn transport(&self) -> Result<Transport, Problem> {

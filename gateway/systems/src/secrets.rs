@@ -265,6 +265,11 @@ impl HostRule {
     }
 }
 
+/// For fuzzing: reads the text as the file of a secret.
+pub fn read_anything(text: &str) {
+    drop(parse(text));
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

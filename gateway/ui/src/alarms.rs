@@ -10,7 +10,7 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::access::rules::Titled;
-use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, OpenAlarmQuery, ShowAlarm};
+use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, OpenAlarmQuery, ShowAlarm, is_danger_to_life};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::instances::{InstanceItem, InstanceQuery, ListInstances};
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
@@ -21,11 +21,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The value of the tag `form`.
 const FORM: &str = "alarm";
-/// Open alarms on one page, newest first.
+/// Open alarms on one page: dangers to life first, then the newest.
 const OPEN_MAX: usize = 50;
 /// Acknowledged alarms on one page.
 const PAGE_LEN: usize = 100;
-/// The newest alarms, whose cards have all buttons.
+/// The first alarms, whose cards have all buttons.
 const FULL_CARDS: usize = 3;
 const SNOOZE_MINUTES: u32 = 10;
 
@@ -36,7 +36,7 @@ pub fn routes() -> Router<Ui> {
 /// The open alarms of buildings or a door, for the macro `cards` of `parts/alarms.html`.
 #[derive(Default, Serialize)]
 pub struct OpenAlarms {
-    newest: Vec<OpenAlarm>,
+    shown: Vec<OpenAlarm>,
     has_more: bool,
     /// By alarm: to whom it can be forwarded.
     colleagues: BTreeMap<String, Vec<Titled>>,
@@ -55,7 +55,7 @@ impl OpenAlarms {
         };
         let doors = page.data.iter().filter_map(|alarm| Some(DeviceId::new(&alarm.door.as_ref()?.id)));
         let devices = page.data.iter().filter_map(|alarm| alarm.device.clone()).chain(doors).collect();
-        Ok(Self { newest: page.data, has_more: page.next.is_some(), devices, ..Self::default() })
+        Ok(Self { shown: page.data, has_more: page.next.is_some(), devices, ..Self::default() })
     }
 
     /// Of all buildings that the person sees and whose alarms this gateway has.
@@ -63,14 +63,14 @@ impl OpenAlarms {
         let mut all = Self::default();
         for building in client.me().await?.open_alarms {
             let alarms = Self::read(client, building.site.as_str(), None).await?;
-            all.newest.extend(alarms.newest);
+            all.shown.extend(alarms.shown);
             all.devices.extend(alarms.devices);
             all.has_more |= alarms.has_more;
         }
-        all.newest.sort_by_key(|alarm| std::cmp::Reverse(alarm.at));
-        all.has_more |= all.newest.len() > OPEN_MAX;
-        all.newest.truncate(OPEN_MAX);
-        for alarm in all.newest.iter().take(FULL_CARDS) {
+        all.shown.sort_by_key(|alarm| std::cmp::Reverse((is_danger_to_life(alarm.alarm.as_deref()), alarm.at)));
+        all.has_more |= all.shown.len() > OPEN_MAX;
+        all.shown.truncate(OPEN_MAX);
+        for alarm in all.shown.iter().take(FULL_CARDS) {
             // It may have ended meanwhile.
             if alarm.may_answer == Some(true)
                 && let Some(site) = &alarm.site
@@ -82,12 +82,12 @@ impl OpenAlarms {
         Ok(all)
     }
 
-    /// Whether one of the newest alarms is about this device or door.
+    /// Whether one of the shown alarms is about this device or door.
     pub fn names(&self, device: &DeviceId) -> bool {
         self.devices.contains(device)
     }
 
-    /// Whether a door has an alarm, also one that is not among the newest. `door` was read with its states.
+    /// Whether a door has an alarm, also one that is not shown. `door` was read with its states.
     pub fn is_at(&self, door: &DeviceRow) -> bool {
         door.open_alarms.map_or_else(|| with_contact(door).any(|id| self.devices.contains(id)), |count| count > 0)
     }
@@ -101,6 +101,7 @@ impl OpenAlarms {
         alarms.retain(|alarm| door.is_none_or(|door| with_contact(door).any(|id| alarm.device.as_ref() == Some(id))));
         let devices = alarms.iter().filter_map(|alarm| alarm.device.clone()).collect();
         let has_more = alarms.len() > OPEN_MAX;
+        alarms.sort_by_key(|alarm| !is_danger_to_life(alarm.alarm.as_deref()));
         alarms.truncate(OPEN_MAX);
         let ids = alarms.iter().filter_map(|alarm| Some(alarm.device.as_ref()?.as_str())).collect::<Vec<_>>().join(",");
         let query = DeviceQuery { ids: Some(ids), limit: Some(OPEN_MAX), ..DeviceQuery::default() };
@@ -109,7 +110,7 @@ impl OpenAlarms {
                 (alarm.title, alarm.watched_by) = (Some(device.title.clone()), device.watched_by.clone());
             }
         }
-        Ok(Self { newest: alarms, has_more, devices, is_of_older_gateway: true, ..Self::default() })
+        Ok(Self { shown: alarms, has_more, devices, is_of_older_gateway: true, ..Self::default() })
     }
 }
 
@@ -122,6 +123,7 @@ fn alarm_of(WorkItemRow { id, to, created_at: at, title: text, data, .. }: WorkI
     let (alarm, device) = (data["alarm"].as_str().map(str::to_owned), data["device"].as_str().map(DeviceId::new));
     OpenAlarm {
         happened_at: None,
+        person: None,
         id,
         to,
         may_answer: None,
@@ -136,6 +138,7 @@ fn alarm_of(WorkItemRow { id, to, created_at: at, title: text, data, .. }: WorkI
         zone: data["zone"].as_i64(),
         repeats: 0,
         repeated_at: None,
+        is_pass: false,
         taken_by: None,
         forwarded_to: None,
         snoozed_until: None,

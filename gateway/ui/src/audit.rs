@@ -132,13 +132,16 @@ async fn export(client: Client, Query(search): Query<Search>) -> Result<Response
 }
 
 /// What the page and the file share.
-async fn values(client: &Client, search: &Search, found: Found, proof: Option<Proof>) -> Result<serde_json::Value, PageError> {
+async fn values(client: &Client, search: &Search, mut found: Found, proof: Option<Proof>) -> Result<serde_json::Value, PageError> {
     let mut names = audit_names::in_records(client, found.rows.iter().map(|row| &row.record).collect()).await?;
     for site in client.me().await?.sites {
         names.extend(site.title.filter(|title| !title.is_empty()).map(|title| (site.name.to_string(), title)));
     }
     let zone = client.zone(search.building()).await?;
     let count = found.rows.len();
+    if !search.case.is_empty() {
+        found.rows.reverse();
+    }
     Ok(json!({
         "sections": audit_rows::sections(found.rows, &zone, search.all.is_empty()), "count": count, "next": found.next, "names": names,
         "filter": search, "proof": proof, "verify": search.verify, "chosen": search.site, "missing": found.missing, "zone": zone,

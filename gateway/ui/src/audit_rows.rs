@@ -69,7 +69,7 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     rows.reverse();
 }
 
-/// `rows`: newest first. With `by_case`, a case stands where its newest record is.
+/// With `by_case`, a case stands where its first row is.
 pub fn sections(rows: Vec<Row>, zone: &str, by_case: bool) -> Vec<Section> {
     let mut sections: Vec<Section> = Vec::new();
     for row in rows {

@@ -87,7 +87,12 @@ async fn trust(client: Client, Path(name): Path<String>, Form(typed): Form<Typed
 /// `run` or `confirm`.
 async fn operate(client: Client, Path((name, feed, action)): Path<(String, String, String)>) -> Result<Response, PageError> {
     match action.as_str() {
-        "run" => client.call(RunFeed { name: name.clone(), feed, query: FeedRunQuery::default() }).await?,
+        "run" => {
+            // Only a full run notices a person who was removed.
+            let feeds = client.call(ShowConnection { name: name.clone() }).await?.data.connection.feeds;
+            let full = feeds.iter().any(|known| known.name == feed && known.into.is_some());
+            client.call(RunFeed { name: name.clone(), feed, query: FeedRunQuery { full } }).await?
+        }
         "confirm" => client.call(ConfirmFeedDeletions { name: name.clone(), feed }).await?,
         _ => return Err(ApiRefusal::new(ErrorCode::NotFound, "").into()),
     };

@@ -94,8 +94,8 @@ async fn device_page(client: &Client, site: &str, name: &str, login: Value) -> R
     Ok(page)
 }
 
-async fn new(client: Client) -> Result<Response, PageError> {
-    new_page(&client, &DeviceForm::default(), None).await
+async fn new(client: Client, Query(proposed): Query<DeviceForm>) -> Result<Response, PageError> {
+    new_page(&client, &proposed, None).await
 }
 
 #[derive(Default, Deserialize, serde::Serialize)]

@@ -221,7 +221,7 @@ impl DoorState {
             // Doors of other access control systems report only a hold.
             _ => match live("mode").as_ref().and_then(Value::as_str) {
                 Some("held-shut") => Some(Value::Bool(true)),
-                Some("held-open") => Some(Value::Bool(false)),
+                Some("held-open" | "unlocked") => Some(Value::Bool(false)),
                 _ => None,
             },
         };

@@ -1,4 +1,4 @@
-//! Starts a flow by hand. Simple input is a form; for anything else, the page offers an example as YAML.
+//! Starts a flow by hand. If its schema does not name every field, the page offers an example as YAML in place of a form.
 
 use super::client::Client;
 use super::error::ApiRefusal;
@@ -46,6 +46,11 @@ fn schema(flow: &FlowRow) -> &Value {
     flow.input.as_ref().unwrap_or(&Value::Null)
 }
 
+/// The page of an older gateway sends nested input as YAML.
+fn has_fields(flow: &FlowRow, typed: &Typed) -> bool {
+    forms::is_simple(schema(flow)) && !typed.contains_key("input")
+}
+
 /// The schema of the input, with a choice of buildings in place of a text for `site`.
 async fn with_buildings(client: &Client, flow: &FlowRow) -> Result<Value, ApiRefusal> {
     let (mut form, known) = (schema(flow).clone(), client.me().await?.sites);
@@ -66,7 +71,7 @@ async fn form_page(client: &Client, flow: &FlowRow, typed: &Typed, problem: Opti
     let text = typed.get("input").unwrap_or(&example);
     let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let values = json!({
-        "flow": flow, "has_fields": forms::is_simple(schema(flow)), "fields": fields, "text": text, "example": example, "key": key,
+        "flow": flow, "has_fields": has_fields(flow, typed), "fields": fields, "text": text, "example": example, "key": key,
         "chosen_site": typed.get("site"), "problem": problem,
     });
     client.page("pages/flow_start.html", values).await
@@ -74,7 +79,7 @@ async fn form_page(client: &Client, flow: &FlowRow, typed: &Typed, problem: Opti
 
 async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let flow = find(&client, &wanted.flow).await?;
-    let input = if forms::is_simple(schema(&flow)) {
+    let input = if has_fields(&flow, &typed) {
         forms::answers(schema(&flow), &typed, &zone(&client, &flow, &typed).await?)
     } else {
         let text = typed.get("input").map_or("", |text| text);
@@ -105,7 +110,7 @@ async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<T
 
 /// The time zone of the building in which the flow is started.
 async fn zone(client: &Client, flow: &FlowRow, typed: &Typed) -> Result<String, ApiRefusal> {
-    let chosen = typed.get("site").map(String::as_str).filter(|site| !site.is_empty());
+    let chosen = typed.get("site").or(typed.get("field.site")).map(String::as_str).filter(|site| !site.is_empty());
     let first = flow.sites.as_ref().and_then(|sites| sites.first()).map(|site| site.as_str());
     client.zone(chosen.or(first)).await
 }
@@ -135,10 +140,10 @@ mod tests {
         let simple = json!({ "type": "object", "properties": { "person": { "type": "string" }, "count": { "type": "integer" } } });
         assert!(forms::is_simple(&simple));
         let nested = json!({ "type": "object", "required": ["visit"], "properties": { "visit": {
-            "type": "object", "required": ["name"], "properties": { "name": { "type": "string", "examples": ["Vera"] } },
+            "type": "object", "required": ["name"], "properties": { "name": { "type": "string", "examples": ["Vera"] }, "more": { "type": "object" } },
         }}});
         assert!(!forms::is_simple(&nested) && !forms::is_simple(&Value::Null));
-        assert_eq!(parse(&example(&nested)).unwrap(), json!({ "visit": { "name": "Vera" } }));
+        assert_eq!(parse(&example(&nested)).unwrap()["visit"]["name"], "Vera");
         assert_eq!(parse(&example(&Value::Null)).unwrap(), json!({}));
         assert!(parse("a: [").is_err());
     }

@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::PageQuery;
 use spalla_api::access::muster::{
-    FinishRollCall, ListNotReached, MarkInRollCall, MarkRequest, MarksRequest, MusterPerson, RollCallEnd, RollCallQuery, ShowRollCall,
+    FinishRollCall, LabelRollCall, ListNotReached, MarkInRollCall, MarkRequest, MarksRequest, MusterPerson, RollCallEnd, RollCallLabel,
+    RollCallQuery, ShowRollCall,
 };
 use spalla_api::access::muster_reports::ListRollCallReports;
 use spalla_api::people::sessions::Caller;
@@ -33,6 +34,7 @@ pub fn routes() -> Router<Ui> {
         .route("/muster/{site}/not-reached", get(not_reached))
         .route("/muster/{site}/mark", post(mark))
         .route("/muster/{site}/marks", post(send_marks))
+        .route("/muster/{site}/label", post(label))
         .route("/muster/{site}/finish", post(finish))
 }
 
@@ -154,6 +156,16 @@ async fn send_marks(client: Client, Path(site): Path<String>, Json(body): Json<M
             Ok((status, Json(json!({ "message": message }))).into_response())
         }
     }
+}
+
+#[derive(Deserialize)]
+struct LabelForm {
+    is_drill: bool,
+}
+
+async fn label(client: Client, Path(site): Path<String>, Form(form): Form<LabelForm>) -> Result<Response, PageError> {
+    client.call(LabelRollCall { site: site.clone(), body: RollCallLabel { is_drill: form.is_drill } }).await?;
+    Ok(Redirect::to(&address(&site)).into_response())
 }
 
 #[derive(Deserialize)]

@@ -53,6 +53,7 @@ async fn download(client: Client, Path((site, number)): Path<(String, u64)>) -> 
             mark.map(|mark| (times::format(&mark.at.0.millis().into(), &zone, "%Y-%m-%d %H:%M:%S"), mark.by_name)).unwrap_or_default();
         vec![if name.is_empty() { word("drill-unknown") } else { name }, company.unwrap_or_default(), state, at, by]
     };
-    let name = format!("roll-call-{}", times::date(&report.summary.started_at.0.millis().into(), &zone));
+    let kind = if report.summary.is_drill { "drill" } else { "roll-call" };
+    let name = format!("{kind}-{}", times::date(&report.summary.started_at.0.millis().into(), &zone));
     Ok(csv_file::download(&name, std::iter::once(COLUMNS.map(word).to_vec()).chain(report.people.into_iter().map(row))))
 }

@@ -19,7 +19,7 @@ use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
 use spalla_api::lists::Sheet;
 use spalla_api::people::import::{
-    self, COLUMNS, Effect, Import, MarkedRows, Names, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
+    self, COLUMNS, Effect, Import, MarkedRows, Names, PeopleSheetQuery, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
 };
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources, ListResources};
 use spalla_api::{BODY_SIZE_MAX, ErrorCode};
@@ -46,11 +46,12 @@ async fn file_page(client: &Client, guide: &Guide, why: Option<String>) -> Resul
     client.page("pages/people_import.html", values).await
 }
 
-/// Fields: `file`, or `sheet` with `column.POSITION`, `role`, `prune`, `marked`, `previewed` and `action`.
+/// Fields: `file` with `worksheet`, or `sheet` with `column.POSITION`, `role`, `prune`, `marked`, `previewed` and `action`.
 async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> Result<Response, PageError> {
     let form = Upload::read(form).await?;
+    let query = PeopleSheetQuery { sheet: form.exact_text("worksheet") };
     let (sheet, role) = match (form.file("file"), serde_json::from_str::<Sheet>(&form.text("sheet"))) {
-        (Some(file), _) => match client.call(ReadPeopleSheet { body: File(file) }).await {
+        (Some(file), _) => match client.call(ReadPeopleSheet { query, body: File(file) }).await {
             Ok(read) => (read.data, USUAL_ROLE.to_owned()),
             Err(refusal) if refusal.code == ErrorCode::Invalid => return file_page(&client, &guide, Some(refusal.message)).await,
             Err(refusal) => return Err(refusal.into()),
@@ -79,7 +80,10 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
         let query = ApplyQuery { dry_run: !is_confirmed, reason: "import".into(), emergency: None };
         match client.call(ApplyResources { query, body: import::documents(&plan.people) }).await {
             Ok(applied) if is_confirmed => return imported(&client, &guide, settings::is_pending(&applied.data)).await,
-            Ok(checked) => findings.extend(checked.data.findings.into_iter().take(PROBLEMS_LEN)),
+            Ok(checked) => {
+                plan.correct(&checked.data);
+                findings.extend(checked.data.findings.into_iter().take(PROBLEMS_LEN));
+            }
             Err(refusal) => match import::refused_rows(&plan.people, &refusal.details) {
                 Some(rows) => plan.problems = rows,
                 None => problem = steps::problem(refusal)?,
@@ -94,7 +98,7 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
     let values = json!({
         "sheet": json!(sheet).to_string(), "columns": columns, "fields": COLUMNS.map(|(field, _)| field), "role": role, "previewed": choices,
         "roles": person_roles::known(&client).await?, "why": why, "problem": problem, "plan": summary(plan, &client.language),
-        "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": marked,
+        "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": marked, "other_sheets": sheet.other_sheets,
         "prunes": prunes, "findings": findings, "query": guide.query(), "guide": guide.values(&client, Step::People).await,
     });
     client.page("pages/people_import_preview.html", values).await
@@ -172,6 +176,7 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::UnknownGroup(group) => ("import-row-group", group),
         RowProblem::Refused(message) => return message,
         RowProblem::Marked => ("import-row-marked", String::new()),
+        RowProblem::Unclear => ("import-row-unclear", String::new()),
         RowProblem::Total => ("import-row-total", String::new()),
         RowProblem::Twice(row) => ("import-row-twice", row.to_string()),
     };

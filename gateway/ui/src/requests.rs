@@ -117,17 +117,18 @@ async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<T
 
 /// The API checks the input as well, but does not say in which field the mistake is.
 fn first_mistake(form: &Value, input: &Value) -> Option<RefusedField> {
-    if let Some(field) =
-        form["required"].as_array().into_iter().flatten().filter_map(Value::as_str).find(|field| input.get(field).is_none())
-    {
-        return Some(RefusedField::new(field, "missing"));
+    if let Some(field) = forms::first_missing(form, input) {
+        return Some(RefusedField::new(field.as_str(), "missing"));
     }
     let violations = schema::validate(&FlowValue::from(form), &FlowValue::from(input)).err().unwrap_or_default();
-    let wrong = violations.iter().filter(|violation| violation.kind != ViolationKind::MissingKey);
-    let field = wrong.filter_map(|violation| violation.pointer.split('/').nth(1)).find(|field| form["properties"].get(field).is_some());
+    let mut wrong = violations.iter().filter(|violation| violation.kind != ViolationKind::MissingKey);
+    let field = wrong.find_map(|violation| forms::path_of(form, &violation.pointer));
     let at = |field: &str| input[field].as_str()?.parse::<jiff::Timestamp>().ok();
     let is_backwards = at("from").zip(at("until")).is_some_and(|(from, until)| until <= from);
-    field.map(|field| RefusedField::new(field, "invalid")).or_else(|| is_backwards.then(|| RefusedField::new("until", "before-start")))
+    field
+        .as_deref()
+        .map(|field| RefusedField::new(field, "invalid"))
+        .or_else(|| is_backwards.then(|| RefusedField::new("until", "before-start")))
 }
 
 /// That of the building for which the request is made.

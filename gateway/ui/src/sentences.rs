@@ -41,8 +41,15 @@ impl Words {
         {
             values.set("text", text);
         }
+        match &*action {
+            "visit.corrected" => values.set("about", self.visit_fields(language, &field("about"))),
+            "visit.signed" => values.set("about", self.library_text(language, &field("about"))),
+            _ => {}
+        }
         let key = match &*action {
+            "visit.signed" if !field("paper").is_empty() => "recorded-paper-signature".to_owned(),
             "access.admitted" if field("direction") == "out" => "let-somebody-out".to_owned(),
+            "resource.deployed" if raw("subject").starts_with("badge ") => badge_message(&field("state"), &field("holder")).to_owned(),
             "note" if !has_subject => "note-without-subject".to_owned(),
             "work-item.voted" if matches!(field("choice").as_str(), "approve" | "reject" | "acknowledge") => {
                 format!("voted-{}", field("choice"))
@@ -65,6 +72,12 @@ impl Words {
         };
         values.set("sentence", sentence);
         self.get(language, key, &values)
+    }
+
+    /// The labels of the fields of a visit, whose names are separated by spaces.
+    fn visit_fields(&self, language: &str, names: &str) -> String {
+        let key = |name: &str| if name == "host" { "visit-host".to_owned() } else { format!("visitor-{name}") };
+        names.split_whitespace().map(|name| self.get(language, &key(name), &FluentArgs::new())).collect::<Vec<_>>().join(", ")
     }
 
     /// The note of the ready flow `alarm`, which has the code of the alarm, in words. What the guard has typed follows it.
@@ -113,7 +126,7 @@ impl Words {
                 // What somebody has typed stays as it is.
                 "text" | "comment" | "visitor" | "version" => text.clone(),
                 "holder" if is_opaque(text) && name_of(text, names).is_none() => self.get(language, "actor-visitor", &FluentArgs::new()),
-                name if CODES.contains(&name) => self.code(language, text, name == "type"),
+                name if CODES.contains(&name) => self.code(language, &self.reason(language, text), name == "type"),
                 _ => self.name_in_record(language, text, names),
             });
             values.set(name.to_string(), texts.collect::<Vec<_>>().join(", "));
@@ -131,6 +144,17 @@ impl Words {
         let message = |key: String| Some(self.get(language, &key, &FluentArgs::new())).filter(|words| *words != key);
         let known = message(format!("recorded-{code}")).or_else(|| message(format!("passage-why-{code}")));
         known.unwrap_or_else(|| if code.contains(' ') { code.to_owned() } else { code.replace('-', " ") })
+    }
+}
+
+/// The id of a badge is a hash, so the sentence names its holder. Only a lost card can lack one.
+fn badge_message(state: &str, holder: &str) -> &'static str {
+    match state {
+        "lost" if holder.is_empty() => "saved-card-lost",
+        "lost" => "saved-badge-lost",
+        "suspended" => "saved-badge-suspended",
+        "expired" => "saved-badge-expired",
+        _ => "saved-badge",
     }
 }
 
@@ -194,6 +218,27 @@ mod tests {
             ("access.denied", "system", "hq/gate", json!({ "reason": "wrong-door" }), "Gate stayed closed: wrong door"),
             ("access.admitted", "system", "hq/gate", json!({ "direction": "out" }), "Gate let somebody out"),
             ("access.admitted", "system", "hq/gate", json!({}), "Gate let somebody in"),
+            (
+                "resource.deployed",
+                "user:anna",
+                "badge card-8353d9edc2a732e1",
+                json!({ "holder": "anna", "state": "lost" }),
+                "Anna Host reported a badge of Anna Host lost",
+            ),
+            (
+                "visit.corrected",
+                "user:anna",
+                ID,
+                json!({ "visitor": "Vera", "about": "email host" }),
+                "Anna Host corrected the visit of Vera: E-mail, Host",
+            ),
+            (
+                "visit.signed",
+                "user:anna",
+                ID,
+                json!({ "visitor": "Vera", "about": "Rules", "version": "1", "paper": true }),
+                "Anna Host recorded that Vera signed “Rules”, version 1, on paper",
+            ),
             ("event.received", "system", "", fire, "Panel: fire alarm"),
             ("work-item.voted", "user:anna", ID, json!({ "choice": "approve" }), "Anna Host approved"),
             ("work-item.voted", "user:anna", ID, json!({ "choice": "coming" }), "Anna Host answered: I am coming"),

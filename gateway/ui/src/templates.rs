@@ -75,6 +75,11 @@ fn load() -> Environment<'static> {
     environment.add_filter("step_result", move |state: &State, result: &str| of_results.step_result(&language(state), result));
     let of_library = words.clone();
     environment.add_filter("library_text", move |state: &State, text: &str| of_library.library_text(&language(state), text));
+    let of_reasons = words.clone();
+    environment.add_filter("reason", move |state: &State, given: Value| {
+        let text = given.as_str().map(|text| of_reasons.reason(&language(state), text));
+        text.map_or(given, Value::from)
+    });
     let of_choices = words.clone();
     environment.add_filter("choice", move |state: &State, choice: &str| of_choices.choice(&language(state), choice));
     let of_actors = words.clone();
@@ -139,10 +144,11 @@ fn icon(name: &str) -> Result<Value, Error> {
     let text = assets::text(&format!("vendor/lucide/{name}.svg"));
     let text = text
         .ok_or_else(|| Error::new(ErrorKind::InvalidOperation, format!("there is no icon `{name}` in gateway/ui/assets/vendor/lucide")))?;
-    let drawing = text.find("<svg").map_or("", |start| &text[start..]);
-    // A floor plan has thousands of icons, and HTML needs neither their line breaks nor their namespace.
-    let parts: Vec<&str> = drawing.split_whitespace().filter(|part| !part.starts_with("xmlns=")).collect();
-    let drawn = Value::from_safe_string(parts.join(" ").replacen("<svg", "<svg aria-hidden=\"true\"", 1));
+    let shapes = text.split_once("<svg").and_then(|(_, tag)| tag.split_once('>')).map_or("", |(_, shapes)| shapes);
+    // A list has hundreds of icons, so they have no line breaks, and their stroke is in the style sheet.
+    let shapes = shapes.split_whitespace().collect::<Vec<_>>().join(" ").replace(" /> ", "/>");
+    let tag = format!(r#"<svg aria-hidden="true" class="lucide lucide-{name}" width="24" height="24" viewBox="0 0 24 24">"#);
+    let drawn = Value::from_safe_string(format!("{tag}{shapes}"));
     DRAWN.lock().insert(name.to_owned(), drawn.clone());
     Ok(drawn)
 }
@@ -208,6 +214,12 @@ mod tests {
     use super::*;
     use minijinja::value::Serde;
     use spalla_api::people::sessions::KnownSite;
+
+    #[test]
+    fn no_part_of_the_frame_replaces_a_variable_of_a_page() {
+        let frame = crate::assets::text("parts/frame.html").unwrap();
+        assert_eq!(frame.matches("{% include ").count(), frame.matches("{% with %}{% include ").count());
+    }
 
     /// Gateways in tests listen on loopback, so they announce no address.
     #[test]

@@ -88,6 +88,11 @@ impl Words {
         LIBRARY_TEXTS.get(language).and_then(|texts| texts.get(text)).map_or(text, String::as_str).to_owned()
     }
 
+    /// A usual reason is stored in the language of whoever has tapped it. A typed one stays as it is.
+    pub fn reason(&self, language: &str, text: &str) -> String {
+        USUAL_REASONS.get(text).map_or_else(|| text.to_owned(), |key| self.get(language, key, &FluentArgs::new()))
+    }
+
     /// A detail of a step.
     pub fn step_line(&self, language: &str, line: &str) -> String {
         let known = LINES.into_iter().find_map(|(start, name)| Some((line.strip_prefix(start)?, name)));
@@ -148,7 +153,14 @@ static LIBRARY_TEXTS: LazyLock<BTreeMap<&str, BTreeMap<String, String>>> = LazyL
     LANGUAGES.into_iter().filter_map(|(code, _)| Some((code, texts(code)?))).collect()
 });
 
-static WORDS: LazyLock<Words> = LazyLock::new(Words::load);
+/// The keys of the messages `reason-…`, by their text in each language.
+static USUAL_REASONS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    let all = LANGUAGES.map(|(code, _)| catalogue(code)).join("\n");
+    let messages = all.lines().filter(|line| line.starts_with("reason-")).filter_map(|line| line.split_once(" = "));
+    messages.map(|(key, text)| (text.to_owned(), key.to_owned())).collect()
+});
+
+pub(crate) static WORDS: LazyLock<Words> = LazyLock::new(Words::load);
 
 /// A message outside a template.
 pub fn text(language: &str, key: &str, arguments: &[(&str, String)]) -> String {
@@ -270,6 +282,12 @@ mod tests {
                 && shown("de", ErrorCode::Conflict).ends_with("(unit `a` is leased)")
         );
         assert_eq!(shown("de", ErrorCode::Invalid), "unit `a` is leased");
+    }
+
+    #[test]
+    fn usual_reasons_are_in_the_language_of_the_reader() {
+        let shown = [("de", "Intruder"), ("en", "Eindringling"), ("de", "Intruder in B")].map(|(code, text)| WORDS.reason(code, text));
+        assert_eq!(shown, ["Eindringling", "Intruder", "Intruder in B"]);
     }
 
     #[test]

@@ -28,6 +28,11 @@ impl Upload {
         self.0.get(name).map(|bytes| String::from_utf8_lossy(bytes).trim().to_owned()).unwrap_or_default()
     }
 
+    /// Not trimmed. `None` if it is empty.
+    pub fn exact_text(&self, name: &str) -> Option<String> {
+        self.file(name).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+    }
+
     /// `None`: no file was chosen, or it is empty.
     pub fn file(&self, name: &str) -> Option<Bytes> {
         self.0.get(name).filter(|bytes| !bytes.is_empty()).cloned()

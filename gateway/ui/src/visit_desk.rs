@@ -41,6 +41,9 @@ pub(super) async fn page(client: &Client, site: &str, is_mine: bool) -> Result<O
             "inside" => column.sort_by_key(|visit| (!visit.overstayed, std::cmp::Reverse(visit.arrived_at.map(|at| at.0)))),
             _ => {}
         }
+        if name == "inside" && has(&open, "back") {
+            column = [read("back").await?.data, column].concat();
+        }
         values[name] = column.iter().map(|visit| with_minutes(visit, now)).collect();
     }
     if !is_mine && has(&open, "refused") {

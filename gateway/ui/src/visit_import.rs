@@ -38,6 +38,8 @@ struct Cells {
     order: String,
     /// `skip` or `read`: for the hidden and struck rows of a file. Empty: not chosen.
     marked: String,
+    /// Of a file. `None`: the first one with known headings.
+    worksheet: Option<String>,
     /// The building of all rows, in whose time they are.
     site: String,
     /// The digest of the visits that the person has seen. A form without it is registered at once.
@@ -51,8 +53,9 @@ async fn show(client: Client) -> Result<Response, PageError> {
 async fn preview(client: Client, upload: Multipart) -> Result<Response, PageError> {
     let upload = Upload::read(upload).await?;
     // Not trimmed: the first cell can be empty.
-    let cells = String::from_utf8_lossy(&upload.file("cells").unwrap_or_default()).into_owned();
-    let mut form = Cells { cells, order: upload.text("order"), marked: upload.text("marked"), site: upload.text("site"), previewed: None };
+    let (cells, worksheet) = (upload.exact_text("cells").unwrap_or_default(), upload.exact_text("worksheet"));
+    let mut form =
+        Cells { cells, worksheet, order: upload.text("order"), marked: upload.text("marked"), site: upload.text("site"), previewed: None };
     let mut list = read(&client, &mut form, upload.file("file")).await;
     if let Some(list) = list.as_mut().ok().filter(|list| upload.file("file").is_some() && !list.rows.is_empty()) {
         form.cells = into_field(list);
@@ -97,7 +100,8 @@ async fn read(client: &Client, form: &mut Cells, file: Option<Bytes>) -> Result<
     }
     let month_first = given(&form.order).map(|order| order == "month");
     let read_marked = given(&form.marked).map(|choice| choice == "read");
-    let query = VisitListQuery { site: given(&form.site), month_first, read_marked, ..VisitListQuery::default() };
+    let query =
+        VisitListQuery { site: given(&form.site), month_first, read_marked, sheet: form.worksheet.clone(), ..VisitListQuery::default() };
     Ok(client.call(PreviewVisitList { query, body: File(file.unwrap_or_else(|| form.cells.clone().into())) }).await?.data)
 }
 

@@ -1,10 +1,11 @@
 //! The words of the messages about a visit, as plain text, as HTML and as a text message; and those of its badge.
 
-use super::translations::text as words;
+use super::translations::{WORDS, text as words};
 use super::{qr, templates, times, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::access::visits::guests::GuestView;
+use spalla_api::access::visits::rows::PassView;
 use spalla_api::letters::{BadgeWords, Draft, Mail, PICTURE, system_picture};
 
 pub fn write(draft: &Draft) -> Mail {
@@ -15,14 +16,15 @@ pub fn write(draft: &Draft) -> Mail {
         ("host", visit.host.clone().unwrap_or_default()),
         ("organisation", building.organisation.clone()),
         ("building", building.title.clone()),
-        ("agreement", visit.agreement.as_ref().map(|agreement| agreement.title.clone()).unwrap_or_default()),
+        ("agreement", visit.agreement.as_ref().map(|agreement| WORDS.library_text(language, &agreement.title)).unwrap_or_default()),
         ("question", work_titles::translate(language, draft.question.unwrap_or_default())),
     ];
     let say = |key: &str| words(language, key, &arguments);
     let is_car_park = visit.pass.as_ref().is_some_and(|pass| pass.car_park_only);
     let is_invitation = matches!(about, "invitation" | "change");
     let kind = if about == "pass" && is_car_park { "car-park" } else { about };
-    let mut paragraphs = vec![say(&format!("mail-{kind}"))];
+    let warning = visit.emergency.as_ref().map(|emergency| say(&format!("guide-{emergency}")));
+    let mut paragraphs = vec![warning.clone().unwrap_or_else(|| say(&format!("mail-{kind}")))];
     let unconfirmed = visit.pass.as_ref().map(|pass| pass.unconfirmed.join(", ")).filter(|doors| !doors.is_empty());
     paragraphs.extend(unconfirmed.map(|doors| words(language, "pass-unconfirmed", &[("doors", doors)])));
     paragraphs.extend(exceptions(draft));
@@ -33,7 +35,14 @@ pub fn write(draft: &Draft) -> Mail {
     hints.extend((code.is_some() && visit.needs_id).then(|| say("guest-bring-id")));
     hints.extend((is_invitation && visit.agreement.is_some()).then(|| say("mail-agreement")));
     let link = draft.link.map(|url| (url, say(&format!("mail-link-{about}"))));
-    let picture = visit.pass.as_ref().and_then(|pass| pass.token.as_deref()).filter(|_| about == "pass").or(code).and_then(qr::png);
+    let picture = visit
+        .pass
+        .as_ref()
+        .filter(|pass| !has_only_other_codes(pass))
+        .and_then(|pass| pass.token.as_deref())
+        .filter(|_| about == "pass")
+        .or(code)
+        .and_then(qr::png);
 
     let lines = facts.iter().map(|(label, value)| format!("{label}: {}", value.replace('\n', ", "))).collect::<Vec<_>>().join("\n");
     let link_line = link.as_ref().map(|(url, title)| format!("{title}:\n{url}"));
@@ -52,16 +61,24 @@ pub fn write(draft: &Draft) -> Mail {
     // One dash that SMS lacks would halve the letters in each of its parts.
     let when =
         (is_invitation || about == "cancellation").then(|| format!("{}, {}", building.title, period(language, visit).replace('–', "-")));
-    let short = [Some(&*subject), when.as_deref(), code.and(hints.first()).map(String::as_str), draft.link];
+    let short = [Some(&*subject), warning.as_deref(), when.as_deref(), code.and(hints.first()).map(String::as_str), draft.link];
     let short = short.into_iter().flatten().collect::<Vec<_>>().join("\n");
     Mail { subject, text, html, short, picture, calendar_summary: say("mail-calendar"), calendar_description: lines }
+}
+
+/// The code of the pass then opens no door, so a message leaves it out.
+fn has_only_other_codes(pass: &PassView) -> bool {
+    !pass.other_code.is_empty() && pass.opens == pass.other_code
 }
 
 /// Where the code of the pass opens nothing, and what to do there.
 fn exceptions(draft: &Draft) -> Vec<String> {
     let Some(pass) = draft.visit.pass.as_ref().filter(|_| draft.about == "pass") else { return Vec::new() };
-    let (enclosed, missing): (Vec<String>, Vec<String>) =
+    let (mut enclosed, missing): (Vec<String>, Vec<String>) =
         pass.other_code.iter().cloned().partition(|door| draft.system_codes.iter().any(|code| code.opens.contains(door)));
+    if has_only_other_codes(pass) {
+        enclosed.clear();
+    }
     let all = [("pass-other-code-enclosed", &enclosed), ("pass-other-code-on-page", &missing), ("pass-closed", &pass.closed)];
     let given = all.into_iter().filter(|(_, doors)| !doors.is_empty());
     given.map(|(key, doors)| words(draft.language, key, &[("doors", doors.join(", "))])).collect()

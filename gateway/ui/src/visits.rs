@@ -209,6 +209,7 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
     let done = match changed.map(|changed| changed.data) {
         Some(VisitChanged { confirmed: false, .. }) => "unconfirmed",
         Some(VisitChanged { duplicate: true, .. }) if matches!(&*action, "remind-host" | "send-pass") => "just-sent",
+        _ if action == "check-out" && is_set(&form.returns) => "back-later",
         _ => &action,
     };
     let page = if is_set(&form.list) { client.address.clone() } else { visit };

@@ -117,15 +117,20 @@ async fn door_names(client: &Client, item: &WorkItemRow) -> Vec<String> {
     ids.into_iter().map(|id| title(id).unwrap_or_else(|| id.to_owned())).collect()
 }
 
-/// For each building in `rollCalls` of the item's data that the person may view: its people who are in `missing`.
+/// For each building in `rollCalls` of the item's data that the person may view: its people who are in `missing`, or are marked as
+/// missing or in need of help.
 async fn roll_calls(client: &Client, item: &WorkItemRow) -> Vec<Value> {
     let texts = |key: &str| -> Vec<String> { serde_json::from_value(item.data[key].clone()).unwrap_or_default() };
     let (sites, missing) = (texts("rollCalls"), texts("missing"));
     let mut found = Vec::new();
     for site in sites.into_iter().take(ROLL_CALLS_MAX) {
         let Ok(list) = client.call(ShowRollCall { site: site.clone(), query: RollCallQuery::default() }).await else { continue };
-        let people: Vec<MusterPerson> = list.data.people.into_iter().filter(|person| missing.contains(&person.id)).collect();
-        found.push(json!({ "site": site, "people": people }));
+        let is_sought =
+            |person: &MusterPerson| missing.contains(&person.id) || person.mark.as_ref().is_some_and(|mark| mark.state != "safe");
+        let people: Vec<MusterPerson> = list.data.people.into_iter().filter(is_sought).collect();
+        if !people.is_empty() || !missing.is_empty() {
+            found.push(json!({ "site": site, "people": people }));
+        }
     }
     found
 }

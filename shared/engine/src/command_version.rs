@@ -98,6 +98,7 @@ impl Command {
             Self::Muster(
                 super::command::MusterCommand::RecordMessage { .. }
                 | super::command::MusterCommand::RecordLinks { .. }
+                | super::command::MusterCommand::Label { .. }
                 | super::command::MusterCommand::Finish { not_seen: Some(_), .. },
             ) => spalla_shared::semantics::DOORS,
             Self::Identity(_)

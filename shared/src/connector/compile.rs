@@ -323,8 +323,8 @@ impl Checker {
         let full_sync_every_ms = feed.full_sync_every.as_ref().map(|every| self.duration(&join(at, "full_sync_every"), every));
         match (&feed.into, &feed.emit) {
             (Some(RecordKind::Person), None) => {
-                if feed.closed.is_some() || feed.missing.is_some() {
-                    self.report(at, "`closed` and `missing` need `emit`: people who are forgotten would keep their access".into());
+                if feed.closed.is_some() || feed.missing == Some(super::Missing::Forget) {
+                    self.report(at, "`closed` and `missing: forget` need `emit`: people who are forgotten would keep their access".into());
                 }
                 for (key, is_missing, why) in [
                     ("deleted", feed.deleted.is_none(), "whoever leaves must lose their access"),

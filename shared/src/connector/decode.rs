@@ -43,3 +43,10 @@ impl Decoding {
 pub(crate) fn read_xml(text: &str) -> Result<Value, String> {
     xml::read(text, |_| Ok(None))
 }
+
+/// For fuzzing: reads the text as a response in each format, on 1 March 2027.
+pub fn read_anything(text: &str) {
+    let view = View::new(jiff::tz::TimeZone::UTC, crate::time::Timestamp(1_803_859_200_000));
+    drop(Decoding::Icalendar.read(text, &view));
+    drop(Value::from_json(text).map(|body| super::odata::as_version_4(&body)));
+}

@@ -132,7 +132,7 @@ impl CompiledFeed {
         }
         let mut page = FeedPage { next: self.next(answer, &variables)?, ..FeedPage::default() };
         for record in &records {
-            page.leavers.extend(self.leaver(record, &variables));
+            page.leavers.extend(self.leaver(record, &variables).unwrap_or_default());
             match self.record(record, &variables).and_then(|record| if has_bookings { booking::in_utc(record, &zone) } else { Ok(record) })
             {
                 Ok(record) => {

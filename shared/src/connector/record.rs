@@ -44,13 +44,18 @@ impl FeedRecord {
     }
 }
 
+/// A field of `map` that only serves to recognise a leaver whose `name` is a nickname.
+const FORMAL_NAME: &str = "formal_name";
+
 impl CompiledFeed {
-    /// The id, which can be empty, and the full name, if the record is that of a person who has left.
-    pub(super) fn leaver(&self, record: &Value, variables: &Variables<'static>) -> Option<(Arc<str>, Arc<str>)> {
+    /// The id, which can be empty, and the full name, if the record is that of a person who has left. A formal name follows without an id.
+    pub(super) fn leaver(&self, record: &Value, variables: &Variables<'static>) -> Option<Vec<(Arc<str>, Arc<str>)>> {
         let deleted = self.deleted.as_ref().filter(|_| self.feed.into.is_some())?;
         evaluate("deleted", deleted, record, variables).ok().filter(Value::is_truthy)?;
         let data = evaluate("map", self.map.as_ref()?, record, variables).ok()?;
-        Some((data.get("id").and_then(identifier).unwrap_or_default(), identifier(data.get("name")?)?))
+        let name = identifier(data.get("name")?)?;
+        let formal = data.get(FORMAL_NAME).and_then(identifier).filter(|formal| *formal != name).map(|formal| (Arc::default(), formal));
+        Some([(data.get("id").and_then(identifier).unwrap_or_default(), name)].into_iter().chain(formal).collect())
     }
 
     pub(super) fn record(&self, record: &Value, variables: &Variables<'static>) -> Result<FeedRecord, SkippedRecord> {
@@ -66,7 +71,10 @@ impl CompiledFeed {
         let read = || -> Result<FeedRecord, String> {
             // Whoever has left loses their access, whatever else is wrong with the record.
             let is_deleted = value("deleted", &self.deleted)?.is_truthy();
-            let data = if is_deleted && name.is_some() { None } else { Some(data?) };
+            let mut data = if is_deleted && name.is_some() { None } else { Some(data?) };
+            if let Some(Value::Object(fields)) = data.as_mut().filter(|_| is_person) {
+                Arc::make_mut(fields).remove(FORMAL_NAME);
+            }
             let name = name.clone().ok_or("it has no id")?;
             let (id, key) = if is_person {
                 (id.unwrap_or_default(), self.key.is_some().then_some(key?.unwrap_or(name)))

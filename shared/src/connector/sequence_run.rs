@@ -68,7 +68,7 @@ impl<'a> SequenceRun<'a> {
     }
 
     pub fn advance(&mut self) -> Result<Next, String> {
-        self.find_next().map_err(|problem| self.describe(&problem))
+        self.find_next().map_err(|problem| without_values(&problem))
     }
 
     /// Takes the response to the request that [`Self::advance`] has returned.
@@ -83,9 +83,15 @@ impl<'a> SequenceRun<'a> {
         let Some(keep) = &step.keep else { return Ok(()) };
         let kept = step.request.decode(answer).and_then(|answer| evaluate("keep", keep, &answer.body, &variables));
         let kept = kept.and_then(|kept| kept.as_object().cloned().ok_or_else(|| "the response is not what the connector expects".into()));
-        let kept = kept.map_err(|problem| StepFailure::Unclear(self.describe(&problem)))?;
+        let kept = kept.map_err(|problem| StepFailure::Unclear(without_values(&problem)))?;
         self.fields.extend(kept);
         Ok(())
+    }
+
+    /// For the author of the connector: `access/put, step 2`.
+    pub fn position(&self) -> String {
+        let step = if self.step < self.sequence.steps.len() { format!(", step {}", self.step + 1) } else { String::new() };
+        format!("{}{step}", self.sequence.pointer.trim_start_matches('/'))
     }
 
     fn check(&self, answer: &Answer, variables: &[(&'static str, Value)]) -> Result<(), StepFailure> {
@@ -99,7 +105,7 @@ impl<'a> SequenceRun<'a> {
             _ => StepFailure::Unclear,
         };
         let reason = code.map_or_else(|| format!("status {}", answer.status), |code| code.to_text().to_string());
-        Err(failure(self.describe(&format!("the system responded with {reason}"))))
+        Err(failure(without_values(&format!("the system responded with {reason}"))))
     }
 
     fn find_next(&mut self) -> Result<Next, String> {
@@ -135,11 +141,6 @@ impl<'a> SequenceRun<'a> {
 
     fn input(&self) -> Value {
         Value::Object(Arc::new(self.fields.clone()))
-    }
-
-    fn describe(&self, problem: &str) -> String {
-        let step = if self.step < self.sequence.steps.len() { format!(", step {}", self.step + 1) } else { String::new() };
-        format!("{} ({}{step})", without_values(problem), self.sequence.pointer.trim_start_matches('/'))
     }
 }
 
@@ -182,7 +183,9 @@ impl SequenceExample {
             }
         };
         match (result, &self.error) {
-            (Err(problem), expected) if !expected.as_ref().is_some_and(|expected| problem.contains(&**expected)) => Err(problem),
+            (Err(problem), expected) if !expected.as_ref().is_some_and(|expected| problem.contains(&**expected)) => {
+                Err(format!("{problem} ({})", run.position()))
+            }
             (Ok(_), Some(expected)) => Err(format!("it succeeds, expected the error `{expected}`")),
             (Ok(output), None) if output != self.output => Err(format!("it returns {output}, expected {}", self.output)),
             _ if sent.len() < self.exchanges.len() => Err(format!("it ends after {} of {} requests", sent.len(), self.exchanges.len())),

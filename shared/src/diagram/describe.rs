@@ -144,6 +144,8 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
         "visit.pass" => (Kind::Access, vec!["issues the pass".into()]),
         "visit.notify" => (Kind::Message, with_prefix("message: ", "about").into_iter().collect()),
         "visit.invite" => (Kind::Note, vec!["invites the visitor".into()]),
+        "visit.find" => (Kind::Note, vec!["finds the visit".into()]),
+        "visit.findRoom" => (Kind::Note, vec!["finds the room".into()]),
         "visit.localTime" => (Kind::Note, vec!["finds the local time".into()]),
         "visit.change" => (Kind::Note, vec!["changes the visit".into()]),
         "audit.note" => (Kind::Note, with_prefix("records: ", "text").into_iter().collect()),

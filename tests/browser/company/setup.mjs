@@ -140,6 +140,8 @@ export class Setup {
     await this.#at("/setup/tablet");
     await this.#send("Show the code for a tablet");
     const tablet = await this.company.accept(await this.page.inputValue("[data-value=link]"), site, options);
+    await this.page.follow("Continue");
+    await this.#at("/setup/fire");
     await this.page.follow("Finish");
     await this.#at("/setup");
     return tablet;

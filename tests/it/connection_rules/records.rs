@@ -13,6 +13,7 @@ kind: connector
 name: system
 version: 1
 base: 'URL'
+check: { path: /me }
 errors: [ { when: .anonymous, means: login-refused } ]
 feeds:
   people:
@@ -107,6 +108,8 @@ async fn a_person_is_active_while_one_of_their_records_is() {
         assert!(status.problem.as_ref().is_some_and(|found| found.problem.contains(expected)), "{status:?}");
     }
     assert_eq!(feed.people().await, "anna=A2 carl=C");
+    let checked = feed.api().post("/connections/other/check", &json!({})).await;
+    assert!(checked.data()[0]["problem"].to_string().contains("no record can be read"), "{}", checked.body);
 
     // Another tenant has other keys: that of Anna is now Vera's.
     feed.api().declare("{ kind: connection, name: other, connector: system, feeds: [ people ], headers: { tenant: new } }").await;

@@ -145,11 +145,28 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
             .map(drop)
     })
     .await;
+    let before = node.api.get("/door-modes/hq").await;
+    assert_eq!([&before.data()["uncovered_titles"], &before.data()["offline_titles"]], [&json!(["hq/side"]), &json!(["hq/unknown"])]);
     node.cli_async(&["door-mode", "lockdown", "hq", "--reason", "A drill"]).await;
     wait_unconfirmed(node, "hq/side uncovered, hq/unknown offline").await;
+    node.api.declare("{ kind: person, id: leaver, cards: [ '77' ], active: false }").await;
+    until("a system that gets no people confirms no revocation", async || {
+        node.api.get("/people/leaver/revocations").await.text.contains("(Hikvision)").then_some(())
+    })
+    .await;
+    // The clock of the controller has whole seconds.
+    until("an entry is marked, although the system gets no people", async || {
+        controller.report(2, 1);
+        node.api.get("/access/passages?door=hq/side").await.text.contains("during-lockdown").then_some(())
+    })
+    .await;
     assert_eq!(controller.state().door_status, [3, 3, 3, 3]);
     controller.state().door_status[0] = 4;
     until("the door is locked again", async || (controller.state().door_status[0] == 3).then_some(())).await;
+    wait_unconfirmed(node, "hq/side uncovered, hq/unknown offline").await;
+    controller.state().lock_status[0] = 1;
+    wait_unconfirmed(node, "hq/front other-mode, hq/side uncovered, hq/unknown offline").await;
+    controller.state().lock_status[0] = 0;
     let sends = controller.state().requests.iter().filter(|request| request.contains("RemoteControl/door/2")).count();
     assert_eq!(sends, 1, "the lockdown sends nothing to a door without `egress` that is shut");
     assert_eq!(node.api.get("/door-modes/hq").await.data()["staying_shut"], json!(["hq/back"]));

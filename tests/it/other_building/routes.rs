@@ -97,6 +97,7 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("EndDoorHold", "/door-control/plant/gate/hold"),
     ("MarkInRollCall", r#"/muster/plant/marks {"marks": [{"name": "Max", "state": "safe"}]}"#),
     ("SendSafeLinks", r#"/muster/plant/links {"subject": "Drill", "text": "Are you safe?"}"#),
+    ("LabelRollCall", r#"/muster/plant/label {"is_drill": true}"#),
     ("FinishRollCall", r#"/muster/plant/finish {"started_at": "2026-01-01T00:00:00Z"}"#),
     ("CreateVisit", r#"/visits {"site": "plant", "visitor": {"name": "Max"}}"#),
     ("PreviewVisitList", "/visit-lists?site=plant {}"),

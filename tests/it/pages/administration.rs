@@ -200,6 +200,12 @@ async fn building_organisation_and_mail_server_are_changed(olga: &Browser) {
     let floor = [("title", "Lobby"), ("picture", "<svg xmlns=\"http://www.w3.org/2000/svg\"/>"), ("places", r#"{"hq/door": [10, 20]}"#)];
     assert!(save("/floors/hq", &floor).await.text.contains(">Lobby</strong> <span class=\"small\">One door"));
     assert_eq!(olga.get("/floors/nowhere").await.status, 404);
+    for (path, accepted, expected) in
+        [("/nowhere", "text/html", "text/html"), ("/nowhere", "*/*", "json"), ("/api/v1/nowhere", "text/html", "json")]
+    {
+        let response = olga.request(reqwest::Method::GET, path).header("accept", accepted).send().await.unwrap();
+        assert!(response.status() == 404 && response.headers()["content-type"].to_str().unwrap().contains(expected), "{path} {accepted}");
+    }
 
     let organisation = |days| [("title", "Acme Ltd"), ("visits_kept_days", days)];
     assert!(save("/settings/organisation", &organisation("many")).await.text.contains("/help/errors#invalid"));

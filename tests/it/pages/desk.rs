@@ -80,6 +80,7 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     desk.a_repeated_request_enters_one_visit().await;
     desk.wait_for(&silent, "The service did not respond").await;
     assert_eq!(desk.texts_to("+447700900999").len(), 1, "a text that may have left is not repeated");
+    desk.a_fire_release_without_an_evacuation_warns_visitors().await;
 
     let node = &desk.mesh.nodes[0];
     let stored = contents(&node.data) + &node.log();
@@ -130,6 +131,21 @@ impl Desk {
             visit["until"] = json!(later);
             assert_eq!(self.api().post("/visits", &visit).await.status, 409, "another end is another request");
         }
+    }
+
+    async fn a_fire_release_without_an_evacuation_warns_visitors(&self) {
+        let id = self.invite("Fay Fire", Some("+44 7700 900777")).await;
+        let arrival = self.rita.api.post("/kiosk/check-in", &json!({ "code": self.visit(&id).await["journey"]["code"] })).await;
+        let address = format!("/guests/{}", spalla_api::segment(arrival.data()["token"].as_str().expect("a token")));
+        self.api().declare("{ kind: settings, flow: spalla/fire-release }").await;
+        wait_mirrored(&self.mesh, "hq", &[0]).await;
+        let started = self.api().post("/instances?site=hq", &json!({ "flow": "spalla/fire-release", "input": {} })).await;
+        assert!(started.status < 300, "{}", started.text);
+        self.wait_for(&id, "let no one in").await;
+        assert_eq!(self.api().get(&address).await.data()["emergency"], "evacuation");
+        self.api().post(&format!("/visits/{id}/id-check"), &json!({ "valid": true })).await;
+        let pass = until("the pass is sent", async || self.texts_to("900777").into_iter().find(|text| text.contains("Your pass"))).await;
+        assert!(pass.contains("Do not go in"), "{pass}");
     }
 
     async fn a_replaced_address_hides_the_pass_at_the_tablet(&self) {

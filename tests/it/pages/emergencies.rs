@@ -102,6 +102,13 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     let marks = json!({ "marks": [{ "person": "anna@example.com", "state": "safe" }] });
     assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
     wait_for(&gus, "/my-work", "All clear for re-entry?").await;
+
+    let marks = json!({ "marks": [{ "name": "Ida Unlisted", "state": "needs-help" }] });
+    assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
+    let items = node.api.get("/work-items?group=mesh").await;
+    let all_clear = items.data().as_array().unwrap().iter().find(|item| item["kind"] == "approval").expect("the question");
+    let page = gus.page(&format!("/my-work/{}", all_clear["id"].as_str().unwrap())).await;
+    assert!(page.contains("Ida Unlisted") && page.contains("One person is missing or needs help."), "{page}");
 }
 
 async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
@@ -214,4 +221,10 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     assert!(between(&page, "<section id=\"doors\"", "</section>").contains("Back door"), "{page}");
     let form = node.api.get("/flows/spalla/fire-release/settings?site=hq").await;
     assert_eq!(form.data()["settings"][0]["choices"], json!([{ "value": "hq/panel", "title": "" }]));
+
+    let marks = json!({ "marks": [{ "name": "Ida Unlisted", "state": "missing" }] });
+    assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
+    press(gus, "lockdown", &[("hours", "8")]).await;
+    let page = wait_for(gus, "/muster/hq/message", "Lockdown at Head office").await;
+    assert!(page.contains("Leave the building"), "a fire outranks the lockdown: {page}");
 }

@@ -125,6 +125,7 @@ fn last_choice_or(text: Option<&str>, control: ElementRef) -> Option<String> {
 }
 
 async fn every_type_of_field_is_shown_and_arrives_with_its_type(forms: &Forms) {
+    let object = json!({ "type": "object", "required": ["n"], "properties": { "n": { "type": "integer" }, "ok": { "type": "boolean" } } });
     for (field, default, typed, expected) in [
         (json!({ "type": "boolean" }), json!(true), "", json!(false)),
         (json!({ "type": "boolean" }), json!(false), "", json!(false)),
@@ -151,12 +152,22 @@ async fn every_type_of_field_is_shown_and_arrives_with_its_type(forms: &Forms) {
         (json!({ "type": "array", "items": { "enum": ["a", 2] } }), json!([2]), "", json!(["a", 2])),
         (json!({ "type": "array", "items": { "type": "integer" } }), json!([1, 2]), "3\r\n\r\n4", json!([3, 4])),
         (json!({ "type": "object" }), json!({ "a": [1] }), "b: no\r\nc: 1", json!({ "b": "no", "c": 1 })),
+        (
+            json!({ "type": "object", "properties": { "a": object } }),
+            json!({ "a": { "n": 1 } }),
+            "2",
+            json!({ "a": { "n": 2, "ok": false } }),
+        ),
+        (json!({ "type": "array", "items": object }), json!([]), "2", json!([{ "n": 2, "ok": false }])),
     ] {
         let form = |field: &Value, required: &[&str]| json!({ "type": "object", "required": required, "properties": { "it": field } });
         let mut with_default = field.clone();
         with_default["default"] = default.clone();
-        // The start page takes nested input as one document.
-        for page in [Page::WorkItem, Page::Link, Page::Start].into_iter().filter(|page| field["type"] != "object" || *page != Page::Start) {
+        // The start page takes input with an object without properties as one document.
+        for page in [Page::WorkItem, Page::Link, Page::Start]
+            .into_iter()
+            .filter(|page| field != json!({ "type": "object" }) || *page != Page::Start)
+        {
             assert_eq!(forms.submit(page, &form(&field, &[]), untouched).await, json!({}), "{page:?} {field}");
             assert_eq!(forms.submit(page, &form(&with_default, &[]), untouched).await, json!({ "it": default }), "{page:?} {with_default}");
             for field in [&field, &with_default] {
@@ -188,11 +199,12 @@ async fn every_form_of_every_ready_flow_can_be_filled_in(forms: &Forms) {
         let example = spalla_shared::schema::example_input(Some(&fields), spalla_shared::time::Timestamp(0));
         let example: Value = serde_json::from_str(&example.to_json()).expect("valid");
         let fill = |name: &str, control: ElementRef| {
-            let text = match name.strip_prefix("field.").map(|key| &example[key]) {
+            assert_ne!(control.attr("class"), Some("code"), "{name} of {form} asks for YAML");
+            let text = match name.strip_prefix("field.").map(|name| value_of(&example, name)) {
                 Some(Value::Array(items)) => Some(items.iter().map(text_of).collect::<Vec<_>>().join("\n")),
                 Some(Value::String(_)) if control.attr("type") == Some("datetime-local") => Some("2027-07-01T10:00".into()),
                 Some(value) => (!value.is_null()).then(|| text_of(value)),
-                None => (name == "input").then(|| example.to_string()),
+                None => None,
             };
             last_choice_or(text.as_deref(), control)
         };
@@ -223,6 +235,11 @@ fn collect_tasks(value: &Value, forms: &mut Vec<(Page, Value)>) {
     }
     let fields = value.as_object().into_iter().flat_map(|fields| fields.values());
     fields.chain(value.as_array().into_iter().flatten()).for_each(|inner| collect_tasks(inner, forms));
+}
+
+/// The part of `input` for a field such as `visit.room` or `visitors.name.0`.
+fn value_of<'a>(input: &'a Value, name: &str) -> &'a Value {
+    name.trim_end_matches(".0").split('.').fold(input, |outer, key| &outer.get(0).unwrap_or(outer)[key])
 }
 
 fn text_of(value: &Value) -> String {

@@ -76,6 +76,7 @@ async fn a_relay_with_its_own_authority_gets_valid_mail_and_a_deferred_recipient
     };
     assert!(save(&[("password", "p")]).await);
     assert!(test_answer(&olga.api, "a@example.com").await.contains("enter the certificate of that authority"));
+    assert!(olga.page(PAGE).await.contains("The last message could not be sent"));
     assert!(!save(&[("certificate_authority", &authority)]).await, "another authority needs the password again");
     assert!(save(&[("certificate_authority", &authority), ("password", "p")]).await);
 
@@ -89,8 +90,28 @@ async fn a_relay_with_its_own_authority_gets_valid_mail_and_a_deferred_recipient
     assert!(test_answer(&olga.api, "zoë@example.com").await.contains("SMTPUTF8"));
     let page = olga.page(PAGE).await;
     assert!(page.contains("1 × full@example.com") && page.contains("mailbox is full") && !page.contains("zoë"), "{page}");
+    assert!(!page.contains("could not be sent"), "one recipient is no outage: {page}");
     server.defer(None);
     server.message_to("full@example.com").await;
+    a_deferred_invitation_leaves_no_warning_after_its_cancellation(&olga.api, &server).await;
+}
+
+async fn a_deferred_invitation_leaves_no_warning_after_its_cancellation(api: &Api, server: &SmtpServer) {
+    for flow in ["flows/visitor.yaml", "flows/invitation.yaml"] {
+        api.declare(&std::fs::read_to_string(spalla_tests::mesh::config_folder().join(flow)).expect("a flow")).await;
+    }
+    server.defer(Some("vera@example.com"));
+    let now = spalla_broker::clock::wall_now();
+    let visit = json!({ "site": "hq", "visitor": { "name": "Vera", "email": "vera@example.com" }, "host": "olga",
+        "from": now.to_rfc3339(), "until": now.plus(3_600_000).to_rfc3339() });
+    let address = format!("/visits/{}", api.post("/visits", &visit).await.data()["id"].as_str().expect("an id"));
+    until("the invitation is deferred", async || server.has_deferred().then_some(())).await;
+    server.defer(None);
+    api.post(&format!("{address}/cancel"), &json!({})).await;
+    let finished = "/instances?status=finished&flow=spalla/invitation";
+    until("both messages are handled", async || api.try_get(finished).await.filter(|found| found.body["total"] == 2)).await;
+    assert!(server.message_to("vera@example.com").await.contains("CANCEL"));
+    assert_eq!(api.get(&address).await.data()["journey"]["message_failed"], false);
 }
 
 #[derive(Default)]

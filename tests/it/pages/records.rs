@@ -75,6 +75,9 @@ async fn wardens_and_auditors_find_what_they_need() {
 async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &Browser, wanda: &Browser, mail: &SmtpServer) {
     let page = wait_for(gus, "/muster/hq", "Ben Porter").await;
     assert!(page.contains("href=\"tel:+49301234\""), "{page}");
+    assert!(!page.contains("This is a drill."));
+    assert!(gus.submit("/muster/hq", "/muster/hq/label", &[("is_drill", "true")]).await.text.contains("This is a drill."));
+    assert!(gus.page("/muster/hq/message").await.contains("Drill: are you safe?"));
     let send = async |text| gus.submit("/muster/hq/message", "/muster/hq/message", &[("subject", "Drill"), ("text", text)]).await.text;
     assert!(send(" ").await.contains("nothing was sent"));
     let sent = send("Please answer.").await;
@@ -94,6 +97,9 @@ async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &
     wait_for(&anna, &link, "This link no longer works").await;
     anna.submit(&link, &link, &[("state", "safe")]).await;
     assert_eq!(gus.api.get("/muster/hq").await.data()["totals"]["safe"], 0, "a stranger may read the former address");
+    let again = mail.message_to("host@example.com").await;
+    let token = again.split("/safe/").nth(1).and_then(|rest| rest.split_whitespace().next()).expect("a new link");
+    assert!(again.contains("Please answer.") && anna.page(&format!("/safe/{token}")).await.contains("Anna Host"));
     readdress("anna@example.com").await;
     let question = wait_for(&anna, &link, "Anna Host").await;
     assert!(question.contains("once you are in a safe place"), "in a lockdown, that is not outside: {question}");
@@ -107,6 +113,8 @@ async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &
     let finished = gus.submit("/muster/hq", "/muster/hq/finish", &[("started_at", started_at)]).await.text;
     let report = format!("/muster/hq/reports/{}", between(&super::unescape(&finished), "/muster/hq/reports/", "\""));
     assert!(gus.page(&report).await.contains("Own answer") && gus.page("/muster/hq/reports").await.contains("1 of 2 safe"));
+    assert!(question.contains("This is a drill.") && gus.page(&report).await.contains("Drill report"));
+    assert!(!finished.contains("This is a drill."), "the label ends with its roll call");
     assert_eq!(wanda.get("/").await.location, "/visits");
     assert!(super::unescape(&wanda.page("/muster/hq").await).contains(&format!("{report}/csv")));
     let file = gus.page(&format!("{report}/csv")).await.replace('"', "");

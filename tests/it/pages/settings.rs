@@ -32,6 +32,7 @@ async fn resources_and_their_secrets_are_entered_in_forms() {
     a_room_gets_its_name_from_its_title(&olga).await;
     a_form_keeps_other_keys_and_other_changes(&olga).await;
     a_login_is_sent_only_to_the_address_for_which_it_was_entered(&olga, &erp).await;
+    a_chat_gets_its_roles_from_the_form_and_keeps_their_channels(&olga, &erp).await;
     a_webhook_accepts_the_secret_of_its_form(&olga).await;
     the_first_scheduled_backup_is_made_at_once(&olga).await;
     single_sign_on_is_offered_after_it_was_saved(&olga).await;
@@ -90,6 +91,16 @@ async fn a_login_is_sent_only_to_the_address_for_which_it_was_entered(olga: &Bro
     assert!(save(olga, "/connections/hrms/edit", &[("title", "HR"), ("parameter-url", &first)]).await.text.contains("Secret stored"));
     assert!(save(olga, "/connections/hrms/edit", &[("parameter-url", &second)]).await.text.contains("Secret missing"));
     assert_eq!(logins().await, 1);
+}
+
+async fn a_chat_gets_its_roles_from_the_form_and_keeps_their_channels(olga: &Browser, erp: &Erp) {
+    let url = format!("http://127.0.0.1:{}", erp.port());
+    let chat = json!({ "kind": "connection", "name": "chat", "connector": "slack", "parameters": { "url": url, "channel": "C1" },
+        "secrets": { "token": "chat" }, "channels": { "guard": { "channel": "C2" }, "host": {} } });
+    olga.api.declare(&chat.to_string()).await;
+    let same = [("parameter-url", &*url), ("parameter-channel", "C1"), ("secret", "chat")];
+    save(olga, "/connections/chat/edit", &[&same[..], &[("chat_roles", "guard"), ("chat_roles", "reception")]].concat()).await;
+    assert_eq!(declared(olga, "connection", "chat").await["channels"], json!({ "guard": { "channel": "C2" }, "reception": {} }));
 }
 
 async fn a_webhook_accepts_the_secret_of_its_form(olga: &Browser) {

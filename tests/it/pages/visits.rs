@@ -275,6 +275,10 @@ impl Building {
         let form = self.rita.page(&change).await;
         assert!(form.contains(r#"<option value="orion" selected"#) && form.contains(&format!(r#"value="{end}""#)), "{form}");
         let revision = between(&form, r#"name="revision" value=""#, "\"");
+        self.api().declare("{ kind: settings, flow: spalla/visitor, site: hq, values: { rooms: [ hq/gate ] } }").await;
+        let other_rooms = wait_for(&self.rita, &change, "gate\">").await;
+        assert!(other_rooms.contains(r#"<option value="orion" selected"#), "a room that is not offered stays: {other_rooms}");
+        self.api().declare("{ kind: settings, flow: spalla/visitor, site: hq, values: { rooms: [] } }").await;
         let fields = [("revision", revision), ("from", &start), ("until", &end), ("plate", "B-X 17")];
         let changed = self.rita.submit(&change, &change, &fields).await.text;
         assert!(changed.contains("<dd>B-X 17</dd>") && !changed.contains("<dd>orion</dd>"), "{changed}");

@@ -21,6 +21,16 @@ pub fn folder(number: u32) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("baseline").join(number.to_string())
 }
 
+/// The settings that `init` of this build has written, without those that a baseline may not know.
+pub fn older_settings(file: &Path) -> toml::Table {
+    let mut settings: toml::Table = std::fs::read_to_string(file).expect("a file").parse().expect("settings");
+    settings.remove("history");
+    for (section, key) in [("api", "setup_code"), ("devices", "limits"), ("devices", "sia"), ("devices", "zkteco")] {
+        settings[section].as_table_mut().expect("a section").remove(key);
+    }
+    settings
+}
+
 /// Copies a folder with everything in it.
 pub fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a folder");

@@ -35,6 +35,7 @@ use spalla_cloud::TestCloud;
 use spalla_node::config::Cloud as CloudSettings;
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 pub use verdict::Verdict;
@@ -57,7 +58,7 @@ pub enum Until {
 /// Runs the test with `program` as the gateway binary. `log` receives each step when it starts.
 pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> Verdict {
     let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
-    let mut world = World::start(program, &cloud).await;
+    let mut world = World::start(program, None, &cloud).await;
     // Keeps the folders if the test panics.
     world.mesh.folder.disable_cleanup(true);
     log(&format!("the gateways' folders are in {}", world.mesh.folder.path().display()));
@@ -115,14 +116,22 @@ pub(crate) struct World {
 }
 
 impl World {
-    pub async fn start(program: &str, cloud: &TestCloud) -> Self {
+    /// With `older`, each gateway runs that program until its [`Self::upgrade`].
+    pub async fn start(program: &str, older: Option<&Path>, cloud: &TestCloud) -> Self {
         let mut mesh = Mesh::init(program, &SITES);
+        let initial: Vec<toml::Table> = mesh.nodes.iter().map(|node| crate::baseline::older_settings(&node.config)).collect();
         let links = faulty_link::connect_through_links(&mesh).await.into_iter().map(|(ends, link)| (ends, Arc::new(link))).collect();
         for index in 0..SITES.len() {
             mesh.configure(index, |config| {
                 let settings = CloudSettings::new(format!("mqtt://{}", cloud.address));
                 config.cloud = Some(CloudSettings { reconnect_max_s: NonZeroU16::MIN, ..settings });
             });
+        }
+        if let Some(older) = older {
+            for (node, settings) in mesh.nodes.iter_mut().zip(initial) {
+                node.set_program(older);
+                keep_only_addresses(&node.config, settings);
+            }
         }
         let folder = mesh.folder.path();
         let library = Machine::build_library(folder);
@@ -148,6 +157,18 @@ impl World {
             doors.push(self.mesh.add_device(index, "barrier", "parking-barrier").await);
         }
         (sensors, doors)
+    }
+
+    pub async fn upgrade(&mut self, index: usize, program: &Path) {
+        self.mesh.wait_ready().await;
+        let node = &mut self.mesh.nodes[index];
+        let status = node.stop().await;
+        if !status.success() {
+            self.violations.push(format!("the older gateway of {} exited with {status}", node.site));
+        }
+        node.set_program(program);
+        self.restart(index);
+        self.mesh.wait_ready().await;
     }
 
     pub async fn run_step(&mut self, step: &Step) {
@@ -238,6 +259,16 @@ impl World {
             link.set(condition.unwrap_or(faulty));
         }
     }
+}
+
+/// Replaces the file by `settings`, except for the addresses of links and cloud: [`Mesh::configure`] writes keys that older builds refuse.
+fn keep_only_addresses(file: &Path, mut settings: toml::Table) {
+    let current = crate::baseline::older_settings(file);
+    settings["peers"]["gateways"] = current["peers"]["gateways"].clone();
+    let cloud = toml::Table::from_iter([("url".to_owned(), current["cloud"]["url"].clone())]);
+    settings.insert("cloud".into(), toml::Value::Table(cloud));
+    std::fs::write(file, settings.to_string()).expect("a file");
+    std::fs::create_dir_all(file.with_file_name("secrets")).expect("a folder");
 }
 
 /// Like [`until`] with several times its timeout, for a mesh that recovers from many faults. Restarts a `poll` that hangs.

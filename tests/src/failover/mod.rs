@@ -145,11 +145,15 @@ pub async fn measure(cluster: &mut impl Cluster, fault: Fault, rounds: usize, lo
 async fn write_until_stopped(writer: impl Writer, acks: Arc<Acks>) {
     while !acks.stop.load(Ordering::Relaxed) {
         let n = acks.next_number.fetch_add(1, Ordering::Relaxed);
-        while !matches!(tokio::time::timeout(WRITE_TIMEOUT, writer.write(n)).await, Ok(true)) {
-            tokio::time::sleep(INTERVAL).await;
-        }
+        write_until_acknowledged(&writer, n).await;
         acks.times.lock().unwrap_or_else(PoisonError::into_inner).push(Instant::now());
         acks.count.fetch_add(1, Ordering::Relaxed);
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+pub(crate) async fn write_until_acknowledged(writer: &impl Writer, n: u64) {
+    while !matches!(tokio::time::timeout(WRITE_TIMEOUT, writer.write(n)).await, Ok(true)) {
         tokio::time::sleep(INTERVAL).await;
     }
 }

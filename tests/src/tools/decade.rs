@@ -1,16 +1,17 @@
 //! `cargo run --profile dist -p spalla-tests -- decade`: writes ten years of history of a building, with the real files and retention, and
-//! prints after each year how large the files are and how long queries take. All numbers must stay the same once retention has set in.
+//! prints after each year the size of the files, the memory, and the times of queries. All must stay the same once retention has set in.
 //!
 //! Time is virtual: only the times of the records advance. Each visit writes as many rows, of the same sizes, as one of the demo.
+//! A passage is a decision and the result of its opening at the site, and the copy of the decision in the mesh. No engine runs.
 
 use serde_json::json;
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
-use spalla_history::{AuditFilter, History, InstanceFilter, Reader, Retention};
+use spalla_history::{AuditFilter, DecisionFilter, History, InstanceFilter, QUARTER_MS, Reader, Retention};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::id::{Actor, GroupId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::path::{Path, PathBuf};
@@ -27,8 +28,10 @@ const TRACE_DATA_LEN: usize = 75;
 const AUDIT_RECORDS: u32 = 37;
 const AUDIT_DATA_LEN: usize = 60;
 const INPUT_LEN: usize = 280;
+const DOORS: u64 = 1_200;
+const PEOPLE: u64 = 20_000;
 
-/// Simulates years of operation and reports disk space and query times.
+/// Simulates years of operation and reports disk space, memory and query times.
 #[derive(clap::Args)]
 pub struct Args {
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=100))]
@@ -36,6 +39,9 @@ pub struct Args {
     /// Visits a day. The limits of `[history]` by size shrink with them.
     #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     visits: u64,
+    /// Passages of employees a day [default: 20 for each visit].
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=2_000_000))]
+    passages: Option<u64>,
     /// Folder for the files, on the disk to be measured [default: a temporary folder].
     #[arg(long)]
     folder: Option<PathBuf>,
@@ -45,24 +51,26 @@ pub fn run(args: Args) -> ExitCode {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = args.folder.clone().unwrap_or_else(|| temporary.path().to_owned());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let mut building = Building { chain: AuditChain::default(), index: 0, visit: 0 };
+    let mut building = Building::default();
     for year in 1..=args.years {
         let started_at = Instant::now();
         let history = open(&folder, args.visits);
         let open_ms = started_at.elapsed().as_millis();
         let mut slowest_prune = Duration::ZERO;
         for day in (year - 1) * 365..year * 365 {
-            building.day(&history, day, args.visits);
+            building.day(&history, day, args.visits, args.passages.unwrap_or(20 * args.visits));
             let started_at = Instant::now();
             assert!(history.prune(None, Duration::from_secs(3_600)).expect("history can be deleted").1);
             slowest_prune = slowest_prune.max(started_at.elapsed());
         }
         history.flush(&GroupId::mesh(), building.index).expect("the history is written");
-        let queries = runtime.block_on(measure_queries(&history.reader(), building.visit));
+        let queries = runtime.block_on(measure_queries(&history.reader(), &building, START.plus((year * 365 - 1) * DAY_MS)));
         let size = |name: &str| std::fs::metadata(folder.join(name)).map_or(0, |meta| meta.len() / 1_000_000);
         println!(
             "{}",
-            json!({ "year": year, "visits": building.visit, "file_mb": size("history.db"), "log_mb": size("history.db-wal"), "open_ms": open_ms,
+            json!({ "year": year, "visits": building.visit, "passages": building.passage,
+                "memory_mib": crate::node::resident_kib(std::process::id()) / 1_024,
+                "file_mb": size("history.db"), "log_mb": size("history.db-wal"), "open_ms": open_ms,
                 "prune_day_max_ms": slowest_prune.as_millis(), "queries_ms": queries, "seconds": started_at.elapsed().as_secs() })
         );
     }
@@ -84,7 +92,13 @@ fn open(folder: &Path, visits: u64) -> History {
 }
 
 /// What a reader of the web interface waits for, in milliseconds.
-async fn measure_queries(reader: &Reader, newest_visit: u64) -> serde_json::Value {
+async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp) -> serde_json::Value {
+    let (newest_visit, (door, holder)) = (building.visit, door_and_holder(building.passage));
+    let passages = async |subject: Option<String>, holder: Option<String>| {
+        let decisions = Some(DecisionFilter { holder, ..DecisionFilter::default() });
+        let filter = AuditFilter { group: Some(site_group()), subject, decisions, ..AuditFilter::default() };
+        assert!(!reader.audit(filter).await.expect("reads").rows.is_empty());
+    };
     let timed = async |query: &str| {
         let started_at = Instant::now();
         match query {
@@ -94,6 +108,10 @@ async fn measure_queries(reader: &Reader, newest_visit: u64) -> serde_json::Valu
                 drop(reader.audit(filter).await.expect("reads"));
             }
             "instances" => drop(reader.instances(InstanceFilter::default()).await.expect("reads")),
+            "passages" => passages(None, None).await,
+            "passages_of_door" => passages(Some(door.clone()), None).await,
+            "passages_of_person" => passages(None, Some(holder.clone())).await,
+            "passages_today" => assert!(!reader.passage_counts(today.millis() / QUARTER_MS).await.expect("reads").is_empty()),
             "trace" => {
                 let trace = reader.trace(instance(newest_visit - 1), None, 100).await.expect("reads");
                 assert_eq!(trace.rows.len(), TRACE_LINES as usize);
@@ -103,17 +121,39 @@ async fn measure_queries(reader: &Reader, newest_visit: u64) -> serde_json::Valu
         started_at.elapsed().as_micros() as f64 / 1_000.0
     };
     let mut all = serde_json::Map::new();
-    for query in ["audit_page", "audit_of_subject", "instances", "trace", "status"] {
+    for query in [
+        "audit_page",
+        "audit_of_subject",
+        "instances",
+        "trace",
+        "passages",
+        "passages_of_door",
+        "passages_of_person",
+        "passages_today",
+        "status",
+    ] {
         all.insert(query.into(), timed(query).await.into());
     }
     all.into()
 }
 
+#[derive(Default)]
 struct Building {
     chain: AuditChain,
+    site_chain: AuditChain,
     /// Index of the newest log entry.
     index: u64,
     visit: u64,
+    /// Also the index of the newest log entry of the site.
+    passage: u64,
+}
+
+fn site_group() -> GroupId {
+    GroupId::of_site(&SiteId::new("hq"))
+}
+
+fn door_and_holder(passage: u64) -> (String, String) {
+    (format!("hq/door-{}", passage % DOORS), format!("person-{}@example.com", passage % PEOPLE))
 }
 
 /// The ids of instances are hashes, so their index entries are spread over the whole file.
@@ -122,11 +162,41 @@ fn instance(visit: u64) -> InstanceId {
 }
 
 impl Building {
-    fn day(&mut self, history: &History, day: u64, visits: u64) {
+    fn day(&mut self, history: &History, day: u64, visits: u64, passages: u64) {
         for visit in 0..visits {
             let at = START.plus(day * DAY_MS + visit * DAY_MS / visits);
             self.visit(history, at);
+            for _ in visit * passages / visits..(visit + 1) * passages / visits {
+                self.pass(history, at);
+            }
         }
+    }
+
+    fn pass(&mut self, history: &History, at: Timestamp) {
+        self.passage += 1;
+        let (index, (door, holder)) = (self.passage, door_and_holder(self.passage));
+        let (reader, badge, time) = (format!("{door}-reader"), format!("card-{:016x}", index % PEOPLE), at.to_rfc3339());
+        let fields: [(&str, &str); 9] = [
+            ("decidedBy", "site:hq"),
+            ("credentialId", &badge),
+            ("badge", &badge),
+            ("holder", &holder),
+            ("reader", &reader),
+            ("door", &door),
+            ("presentedAt", &time),
+            ("area", "offices"),
+            ("rule", "staff"),
+        ];
+        let record = |chain: &mut AuditChain, action: &str, fields: &[(&str, &str)]| {
+            let data = Value::object(fields.iter().map(|(name, text)| (*name, Value::from(*text))));
+            RecordBody::Audit(chain.append(at, Actor::from(format!("device:{reader}").as_str()), action, &door, data))
+        };
+        let decision = record(&mut self.site_chain, "access.granted", &fields[1..]);
+        let result = record(&mut self.site_chain, "effect.done", &[("command", "open"), ("key", &badge), ("status", "done")]);
+        let records = (0..).zip([decision, result]).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect();
+        history.append(&site_group(), index, records);
+        let copy = record(&mut self.chain, "access.granted", &fields);
+        self.append(history, at, vec![copy]);
     }
 
     fn visit(&mut self, history: &History, at: Timestamp) {
@@ -151,7 +221,7 @@ impl Building {
             });
             let mut bodies = vec![task];
             if line < AUDIT_RECORDS {
-                let record = self.chain.append(at, Actor::from("device:hq/reader-1"), "access.granted", id.as_str(), data(AUDIT_DATA_LEN));
+                let record = self.chain.append(at, Actor::from("device:hq/reader-1"), "effect.done", id.as_str(), data(AUDIT_DATA_LEN));
                 bodies.push(RecordBody::Audit(record));
             }
             self.append(history, at, bodies);

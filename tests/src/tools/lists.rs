@@ -116,7 +116,7 @@ async fn measure(work: Work, size: u32, runs: u8) -> Cost {
 }
 
 /// The group of the building receives people after their declaration has returned.
-async fn wait_mirrored(node: &Node) {
+pub(super) async fn wait_mirrored(node: &Node) {
     until_within(WAIT_MAX, "the building has all people", async || {
         let groups = node.api.try_call(ShowGatewayStatus {}).await?.data.groups;
         let declared = groups.iter().find(|group| group.group.site().is_none())?.declared_index;
@@ -132,7 +132,7 @@ fn row(n: u32) -> Vec<String> {
 }
 
 /// Presents one card after the other until `work` is done.
-async fn with_cards(
+pub(super) async fn with_cards(
     entrance: &mut Entrance,
     cards: &mut impl Iterator<Item = Value>,
     times: &mut Vec<Duration>,
@@ -153,7 +153,7 @@ async fn with_cards(
 }
 
 /// Returns the most memory that the command was seen with, KiB.
-async fn import(program: &str, node: &Node, file: &Path) -> u64 {
+pub(super) async fn import(program: &str, node: &Node, file: &Path) -> u64 {
     let mut command = Command::new(program);
     command.args(["person", "import"]).arg(file).arg("--config").arg(&node.config).stdout(Stdio::null());
     let (mut child, mut peak_kib) = (command.spawn().expect("the command line runs"), 0);

@@ -16,6 +16,7 @@ mod lists;
 mod reconcile;
 mod restart;
 mod sites;
+mod speed;
 mod upgrade;
 
 use clap::{CommandFactory, Parser};
@@ -38,6 +39,7 @@ enum Tool {
     Reconcile(reconcile::Args),
     Restart(restart::Args),
     Sites(sites::Args),
+    Speed(speed::Args),
     Upgrade(upgrade::Args),
 }
 
@@ -62,6 +64,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Reconcile(args) => reconcile::run(args),
         Tool::Restart(args) => restart::run(args),
         Tool::Sites(args) => sites::run(args),
+        Tool::Speed(args) => speed::run(args),
         Tool::Upgrade(args) => upgrade::run(args),
     })
 }

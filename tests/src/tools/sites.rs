@@ -17,6 +17,7 @@ use spalla_shared::semantics::LARGE_MESHES;
 use spalla_shared::topic::DeviceTopic;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
 
 /// For each of the steps that all gateways take at the same time.
 const STEP_TIMEOUT: Duration = Duration::from_secs(600);
@@ -29,7 +30,7 @@ const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 const CONNECTIONS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Requests of each kind.
 const REQUESTS: usize = 20;
-const PERSON: &str = "olga@example.com";
+pub(super) const PERSON: &str = "olga@example.com";
 const FLOW: &str = "document: { dsl: '1.0.3', namespace: sites, name: note, version: '1.0.0' }\ndo:\n  - note: { set: { done: true } }\n";
 
 /// Measures one mesh with many sites.
@@ -53,8 +54,17 @@ pub fn run(args: Args) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-async fn measure(program: &str, args: &Args) -> Value {
-    let names: Vec<String> = (1..=args.sites).map(|number| format!("site-{number}")).collect();
+/// A running mesh with connected devices, and the seconds that each step of its start took.
+pub(super) struct Sites {
+    pub mesh: Mesh,
+    devices: JoinSet<()>,
+    start_s: f64,
+    joining_s: f64,
+    connecting_s: f64,
+}
+
+pub(super) async fn start(program: &str, sites: u16, devices_per_site: u64) -> Sites {
+    let names: Vec<String> = (1..=sites).map(|number| format!("site-{number}")).collect();
     let (first, joining) = names.split_at(names.len().min(SITES_MAX));
     let mut mesh = Mesh::init(program, &first.iter().map(String::as_str).collect::<Vec<_>>());
     let start_s = start_all(&mut mesh).await;
@@ -65,14 +75,18 @@ async fn measure(program: &str, args: &Args) -> Value {
     for text in [&profile("temperature-sensor"), &people[0], &people[1], FLOW] {
         api.declare(text).await;
     }
-    let logins = declare_devices(&mesh.nodes, args.devices).await;
-    let devices = logins.iter().map(|login| tokio::spawn(report_states(login.clone()))).collect::<Vec<_>>();
+    let logins = declare_devices(&mesh.nodes, devices_per_site).await;
+    let devices: JoinSet<()> = logins.iter().cloned().map(report_states).collect();
     let connecting_s = wait_connected(&mesh.nodes, logins.len()).await;
+    Sites { mesh, devices, start_s, joining_s, connecting_s }
+}
 
+async fn measure(program: &str, args: &Args) -> Value {
+    let Sites { mut mesh, devices, start_s, joining_s, connecting_s } = start(program, args.sites, args.devices).await;
     let usage = usage(&mesh, Duration::from_secs(args.seconds)).await;
     eprintln!("{usage}");
     let leader = mesh.leader().await;
-    let session = api.log_in(PERSON).await;
+    let session = mesh.nodes[0].api.log_in(PERSON).await;
     let requests = json!({
         "at_the_leader": requests(&mesh.nodes[leader].api, &session).await,
         // Its gateway has no vote.
@@ -90,9 +104,8 @@ async fn measure(program: &str, args: &Args) -> Value {
     eprintln!("all gateways are killed, and start again");
     mesh.kill_all();
     let restart_s = start_all(&mut mesh).await;
-    let reconnecting_s = wait_connected(&mesh.nodes, logins.len()).await;
-    devices.iter().for_each(tokio::task::JoinHandle::abort);
-    json!({ "sites": args.sites, "devices": logins.len(), "start_s": start_s, "joining_s": joining_s,
+    let reconnecting_s = wait_connected(&mesh.nodes, devices.len()).await;
+    json!({ "sites": args.sites, "devices": devices.len(), "start_s": start_s, "joining_s": joining_s,
         "connecting_devices_s": connecting_s,
         "usage": usage, "requests": requests, "without_leader_ms": without_leader_ms, "restart_s": restart_s, "reconnecting_devices_s": reconnecting_s })
 }
@@ -173,7 +186,7 @@ async fn report_states(login: Login) {
 }
 
 /// Returns the seconds until `count` devices are connected.
-async fn wait_connected(nodes: &[Node], count: usize) -> f64 {
+pub(super) async fn wait_connected(nodes: &[Node], count: usize) -> f64 {
     let began = Instant::now();
     loop {
         // A gateway that is too busy to respond counts with the next attempt.
@@ -190,7 +203,7 @@ async fn wait_connected(nodes: &[Node], count: usize) -> f64 {
 }
 
 /// Processor time and memory of the gateways: of the leader, and the lowest, median and highest of all.
-async fn usage(mesh: &Mesh, duration: Duration) -> Value {
+pub(super) async fn usage(mesh: &Mesh, duration: Duration) -> Value {
     let leader = mesh.leader().await;
     let times = || mesh.nodes.iter().map(Node::cpu_time).collect::<Vec<_>>();
     let before = times();
@@ -214,15 +227,7 @@ async fn start_flow(api: &Api) -> Option<()> {
 async fn requests(api: &Api, session: &Api) -> Value {
     let mut results = serde_json::Map::new();
     for path in ["/", "/buildings", "/devices", "/devices?site=site-2", "/alarms"] {
-        let mut times = Vec::new();
-        for _ in 0..REQUESTS {
-            let began = Instant::now();
-            let request = api.anonymous("GET", path).header("cookie", format!("spalla_session={}", session.token));
-            let response = api.send(request).await.expect("the gateway responds");
-            assert_eq!(response.status, 200, "{path}: {}", response.text);
-            times.push(began.elapsed());
-        }
-        results.insert(path.into(), json!(LatencySummary::of(times)));
+        results.insert(path.into(), json!(page_times(api, session, path).await));
     }
     let mut times = Vec::new();
     for _ in 0..REQUESTS {
@@ -232,6 +237,18 @@ async fn requests(api: &Api, session: &Api) -> Value {
     }
     results.insert("start a flow".into(), json!(LatencySummary::of(times)));
     results.into()
+}
+
+pub(super) async fn page_times(api: &Api, session: &Api, path: &str) -> LatencySummary {
+    let mut times = Vec::new();
+    for _ in 0..REQUESTS {
+        let began = Instant::now();
+        let request = api.anonymous("GET", path).header("cookie", format!("spalla_session={}", session.token));
+        let response = api.send(request).await.expect("the gateway responds");
+        assert_eq!(response.status, 200, "{path}: {}", response.text);
+        times.push(began.elapsed());
+    }
+    LatencySummary::of(times)
 }
 
 fn seconds_since(began: Instant) -> f64 {

@@ -15,9 +15,6 @@ use std::process::{Command, ExitCode};
 
 const SITES: [&str; 3] = ["hq", "plant", "depot"];
 
-/// Settings that `init` of this build writes, and that a baseline does not know.
-const NEW_SETTINGS: [&str; 1] = ["setup_code"];
-
 /// Tests a rolling upgrade from older builds to this one.
 #[derive(clap::Args)]
 pub struct Args {
@@ -87,10 +84,7 @@ pub(super) fn git(folder: &Path, arguments: &[&str]) -> Result<String> {
 async fn upgrade(older: &Path, newer: &Path) -> Result<()> {
     let mut mesh = Mesh::init(&older.display().to_string(), &SITES);
     for node in &mesh.nodes {
-        // `init` of this build wrote it.
-        let settings = std::fs::read_to_string(&node.config)?;
-        let known: Vec<&str> = settings.lines().filter(|line| !NEW_SETTINGS.iter().any(|name| line.starts_with(name))).collect();
-        std::fs::write(&node.config, known.join("\n"))?;
+        std::fs::write(&node.config, baseline::older_settings(&node.config).to_string())?;
         std::fs::create_dir_all(node.config.with_file_name("secrets"))?;
     }
     mesh.start_all();

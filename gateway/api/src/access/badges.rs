@@ -83,6 +83,9 @@ pub struct BadgeRow {
     pub alone: bool,
     /// Another active person has it too, so it opens nothing.
     pub is_in_conflict: bool,
+    /// Titles of up to three readers at which the card opens nothing, because its number does not fit their card format.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unfit_readers: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]

@@ -40,6 +40,15 @@ pub struct DoorModeList {
     pub modes: SiteModes,
     /// Number of doors that nothing covers in a lockdown.
     pub uncovered_in_lockdown: usize,
+    /// The titles of the first 20 of them.
+    #[serde(default)]
+    pub uncovered_titles: Vec<String>,
+    /// Number of other doors that are offline, and so could not confirm a lockdown.
+    #[serde(default)]
+    pub offline: usize,
+    /// The titles of the first 20 of them.
+    #[serde(default)]
+    pub offline_titles: Vec<String>,
     /// Number of doors that nothing covers in a fire.
     pub uncovered_in_fire: usize,
     /// No life-safety flow starts when a fire is confirmed at the site, so only wiring releases its doors.
@@ -75,6 +84,9 @@ pub struct SiteModes {
     pub confirmed: usize,
     /// The first 20 of the others.
     pub unconfirmed: Vec<DoorModeRow>,
+    /// Number of people on the roll call who are marked as missing or in need of help.
+    #[serde(default)]
+    pub sought: usize,
     /// This gateway has lost contact to the group of the site, so all of this is what it knew last.
     #[serde(default)]
     pub is_stale: bool,

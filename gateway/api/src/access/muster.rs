@@ -41,6 +41,16 @@ endpoints! {
         access: Needs(Verb::Approve, Scope::Site),
     }
 
+    /// Labels the current or next roll call a drill, or removes the label. It ends with the roll call, and with a fire release or a
+    /// lockdown that begins more than 15 minutes after it.
+    LabelRollCall {
+        route: POST "/api/v1/muster/{site}/label",
+        path: { site: String },
+        body: RollCallLabel,
+        response: Data<RollCallChanged>,
+        access: Needs(Verb::Approve, Scope::Site),
+    }
+
     /// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals.
     FinishRollCall {
         route: POST "/api/v1/muster/{site}/finish",
@@ -106,6 +116,15 @@ pub struct MusterList {
     /// Whether this gateway has a mail server for such a message.
     #[serde(default)]
     pub can_send_links: bool,
+    /// Null until all gateways of the building know drills.
+    #[serde(default)]
+    pub is_drill: Option<bool>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RollCallLabel {
+    pub is_drill: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

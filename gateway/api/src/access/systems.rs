@@ -102,9 +102,9 @@ pub struct SystemRecord {
     /// In the system.
     pub id: Option<u64>,
     pub state: SystemRecordState,
-    /// refused, unreachable, no-level, too-short, no-number, unfit-card, changed, missing, watched or never-stored.
+    /// refused, card-refused, unreachable, no-level, too-short, no-number, unfit-card, changed, missing, watched or never-stored.
     pub reason: Option<String>,
-    /// The problem, or the title of the door that has no level.
+    /// The problem; the title of the door that has no level; or what has changed: `levels`, `validity`, `cards` or `present`.
     pub detail: Option<String>,
     /// When it was confirmed, as present or as removed.
     pub confirmed_at: Option<Time>,

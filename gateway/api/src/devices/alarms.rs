@@ -10,7 +10,7 @@ use spalla_shared::verb::Verb;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
-    /// The open alarms of a building, newest first. Only its own gateways have those of its site group.
+    /// The open alarms of a building: dangers to life first, then the newest. Only its own gateways have those of its site group.
     ListOpenAlarms {
         route: GET "/api/v1/sites/{site}/alarms",
         path: { site: String },
@@ -48,6 +48,11 @@ endpoints! {
         errors: { 404: "No such open alarm, or this gateway has no picture of it" },
         access: Needs(Verb::Open, Scope::Site),
     }
+}
+
+/// `hazard` is left out: it can be gas, or only a leak.
+pub fn is_danger_to_life(kind: Option<&str>) -> bool {
+    matches!(kind, Some("fire-suspected" | "fire-confirmed" | "panic" | "medical"))
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
@@ -92,6 +97,8 @@ pub struct OpenAlarm {
     pub repeats: u32,
     /// The zone that an alarm panel has reported.
     pub zone: Option<i64>,
+    /// Whose card or pass it was. Only for those who may acknowledge the alarm, or see the data of flows.
+    pub person: Option<Titled>,
     pub repeated_at: Option<Time>,
     /// Who handles it: an actor, with their name.
     pub taken_by: Option<Titled>,
@@ -102,6 +109,9 @@ pub struct OpenAlarm {
     /// This gateway has the picture of its beginning, or is reading it.
     #[serde(default)]
     pub has_picture: bool,
+    /// It is about a pass, whose time of ending is known.
+    #[serde(default)]
+    pub is_pass: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

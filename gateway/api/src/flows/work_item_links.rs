@@ -77,6 +77,9 @@ pub struct LinkedWorkItem {
     pub time_zone: String,
     /// The building of the visit is locked down since this time: the visitor cannot come in.
     pub locked_since: Option<Time>,
+    /// The building of the visit has a fire release or an evacuation.
+    #[serde(default)]
+    pub is_evacuated: bool,
     /// Who answered what. Also set if the person has voted and others have not yet.
     pub answer: Option<LinkAnswer>,
 }

@@ -8,28 +8,39 @@ mod last_days;
 mod row;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 use crate::Access::Needs;
 use crate::content::{File, Yaml};
 use crate::lists::{ListRemark, ListRemarkKind, Row, Sheet};
-use crate::resources::apply::{DeclaredPerson, DeclaredResources};
+use crate::resources::apply::{AppliedResources, DeclaredPerson, DeclaredResources};
 use crate::{Data, Scope, endpoints};
 pub use row::{Names, RowProblem};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeSet, HashMap, HashSet};
+use utoipa::IntoParams;
 
 endpoints! {
     /// Reads a list of people from a workbook (.xlsx), a CSV or a JSON file, and guesses what its columns mean. Changes nothing.
     ReadPeopleSheet {
         route: POST "/api/v1/people-sheets",
+        query: PeopleSheetQuery,
         body: File,
         response: Data<Sheet>,
         errors: { 400: "The file cannot be read, has no rows, or has too many" },
         access: Needs(Verb::People, Scope::Mesh),
     }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub struct PeopleSheetQuery {
+    /// Default: the first sheet with known headings.
+    pub sheet: Option<String>,
 }
 
 /// Rows of an uploaded list. A page carries all of them from the preview to the import, in one form.
@@ -139,7 +150,13 @@ pub struct RefusedRow {
 impl Import<'_> {
     pub fn plan(&self, sheet: &Sheet) -> Plan {
         let marked: HashSet<usize> = sheet.rows.iter().filter(|row| row.is_marked).map(|row| row.number).collect();
-        let choice = |number: usize| if marked.contains(&number) { self.marked_rows } else { Some(MarkedRows::Read) };
+        let unclear: HashSet<usize> = sheet.rows.iter().filter(|row| row.is_unclear).map(|row| row.number).collect();
+        let choice = |number: usize| match () {
+            () if marked.contains(&number) => self.marked_rows,
+            // Most of these people have not left.
+            () if unclear.contains(&number) => self.marked_rows.filter(|choice| matches!(choice, MarkedRows::Read | MarkedRows::Restrict)),
+            () => Some(MarkedRows::Read),
+        };
         let rows = || sheet.rows.iter().filter(|row| choice(row.number) != Some(MarkedRows::Skip)).filter_map(|row| sheet.row(row));
         let reader = row::Reader::new(&self.declared.people, rows());
         let (mut plan, mut listed) = (Plan { remarks: sheet.all_remarks(), ..Plan::default() }, HashMap::new());
@@ -148,7 +165,8 @@ impl Import<'_> {
         let today = self.today();
         let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
         for row in rows() {
-            let planned = choice(row.number).ok_or(RowProblem::Marked).and_then(|choice| {
+            let unchosen = if unclear.contains(&row.number) { RowProblem::Unclear } else { RowProblem::Marked };
+            let planned = choice(row.number).ok_or(unchosen).and_then(|choice| {
                 let (mut person, before) = reader.person(&row)?;
                 if choice == MarkedRows::Deactivate {
                     person.active = Some(false);
@@ -166,8 +184,10 @@ impl Import<'_> {
                 if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
                     restrict(&mut person, before);
                 }
-                let is_over = person.valid_until.as_ref().is_some_and(|day| !day.is_empty() && *day < today);
-                person.active.take_if(|active| *active && (is_over || kept_out.contains(&person.id)));
+                let is_past = |day: &String| !day.is_empty() && *day < today;
+                let is_over = person.valid_until.as_ref().is_some_and(is_past);
+                let stays_over = person.valid_until.as_ref().or_else(|| before?.valid_until.as_ref()).is_some_and(is_past);
+                person.active.take_if(|active| *active && (stays_over || kept_out.contains(&person.id)));
                 let leaves = is_over || has_left(&person);
                 if let Some(own) = before.filter(|own| self.caller == Some(&own.id) && (own.roles != person.roles || leaves)) {
                     (person.roles, person.active, person.valid_until) = (own.roles.clone(), None, None);
@@ -194,8 +214,12 @@ impl Import<'_> {
             }
         }
         plan.remarks.extend(ListRemark::of(ListRemarkKind::UnknownRoles, unknown_roles));
-        plan.remarks.extend(ListRemark::of(ListRemarkKind::StillDeactivated, deactivated));
+        plan.remarks.extend(ListRemark::of(ListRemarkKind::StillDeactivated, deactivated.iter().cloned()));
         plan.remarks.extend(ListRemark::of(ListRemarkKind::OtherNames, renamed));
+        plan.remarks.extend(without_status(sheet, &plan.people, &deactivated));
+        plan.remarks.extend(warnings::later_starts(sheet, &plan.people, &today));
+        plan.remarks.extend(warnings::overruled_systems(self.declared, &plan.people));
+        plan.remarks.extend(warnings::similar_departments(self.declared, &plan.people));
         if plan.problems.is_empty() && !listed.is_empty() {
             self.add_duplicates(&mut plan, &reader, &mut listed);
             self.add_missing(&mut plan, &listed);
@@ -256,6 +280,14 @@ impl Import<'_> {
     }
 }
 
+impl Plan {
+    /// Corrects the plan with the response to its [`documents`]: only the mesh knows who had left before they were deleted.
+    pub fn correct(&mut self, applied: &AppliedResources) {
+        let kept_out: HashSet<&String> = applied.added_as_deactivated.iter().collect();
+        self.people.iter_mut().filter(|one| kept_out.contains(&one.person.id)).for_each(|one| one.effect = Effect::Inactive);
+    }
+}
+
 impl Planned {
     fn new(row: Option<usize>, person: DeclaredPerson, before: Option<&DeclaredPerson>) -> Self {
         let Some(before) = before else { return Self { row, person, effect: Effect::Comes, changes: Vec::new() } };
@@ -302,6 +334,20 @@ pub fn refused_rows(people: &[Planned], details: &Value) -> Option<Vec<RefusedRo
         Some(RefusedRow { row: planned.row, who: Some(planned.person.id.clone()), problem })
     };
     details.as_array().filter(|details| !details.is_empty())?.iter().map(refused).collect()
+}
+
+/// In a column of ticks, an empty cell can be meant as "no".
+fn without_status(sheet: &Sheet, people: &[Planned], deactivated: &[String]) -> Option<ListRemark> {
+    let rows = || sheet.rows.iter().filter_map(|row| sheet.row(row));
+    rows().find(|row| matches!(row.cell("active"), Some("x" | "X")))?;
+    let empty: HashSet<usize> = rows().filter(|row| row.cell("active").is_none()).map(|row| row.number).collect();
+    let deactivated: HashSet<&String> = deactivated.iter().collect();
+    let active =
+        people.iter().filter(|one| !matches!(one.effect, Effect::Goes | Effect::Inactive) && !deactivated.contains(&one.person.id));
+    ListRemark::of(
+        ListRemarkKind::NoStatus,
+        active.filter(|one| one.row.is_some_and(|row| empty.contains(&row))).map(|one| one.person.id.clone()),
+    )
 }
 
 /// Takes back whatever would give the person more access than `before`.

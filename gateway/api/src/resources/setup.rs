@@ -52,4 +52,12 @@ pub struct BuildingProgress {
     pub has_gateway: bool,
     /// The ready flow for visitors is on there, with saved settings.
     pub receives_visitors: bool,
+    #[serde(default)]
+    pub has_doors: bool,
+    /// A device there can confirm a fire.
+    #[serde(default)]
+    pub has_fire_panel: bool,
+    /// A flow that is on there releases the doors in a fire.
+    #[serde(default)]
+    pub has_fire_release: bool,
 }

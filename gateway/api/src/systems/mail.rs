@@ -53,6 +53,8 @@ pub struct MailOverview {
     /// The recipients for whom messages wait at this gateway.
     #[serde(default)]
     pub deferred: Vec<DeferredMail>,
+    /// Why the server has failed at this gateway, if it has accepted no message since.
+    pub outage: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

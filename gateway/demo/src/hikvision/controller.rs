@@ -44,6 +44,8 @@ pub struct Controller {
     pub openings: [u32; 4],
     /// 2: always open; 3: always closed; 4: normal.
     pub door_status: [u8; 4],
+    /// 1: the lock is unlocked, whatever the door is set to.
+    pub lock_status: [u8; 4],
     pub failed_logins: u32,
     /// Delays every response after the login.
     pub latency: Duration,
@@ -68,6 +70,7 @@ impl Controller {
             requests: Vec::new(),
             openings: [0; 4],
             door_status: [NORMAL; 4],
+            lock_status: [0; 4],
             failed_logins: 0,
             latency: Duration::ZERO,
             faults: Vec::new(),
@@ -178,7 +181,8 @@ impl Controller {
             ("GET", "System/time") => return Ok(format!("<Time><localTime>{}</localTime></Time>", self.local(Timestamp::now())).into()),
             ("GET", "UserInfo/Count") => return Ok(json!({ "UserInfoCount": { "userNumber": self.people.len() } })),
             ("GET", "AcsWorkStatus") => {
-                return Ok(json!({ "AcsWorkStatus": { "doorStatus": self.door_status, "magneticStatus": [0, 0, 0, 0] } }));
+                let status = json!({ "doorStatus": self.door_status, "doorLockStatus": self.lock_status, "magneticStatus": [0, 0, 0, 0] });
+                return Ok(json!({ "AcsWorkStatus": status }));
             }
             ("POST", "UserInfo/Search") => {
                 let found: Vec<&Value> = if ids.is_empty() {

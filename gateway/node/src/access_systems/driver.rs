@@ -131,8 +131,11 @@ impl Outgoing for DoorCommand<'_> {
         let Some(sequence) = session.system.connector.sequences.commands.get(self.command.name) else {
             return Delivery::NotSent(NotSent::Rejected(format!("the connector has no command `{}`", self.command.name)));
         };
-        let result = session.system.run(sequence, &Value::object([("door", Value::String(door))]), deadline).await;
+        let input = Value::object([("door", Value::String(door)), ("locked_down", Value::array(session.others_locked_down(self.device)))]);
+        let result = session.system.run(sequence, &input, deadline).await;
         session.status_wanted.notify_one();
+        let problem = result.as_ref().err().map(|error| format!("the last command for a door has failed: {error}"));
+        session.system.connections.note_result(&session.system.connection, "doors/commands", problem);
         let (status, detail) = match result {
             Ok(_) => (AckStatus::Done, Value::Null),
             Err(RecordError::Refused(reason)) => (AckStatus::Failed, Value::from(reason)),

@@ -10,6 +10,7 @@ use spalla_broker::clock::wall_now;
 use spalla_drivers::{Answer, ConnectionId, Event, Gateway, Reading, Reception, Transmission, Trouble};
 use spalla_engine::access::badges::lookup;
 use spalla_engine::access::control::PRESENTATION_AGE_MAX_MS;
+use spalla_engine::access::modes::{self, DoorMode};
 use spalla_engine::dedupe;
 use spalla_shared::connector::STATUS_STREAM;
 use spalla_shared::device::Profile;
@@ -79,7 +80,20 @@ impl Session {
         self.online.lock().get(device).map(|online| online.door.clone())
     }
 
+    /// The ids of the doors whose lockdown a command for `device` must not end. A fire release outranks them.
+    pub fn others_locked_down(&self, device: &DeviceId) -> Vec<Value> {
+        let Some(site) = &self.ingress.site else { return Vec::new() };
+        let (now, state) = (site.now(), site.state().read());
+        if modes::wanted(&state, device, now) == DoorMode::Released {
+            return Vec::new();
+        }
+        let others =
+            self.doors.iter().filter(|(_, (other, _))| other != device && modes::wanted(&state, other, now) == DoorMode::LockedDown);
+        others.map(|(door, _)| Value::String(door.clone())).collect()
+    }
+
     pub fn disconnect_all(&self) {
+        self.problems.lock().keys().for_each(|stream| self.show_at_connection(stream, None));
         for (device, _) in self.doors.values() {
             self.disconnect(device);
             self.gateway.problem(device, None);
@@ -95,6 +109,7 @@ impl Session {
 
     /// Records how reading a stream has ended, and shows it at the doors. A door whose events cannot be read still takes commands.
     pub fn set_problem(&self, stream: &str, problem: Option<String>) {
+        self.show_at_connection(stream, problem.as_deref());
         let mut problems = self.problems.lock();
         match problem {
             Some(problem) if problems.insert(stream.into(), problem.clone()).is_none() => {
@@ -119,6 +134,12 @@ impl Session {
             };
             self.gateway.problem(device, trouble);
         }
+    }
+
+    fn show_at_connection(&self, stream: &str, problem: Option<&str>) {
+        let what = if stream == STATUS_STREAM { "the state of its doors cannot be read" } else { "events may be missing" };
+        let problem = problem.map(|problem| format!("{what}: {problem}"));
+        self.system.connections.note_result(&self.system.connection, &format!("streams/{stream}"), problem);
     }
 
     /// Each state has `door` and readings. A door without a state is offline.

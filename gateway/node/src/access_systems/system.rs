@@ -46,7 +46,7 @@ impl System {
     pub async fn run(&self, sequence: &CompiledSequence, input: &Value, until: Instant) -> Result<Value, RecordError> {
         let mut run = self.start(sequence, input);
         loop {
-            match run.advance().map_err(RecordError::Refused)? {
+            match run.advance().inspect_err(|problem| self.log_failure(&run, problem)).map_err(RecordError::Refused)? {
                 Next::Send { request, is_write, .. } => self.exchange(&mut run, &request, is_write, until).await?,
                 Next::Done(result) => return Ok(result),
             }
@@ -70,11 +70,15 @@ impl System {
                 ExchangeError::Refused(problem) | ExchangeError::Unreachable(problem) => RecordError::Unreachable(text_of(&problem)),
                 ExchangeError::Lost(problem) | ExchangeError::Unusable(problem) => unclear(text_of(&problem)),
             })?;
-        run.accept(&exchange.answer).map_err(|failure| match failure {
+        run.accept(&exchange.answer).inspect_err(|failure| self.log_failure(run, &failure.to_string())).map_err(|failure| match failure {
             StepFailure::NotTaken(text) => RecordError::Unreachable(text),
             StepFailure::Refused(text) => RecordError::Refused(text),
             StepFailure::Unclear(text) => unclear(text),
         })
+    }
+
+    fn log_failure(&self, run: &SequenceRun<'_>, problem: &str) {
+        tracing::debug!(connection = %self.connection.name, position = %run.position(), problem, "a step of a connector has failed");
     }
 }
 

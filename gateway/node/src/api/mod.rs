@@ -37,6 +37,9 @@ use crate::mesh::members::Members;
 use crate::mesh::secrets::badge_key::BadgeKey;
 use crate::provisioning::system_codes::SystemCodes;
 use crate::webhooks::Webhooks;
+use axum::extract::Request;
+use axum::http::header::ACCEPT;
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router, middleware};
 use serde_json::Value;
@@ -49,6 +52,7 @@ use spalla_service::errors;
 use spalla_service::limits::limit_bodies;
 use std::sync::Arc;
 use std::time::Instant;
+use tower::ServiceExt;
 
 /// Dependencies of the request handlers.
 #[derive(Clone)]
@@ -124,6 +128,15 @@ fn routes() -> Routes {
     subjects.into_iter().fold(Routes::default(), Routes::merge)
 }
 
+/// A browser gets the error page, and a program the error of the API.
+async fn unknown_path(pages: Router, request: Request) -> Response {
+    let accepts_html = request.headers().get(ACCEPT).is_some_and(|accept| accept.as_bytes().starts_with(b"text/html"));
+    if accepts_html && request.method().is_safe() && !request.uri().path().starts_with("/api/") {
+        return pages.oneshot(request).await.into_response();
+    }
+    errors::unknown_path(request.uri().clone()).await.into_response()
+}
+
 pub fn router(app: App, pages: Pages) -> Router {
     let hosts = trusted_hosts::known_hosts(&app.config);
     let has_tls = app.config.api.tls.is_some();
@@ -139,7 +152,7 @@ pub fn router(app: App, pages: Pages) -> Router {
         .with_state(app);
     // Pages call the API in this process.
     let pages = pages(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
-    let routes = api.merge(pages).fallback(errors::unknown_path);
+    let routes = api.merge(pages.clone()).fallback(async |request| unknown_path(pages, request).await);
     // As one service: a router keeps a copy of each layer for every route.
     limit_bodies(Router::new().fallback_service(routes).layer(compat), ApplyResources::DECLARATION)
         .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))

@@ -13,6 +13,7 @@ fn init_config(folder: &Path) -> Config {
         ports: BasePorts::default(),
         plain_mqtt: false,
         cloud_url: None,
+        timing: Timing::default(),
     };
     Config::load(&init(&options).expect("inits").sites[0].config).expect("loads")
 }

@@ -115,7 +115,11 @@ impl<'a> Channels<'a> {
                 (Err(Failure { reason: Reason::Unavailable, .. }), Some(delay)) if Instant::now() + delay < until => {
                     tokio::time::sleep(delay).await
                 }
-                (result, _) => return result,
+                (result, _) => {
+                    let problem = "the last message was not accepted; send a test message, which shows the response";
+                    self.connections.note_result(&channel.connection, SEND, result.is_err().then(|| problem.to_owned()));
+                    return result;
+                }
             }
         }
     }
@@ -196,7 +200,10 @@ pub fn is_phone_number(text: &str) -> bool {
 
 /// E.164. `None` rather than a guess, which could send a pass to a stranger.
 fn international(number: &str, country_code: Option<&str>) -> Option<String> {
-    let typed: String = number.replace("(0)", "").chars().filter(|letter| letter.is_ascii_digit() || *letter == '+').collect();
+    let plain = number.replace("(0)", "");
+    // After a country, the 0 of an area code is not dialled, except in Italy.
+    let plain = if plain.starts_with('+') && !plain.starts_with("+39") { plain.replace("(0", "(") } else { plain };
+    let typed: String = plain.chars().filter(|letter| letter.is_ascii_digit() || *letter == '+').collect();
     let digits = match typed.strip_prefix('+').or_else(|| typed.strip_prefix("00")) {
         Some(digits) => digits.to_owned(),
         None => match (country_code?.trim().trim_start_matches(['+', '0']), typed.len()) {
@@ -205,6 +212,8 @@ fn international(number: &str, country_code: Option<&str>) -> Option<String> {
             (country, _) if typed.starts_with('0') => format!("{country}{}", &typed[1..]),
             // A longer one may already begin with a country.
             (country, ..=10) => format!("{country}{typed}"),
+            // A Brazilian mobile number with its area code.
+            (country @ "55", 11) if number.starts_with('(') => format!("{country}{typed}"),
             _ => return None,
         },
     };
@@ -235,6 +244,9 @@ mod tests {
             ("(212) 555-0123", Some("1"), Some("+12125550123")),
             ("1-212-555-0123", Some("1"), Some("+12125550123")),
             ("91234 56789", Some("91"), Some("+919123456789")),
+            ("(11) 98765-4321", Some("+55"), Some("+5511987654321")),
+            ("+55 (011) 98765-4321", None, Some("+5511987654321")),
+            ("+39 (06) 1234 5678", None, Some("+390612345678")),
             ("0151 12345678", None, None),
             ("447700900123", Some("49"), None),
             ("+1 212 555 0123 ext. 4", None, None),

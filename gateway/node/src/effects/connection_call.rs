@@ -13,9 +13,9 @@ use super::context::ExecutorContext;
 use spalla_engine::state::effect::{Attempt, ConnectionRequest, Repeat};
 use spalla_engine::{Accepted, Command, Effect, Outcome};
 use spalla_shared::connector::{
-    CallContext, CompiledConnector, CompiledOperation, CompiledRequest, Connection, Failure, Idempotency, Meaning, OutgoingRequest,
+    CallContext, CompiledConnector, CompiledOperation, CompiledRequest, Connection, Failure, Idempotency, Meaning, OutgoingRequest, SEND,
 };
-use spalla_shared::problem::Problem;
+use spalla_shared::problem::{Problem, SPALLA_TYPE_BASE};
 use spalla_shared::value::Value;
 use spalla_systems::http::{Exchange, ExchangeError};
 use spalla_systems::outcome::failed;
@@ -66,9 +66,23 @@ pub async fn run(context: &ExecutorContext, effect: &Effect, request: &Connectio
     let call =
         CallContext { key: effect.key.clone(), issued_at: effect.issued_at, parameters, with: request.with.clone(), prepared: Value::Null };
     let open_attempt = effect.attempt.clone();
-    Running { context, effect, request, connection: &connection, connector: &connector, operation, call, open_attempt, look_at: None }
-        .run(until)
-        .await
+    let outcome =
+        Running { context, effect, request, connection: &connection, connector: &connector, operation, call, open_attempt, look_at: None }
+            .run(until)
+            .await?;
+    connections.note_result(&connection, request.operation(), problem_of_connection(request, &outcome));
+    Some(outcome)
+}
+
+/// An error that the connector declares, such as an unknown person, is a regular result, unless a message was lost.
+fn problem_of_connection(request: &ConnectionRequest, outcome: &Outcome) -> Option<String> {
+    let what = match outcome {
+        Outcome::Done { .. } => return None,
+        Outcome::Failed { problem } if problem.kind.starts_with(SPALLA_TYPE_BASE) && request.operation() != SEND => return None,
+        Outcome::Failed { problem } => format!("has failed ({}, status {})", problem.title, problem.status),
+        Outcome::Unknown { .. } => "got no clear response".to_owned(),
+    };
+    Some(format!("the last call of `{}` {what}; check the settings of the connection, and the permissions of its login", request.function))
 }
 
 struct Running<'a> {

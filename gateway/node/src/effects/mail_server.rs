@@ -25,11 +25,6 @@ impl MailSettings {
         Some(Mailer::new(self.in_force()?, secrets.clone(), self.outbox.clone()))
     }
 
-    /// Runs until dropped; spawn it once.
-    pub async fn send_deferred(self, folder: std::path::PathBuf, secrets: SecretFolder) {
-        self.outbox.clone().run(folder, move || self.mailer(&secrets)).await;
-    }
-
     pub fn in_force(&self) -> Option<ServerInForce> {
         if let Some(file) = &self.file {
             return Some(ServerInForce::File(file.clone()));

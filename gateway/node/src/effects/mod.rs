@@ -16,6 +16,7 @@ mod connection;
 mod connection_call;
 mod context;
 mod credential_tokens;
+pub mod deferred_mail;
 mod device;
 mod dispatcher;
 mod effect_span;

@@ -18,7 +18,7 @@ use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
 use spalla_engine::{Command, Effect, Outcome, State};
 use spalla_shared::connector::SEND;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
@@ -145,7 +145,8 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
         audience.add_building(&context.mesh().state().read(), notification.to, site, &known, at);
     }
     let is_evacuation = notification.template == EVACUATION;
-    let data = is_evacuation.then(|| evacuation_data(&context.mesh().state().read(), sites, notification.data));
+    let is_drill = is_evacuation && is_drill(context, notification.data);
+    let data = is_evacuation.then(|| evacuation_data(&context.mesh().state().read(), sites, notification.data, is_drill));
     let notification = Notification { data: data.as_ref().unwrap_or(notification.data), ..notification };
     // The last tenth of the time is for the roll calls.
     let until = notification.until - notification.until.saturating_duration_since(Instant::now()) / 10;
@@ -161,10 +162,21 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     delivery.outcome(notification.template, is_posted)
 }
 
+/// Whether the building of the alarm has announced a drill. In doubt, the fire is real.
+fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
+    let source = data.get("source").and_then(Value::as_str).and_then(|source| source.strip_prefix("/sites/")?.split_once("/devices/"));
+    let Some((site, name)) = source else { return false };
+    let group = context.other_group_of(&DeviceId::new(format!("{site}/{name}")));
+    let Some(group) = group.filter(|group| group.id().site() == Some(SiteId::new(site)) && !group.freshness().stale) else { return false };
+    let now = group.now();
+    group.state().read().roll_call.expects_alarm(now)
+}
+
 /// `data` with a subject, and a text that ends with the names of the buildings.
-fn evacuation_data(mesh: &State, sites: &BTreeSet<SiteId>, data: &Value) -> Value {
+fn evacuation_data(mesh: &State, sites: &BTreeSet<SiteId>, data: &Value, is_drill: bool) -> Value {
     let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
     let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
+    let subject = if is_drill { format!("Drill: {subject}") } else { subject.to_owned() };
     let title = |site: &SiteId| mesh.sites.get(site.as_str()).map(|known| known.title.to_string()).filter(|title| !title.is_empty());
     let names: Vec<String> = sites.iter().map(|site| title(site).unwrap_or_else(|| site.to_string())).collect();
     let others = data.as_object().into_iter().flatten().map(|(key, value)| (&**key, value.clone()));

@@ -9,7 +9,7 @@ use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::Question;
 use crate::provisioning::survey::Groups;
 use crate::provisioning::system_codes::SystemCodes;
-use crate::visits::{Method, Reception, calendar_file, guest_view, matching_entries, system_codes, unconfirmed_doors};
+use crate::visits::{Method, Reception, calendar_file, emergency_at, guest_view, matching_entries, system_codes, unconfirmed_doors};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use lettre::Address;
@@ -22,11 +22,11 @@ use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::state::work_item::WorkItemKind;
 use spalla_engine::{Effect, Outcome};
-use spalla_shared::id::{DeviceId, InstanceId};
+use spalla_shared::id::{DeviceId, InstanceId, WorkItemId};
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
-use spalla_systems::mail::{self, Attachment, Letter, Mailer};
+use spalla_systems::mail::{self, Attachment, Letter, Mailer, Occasion};
 use spalla_systems::outcome::{done, failed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -66,6 +66,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
         },
         None => message.to_visitor().into_iter().collect(),
     };
+    message.step = (recipients.len() == 1).then(|| format!("{about} {}", to.unwrap_or("visitor")).into());
     let mailer = context.mailer();
     let channels = Channels::of(&context.deps.connections, &context.mesh().state().read());
     let mut sending = Vec::new();
@@ -73,6 +74,10 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
         sending.push(message.deliver(format!("{}.{number}", effect.key), recipient, mailer.as_ref(), &channels, until));
     }
     let deliveries: Vec<Delivery> = futures::stream::iter(sending).buffered(MESSAGES_AT_ONCE).collect().await;
+    if to.is_none() && deliveries.iter().all(|delivery| delivery.via().is_none()) && message.is_overtaken(effect) {
+        // Without a way, the visit records no failure after the newer message.
+        return done([("delivered", Value::Bool(false)), ("ways", Value::array(Vec::new()))]);
+    }
     let reason = match () {
         () if recipients.is_empty() => "no-recipient",
         () if recipients.iter().all(|recipient| recipient.address.is_none()) => "no-address",
@@ -180,6 +185,8 @@ struct Message<'a> {
     base_url: String,
     /// The visits of the series that this message is about; else only this one.
     series: Vec<(InstanceId, Visit)>,
+    /// See [`Occasion::step`]. `None` with several recipients, because one letter does not reach all.
+    step: Option<Arc<str>>,
 }
 
 struct Recipient {
@@ -192,6 +199,7 @@ struct Recipient {
     link: Option<String>,
     /// The title of the work item that the link leads to.
     question: Option<Arc<str>>,
+    work_item: Option<WorkItemId>,
 }
 
 impl<'a> Message<'a> {
@@ -199,6 +207,8 @@ impl<'a> Message<'a> {
         let series = series(context, id, visit, about);
         let (options, now) = (&context.options, context.group.now());
         let code = options.badge_key.as_ref().and_then(|key| key.code_of_pass(visit));
+        let site = visit.site.as_ref().filter(|_| about == "pass" && visit.state.is_present());
+        let emergency = site.and_then(|site| emergency_at(context.mesh(), std::slice::from_ref(&context.group), site)).map(str::to_owned);
         let mesh = context.mesh().state().read();
         let pass = visit.pass_credential().filter(|pass| about == "pass" && pass.revoked_at.is_none());
         let token = pass.and_then(|pass| credential_token::sign(&Content::of(&pass, &options.issuer), &options.signing_key.current()).ok());
@@ -211,11 +221,15 @@ impl<'a> Message<'a> {
             id,
             visit,
             about,
-            view: guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token),
+            view: GuestView {
+                emergency,
+                ..guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token)
+            },
             system_codes: Vec::new(),
             language: Reception::of_visit(&mesh, visit).map_or_else(|| "en".into(), |reception| reception.language().into()),
             base_url: of_building.map_or_else(|| options.public_url.clone(), ToString::to_string),
             series,
+            step: None,
         }
     }
 
@@ -231,6 +245,7 @@ impl<'a> Message<'a> {
             is_always_texted: true,
             link: token.map(|token| format!("{}/guest/{token}", self.base_url)),
             question: None,
+            work_item: None,
         })
     }
 
@@ -259,6 +274,7 @@ impl<'a> Message<'a> {
                     name: format!("user:{}", person.id),
                     link: Some(format!("{}{path}", self.base_url)),
                     question: title.clone(),
+                    work_item: question.as_ref().map(|question| question.item.id.clone()),
                 });
             }
         }
@@ -311,6 +327,19 @@ impl<'a> Message<'a> {
         self.series.iter().all(|(id, written)| state.visits.get(id).is_some_and(|visit| version(visit) == version(written)))
     }
 
+    /// The visit has changed since this was written, and has ended or has a newer message to the visitor.
+    fn is_overtaken(&self, effect: &Effect) -> bool {
+        if !REPEATED_BY_FLOW.contains(&self.about) || self.is_current() {
+            return false;
+        }
+        let state = self.context.group.state().read();
+        let Some(visit) = state.visits.get(self.id) else { return false };
+        let has_newer = visit.journey.iter().flat_map(|journey| &journey.steps).any(|step| {
+            step.kind.is_sent() && step.at > effect.issued_at && step.subject.as_deref().is_some_and(|to| to.ends_with(" visitor"))
+        });
+        has_newer || visit.state.has_ended() && self.about != "cancellation"
+    }
+
     fn draft(&self, recipient: &Recipient) -> Mail {
         let dates = self.series.iter().filter(|_| self.series.len() > 1).filter_map(|(_, visit)| visit.from.map(|from| from.to_rfc3339()));
         (self.context.options.write_visit_mail)(&Draft {
@@ -343,7 +372,25 @@ impl<'a> Message<'a> {
         let pictures = mail.picture.map(|bytes| (PICTURE.to_owned(), bytes)).into_iter().chain(others);
         let pictures = pictures.map(|(name, bytes)| Attachment { name, media_type: "image/png".into(), bytes });
         let (images, attachments) = (pictures.collect(), calendar.into_iter().collect());
-        Letter { subject: mail.subject, text: mail.text, html: Some(mail.html), images, attachments }
+        Letter {
+            subject: mail.subject,
+            text: mail.text,
+            html: Some(mail.html),
+            images,
+            attachments,
+            occasion: Some(self.occasion(recipient)),
+        }
+    }
+
+    fn occasion(&self, recipient: &Recipient) -> Occasion {
+        Occasion {
+            group: self.context.group.id().clone(),
+            index: self.context.group.applied_index(),
+            work_item: recipient.work_item.clone(),
+            visit: Some(self.id.clone()),
+            pass: self.visit.credential.clone().filter(|_| self.about == "pass"),
+            step: self.step.clone(),
+        }
     }
 
     async fn post(&self, key: &str, recipient: &Recipient, until: Instant) -> Result<(), Problem> {

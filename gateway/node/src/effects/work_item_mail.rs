@@ -16,7 +16,7 @@ use spalla_shared::outside_text::unmark;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
-use spalla_systems::mail::{self, Letter, Mailer};
+use spalla_systems::mail::{self, Letter, Mailer, Occasion};
 use spalla_systems::secrets::SecretFolder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
@@ -65,7 +65,7 @@ impl WorkItemMail {
                 let since = Timestamp(group.now().millis() - TAKEOVER_MS);
                 let due = terms.entry(group.id().clone()).or_insert_with(|| Term { since, handled: BTreeSet::new() }).take_due(&group);
                 for (item, site) in due.iter().filter(|_| mailer.is_some()) {
-                    letters.extend(self.letters(item, site.as_ref()));
+                    letters.extend(self.letters(&group, item, site.as_ref()));
                 }
             }
             if let Some(mailer) = mailer {
@@ -75,7 +75,7 @@ impl WorkItemMail {
         }
     }
 
-    fn letters(&self, item: &WorkItem, site: Option<&SiteId>) -> Vec<(String, Address, Letter)> {
+    fn letters(&self, group: &GroupRef, item: &WorkItem, site: Option<&SiteId>) -> Vec<(String, Address, Letter)> {
         let mesh = self.mail.mesh.state().read();
         let (place, proposer) =
             (permission::place_of_answer(&mesh, &item.to, site), mesh.change_of(&item.id).map(|(_, change)| &change.by));
@@ -104,7 +104,15 @@ impl WorkItemMail {
             is_change,
             link: &format!("{}/my-work/{}", self.public_url, item.id),
         });
-        let letter = || Letter { subject: subject.clone(), text: text.clone(), html: Some(html.clone()), ..Letter::default() };
+        let (index, work_item) = (group.applied_index(), Some(item.id.clone()));
+        let occasion = Some(Occasion { group: group.id().clone(), index, work_item, visit: None, pass: None, step: None });
+        let letter = || Letter {
+            subject: subject.clone(),
+            text: text.clone(),
+            html: Some(html.clone()),
+            occasion: occasion.clone(),
+            ..Letter::default()
+        };
         addresses.into_iter().enumerate().map(|(number, address)| (format!("work.{}.{number}", item.id), address, letter())).collect()
     }
 }

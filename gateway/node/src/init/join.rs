@@ -6,6 +6,7 @@ use super::{
     BasePorts, CA_FILE, CA_KEY_FILE, InitError, InitOptions, NewFile, NewGateway, SiteReport, SiteSpec, assign_gateways, check, device_tls,
     template,
 };
+use crate::config::Timing;
 use crate::mesh::members::JoinResponse;
 use spalla_service::random_secret::new_secret;
 use spalla_shared::id::SiteId;
@@ -75,10 +76,11 @@ impl JoinOptions {
             organisation: joined.organisation.clone(),
             mesh: joined.mesh.clone(),
             cloud_url: joined.cloud_url.clone(),
+            timing: joined.timing,
             ..self.as_init()
         };
         let (certificate, key) = signer.authority.node(gateway.node, &gateway.host)?;
-        let config_text = template::config(&options, &gateway, &joined.gateways, Some(joined.timing), "");
+        let config_text = template::config(&options, &gateway, &joined.gateways, true, "");
         let (config, token_file) = (self.folder.join("spalla.toml"), self.folder.join("api.token"));
         let files = [
             NewFile::public(self.folder.join("tls/ca.pem"), signer.pem.clone()),
@@ -117,6 +119,7 @@ impl JoinOptions {
             ports: self.ports,
             plain_mqtt: self.plain_mqtt,
             cloud_url: None,
+            timing: Timing::default(),
         }
     }
 }

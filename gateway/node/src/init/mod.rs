@@ -22,7 +22,7 @@ pub use certificates::CertificateAuthority;
 pub(crate) use device_tls::CA_FILE as DEVICES_CA_FILE;
 pub use rotation::AuthorityRotation;
 
-use crate::config::Gateway;
+use crate::config::{Gateway, Timing};
 use serde::Serialize;
 use spalla_service::random_secret::{hash_secret, new_secret};
 use spalla_shared::id::{NodeId, SiteId};
@@ -54,6 +54,7 @@ pub struct InitOptions {
     pub plain_mqtt: bool,
     /// `mqtt://host:port` or `mqtts://host:port`.
     pub cloud_url: Option<String>,
+    pub timing: Timing,
 }
 
 #[derive(Clone, Debug)]
@@ -150,7 +151,7 @@ pub fn init(options: &InitOptions) -> Result<Report, InitError> {
         let config = folder.join("spalla.toml");
         let token_file = folder.join("api.token");
         files.extend([
-            NewFile::public(config.clone(), template::config(options, gateway, &peers, None, &setup_code_hash)),
+            NewFile::public(config.clone(), template::config(options, gateway, &peers, false, &setup_code_hash)),
             NewFile::public(folder.join("tls/ca.pem"), authority.pem()),
             NewFile::public(folder.join("tls/node.pem"), certificate),
             NewFile::secret(folder.join("tls/node.key"), key),

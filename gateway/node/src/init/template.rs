@@ -7,9 +7,9 @@ use std::fmt::Write;
 
 const DEVICE_CERTIFICATE: &str = "certificate = \"tls/devices.pem\"\nkey = \"tls/devices.key\"";
 
-/// `spalla.toml` of the gateway `own`. `peers` are all gateways of the mesh, including `own`. For a gateway that joins a running mesh,
-/// `joined_timing` is the timing of that mesh. `setup_code`: the hash of the code of the first operator, or empty.
-pub fn config(options: &InitOptions, own: &NewGateway, peers: &[Gateway], joined_timing: Option<Timing>, setup_code: &str) -> String {
+/// `spalla.toml` of the gateway `own`. `peers` are all gateways of the mesh, including `own`. `is_joining`: the mesh runs already.
+/// `setup_code`: the hash of the code of the first operator, or empty.
+pub fn config(options: &InitOptions, own: &NewGateway, peers: &[Gateway], is_joining: bool, setup_code: &str) -> String {
     let mut gateways = String::new();
     for gateway in peers {
         // Writing to a String cannot fail.
@@ -175,12 +175,8 @@ timing = {timing}
         site = quoted(own.site.as_str()),
         limits = default_limits(),
         history = default_retention(),
-        joined = if joined_timing.is_some() {
-            "# This gateway joined a running mesh, so it never bootstraps a new one.\njoined = true\n"
-        } else {
-            ""
-        },
-        timing = quoted(timing_name(joined_timing.unwrap_or_default())),
+        joined = if is_joining { "# This gateway joined a running mesh, so it never bootstraps a new one.\njoined = true\n" } else { "" },
+        timing = quoted(timing_name(options.timing)),
         api_port = own.api_port,
         setup_code = if setup_code.is_empty() {
             String::new()

@@ -19,6 +19,7 @@ fn options(folder: &Path, sites: &[(&str, &str)]) -> InitOptions {
         ports: BasePorts::default(),
         plain_mqtt: false,
         cloud_url: Some("mqtt://127.0.0.1:18830".into()),
+        timing: Timing::Lan,
     }
 }
 
@@ -40,6 +41,7 @@ fn generated_configs_are_valid_and_site_folders_are_relocatable() {
     assert_eq!(configs[2].peers.gateways[2].address, "10.0.0.9:7883");
     assert!(configs[2].api.listen.ip().is_loopback());
     assert_eq!(configs[0].organisation, "acme_North-1");
+    assert!(configs.iter().all(|config| config.peers.timing == Timing::Lan));
     assert!(configs.iter().all(|config| config.data.starts_with(&moved)));
 
     let text = |path: &Path| std::fs::read_to_string(path).expect("reads");

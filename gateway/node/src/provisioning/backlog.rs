@@ -33,6 +33,8 @@ struct Item {
     is_sent: bool,
     /// It has been written, and waits until an earlier write counts as lost.
     is_in_doubt: bool,
+    /// Its problem is not one of the system.
+    is_missing: bool,
     attempts: u32,
     not_before: Timestamp,
     /// Why it could not be sent.
@@ -50,8 +52,18 @@ impl Backlog {
         let (urgency, is_sent) = (standing.urgency(drift), standing.status().is_some());
         let is_in_doubt = standing.status() == Some(&Status::Unverified)
             && standing.known.as_ref().is_some_and(|(_, known)| standing.at < known.in_doubt_until);
-        let mut item =
-            Item { phase, since: standing.at, urgency, is_sent, is_in_doubt, attempts: 0, not_before: standing.at, problem: None };
+        let is_missing = standing.known.as_ref().is_some_and(|(_, known)| known.status == Status::Missing);
+        let mut item = Item {
+            phase,
+            since: standing.at,
+            urgency,
+            is_sent,
+            is_in_doubt,
+            is_missing,
+            attempts: 0,
+            not_before: standing.at,
+            problem: None,
+        };
         if let Some(before) = before {
             // A failure lasts until another attempt has succeeded.
             if (before.phase, phase, standing.status()) == (Phase::Failed, Phase::Pending, Some(&Status::Writing)) {
@@ -119,7 +131,10 @@ impl Backlog {
             _ => None,
         };
         Health {
-            problem: outage.map(|(problem, _)| problem).or_else(|| self.open.values().find_map(|item| item.problem.as_ref())).cloned(),
+            problem: outage
+                .map(|(problem, _)| problem)
+                .or_else(|| self.open.values().filter(|item| !item.is_missing).find_map(|item| item.problem.as_ref()))
+                .cloned(),
             concerns: self.open.iter().filter_map(concern).collect(),
             is_busy: self.open.values().any(|item| matches!(item.phase, Phase::Pending | Phase::Removing)),
         }

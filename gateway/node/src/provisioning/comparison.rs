@@ -2,9 +2,12 @@
 
 use super::session::{Interrupted, Session, deadline, difference};
 use crate::access_systems::records::{Listed, RecordStore};
+use spalla_engine::access::badges::lookup::{self, Standing};
+use spalla_engine::access::blocks;
 use spalla_engine::command::LedgerCommand;
-use spalla_engine::state::ledger::{Comparison, Status};
+use spalla_engine::state::ledger::{Comparison, Difference, Holder, Status};
 use spalla_shared::connector::AccessRecord;
+use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 
 const PAGES_MAX: usize = 50_000;
@@ -61,26 +64,53 @@ pub(super) async fn inspect(session: &Session, store: &dyn RecordStore, id: u64,
     tokio::task::yield_now().await;
     let Some(holder) = session.ledger(|ledger| ledger.records.get(&id).map(|known| known.holder.clone())) else { return Ok(()) };
     let standing = session.survey()?.of(holder);
-    let (Some(Status::Confirmed | Status::Changed | Status::Missing), Some((_, known))) = (standing.status(), &standing.known) else {
+    let (Some(Status::Confirmed | Status::Changed(_) | Status::Missing), Some((_, known))) = (standing.status(), &standing.known) else {
         return Ok(());
     };
     let target = session.target(&standing, id)?.map(|(record, _)| record);
     if known.status == Status::Confirmed && listed.is_some() && difference(target.as_ref(), listed.as_ref()).is_none() {
         return Ok(());
     }
-    let status = match store.read(id, deadline()).await? {
-        found if difference(target.as_ref(), found.as_ref()).is_none() => Status::Confirmed,
-        Some(_) => Status::Changed,
-        None => Status::Missing,
+    let found = store.read(id, deadline()).await?;
+    let status = match difference(target.as_ref(), found.as_ref()) {
+        None => Status::Confirmed,
+        Some(Difference::Absent) => Status::Missing,
+        Some(difference) => Status::Changed(difference),
     };
-    if status != known.status {
+    let is_overruled = target.as_ref().zip(found.as_ref()).is_some_and(|(target, found)| has_ended_card(session, target, found));
+    if is_overruled || status != known.status {
         let report =
             LedgerCommand::Report { term: session.term, id, revision: known.revision, status, read_at: standing.at, is_answered: false };
         let reported = session.commit(report).await;
+        if let Some(revision) = reported.as_ref().ok().copied().filter(|_| is_overruled) {
+            return withdraw(session, id, revision, standing.holder.clone()).await;
+        }
         // Otherwise a write has come in between, and has read the record itself.
         if session.ledger(|ledger| ledger.records.get(&id).is_some_and(|now| now.revision == known.revision)) {
             reported?;
         }
     }
     Ok(())
+}
+
+/// Whether somebody has added a card that is lost, suspended, expired or blocked, or whose holder has left.
+fn has_ended_card(session: &Session, target: &AccessRecord, found: &AccessRecord) -> bool {
+    let mut added = found.cards.difference(&target.cards).peekable();
+    let Some(survey) = added.peek().and_then(|_| session.survey().ok()) else { return false };
+    let (doors, now) = (survey.system().doors.clone(), session.groups().site.now());
+    let state = session.groups().site.state().read();
+    added.any(|card| {
+        let data = Value::object([("card", Value::from(card.as_str()))]);
+        doors.iter().filter_map(|door| lookup::number_id(&state, door, &data)).any(|id| {
+            lookup::find(&state, &id, now).is_some_and(|claim| claim.standing != Standing::Active)
+                || blocks::find(&state, None, Some(&*id)).is_some()
+        })
+    })
+}
+
+/// Takes back in the ledger all that was sent. The record is then written again like any reduction, and is `removing` until that is confirmed.
+async fn withdraw(session: &Session, id: u64, revision: u64, holder: Holder) -> Result<(), Interrupted> {
+    let (term, mesh_index, read_at) = (session.term, session.groups().mesh.applied_index(), session.groups().site.now());
+    let revision = session.commit(LedgerCommand::Begin { term, id, revision, holder, content: None, mesh_index }).await?;
+    session.commit(LedgerCommand::Report { term, id, revision, status: Status::Unverified, read_at, is_answered: true }).await.map(drop)
 }

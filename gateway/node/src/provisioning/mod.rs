@@ -18,6 +18,7 @@ pub mod system_codes;
 mod write;
 
 pub use session::{Outside, Vendors};
+pub use write::CARD_REFUSED;
 
 use session::Session;
 use spalla_engine::access::provisioning::system::System;

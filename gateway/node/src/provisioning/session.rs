@@ -10,7 +10,7 @@ use spalla_engine::access::provisioning::ledger::WRITE_MS;
 use spalla_engine::access::provisioning::standing::Standing;
 use spalla_engine::access::provisioning::wanted::Numbers;
 use spalla_engine::command::LedgerCommand;
-use spalla_engine::state::ledger::{Content, Holder, Ledger};
+use spalla_engine::state::ledger::{Content, Difference, Holder, Ledger};
 use spalla_engine::{Command, State};
 use spalla_shared::card_format::normalise_number;
 use spalla_shared::connector::{AccessRecord, IdRange};
@@ -23,6 +23,9 @@ use tokio::time::Instant;
 
 /// Characters of a problem in the log.
 const PROBLEM_LEN_MAX: usize = 300;
+/// Moves of one holder to another id within [`MOVES_PERIOD`]. A write that never gets an answer must not use up the range.
+const MOVES_MAX: usize = 5;
+const MOVES_PERIOD: Duration = Duration::from_secs(600);
 
 /// What is needed besides the two groups.
 pub trait Outside: Send + Sync {
@@ -47,6 +50,7 @@ pub(super) struct Session {
     pub term: u64,
     /// The id that was last offered for a new record.
     last_id: Mutex<Option<u64>>,
+    moves: Mutex<Vec<(Holder, Instant)>>,
 }
 
 /// Why a write or a comparison has no result.
@@ -85,7 +89,7 @@ impl From<RecordError> for Interrupted {
 
 impl Session {
     pub fn new(groups: Groups, outside: Arc<dyn Outside>, connection: Arc<str>, term: u64) -> Self {
-        Self { groups, outside, connection, term, last_id: Mutex::default() }
+        Self { groups, outside, connection, term, last_id: Mutex::default(), moves: Mutex::default() }
     }
 
     pub fn groups(&self) -> &Groups {
@@ -126,6 +130,19 @@ impl Session {
         Some(id)
     }
 
+    /// Fails if the holder has moved too often lately.
+    pub fn count_move(&self, holder: &Holder) -> Result<(), Interrupted> {
+        let mut moves = self.moves.lock();
+        moves.retain(|(_, at)| at.elapsed() < MOVES_PERIOD);
+        if moves.iter().filter(|(moved, _)| moved == holder).count() >= MOVES_MAX {
+            return Err(Interrupted::Record(
+                "the system has not answered several writes of a record; check its network and its log".into(),
+            ));
+        }
+        moves.push((holder.clone(), Instant::now()));
+        Ok(())
+    }
+
     /// Returns the index of the entry, once this gateway has applied it and if it still leads.
     pub async fn commit(&self, command: LedgerCommand) -> Result<u64, Interrupted> {
         let group = &self.groups.site;
@@ -159,17 +176,15 @@ impl Session {
 }
 
 /// In what the system differs from the target. Names are not compared, because systems shorten and split them.
-pub(super) fn difference(target: Option<&AccessRecord>, found: Option<&AccessRecord>) -> Option<&'static str> {
+pub(super) fn difference(target: Option<&AccessRecord>, found: Option<&AccessRecord>) -> Option<Difference> {
     let cards = |record: &AccessRecord| record.cards.iter().map(|card| normalise_number(card)).collect::<BTreeSet<_>>();
     match (target, found) {
-        (Some(_), None) => Some("the system does not have the record"),
-        (None, Some(_)) => Some("the system still has the record"),
-        (Some(target), Some(found)) if target.levels != found.levels => Some("the system has stored other levels; check their names"),
-        (Some(target), Some(found)) if (target.from, target.until) != (found.from, found.until) => {
-            Some("the system has stored another validity; check its clock and its time zone")
-        }
+        (Some(_), None) => Some(Difference::Absent),
+        (None, Some(_)) => Some(Difference::Present),
+        (Some(target), Some(found)) if target.levels != found.levels => Some(Difference::Levels),
+        (Some(target), Some(found)) if (target.from, target.until) != (found.from, found.until) => Some(Difference::Validity),
         (Some(target), Some(found)) if cards(target) != cards(found) || found.pin.is_some() && found.pin != target.pin => {
-            Some("the system has stored other cards or another PIN")
+            Some(Difference::Cards)
         }
         _ => None,
     }

@@ -19,6 +19,7 @@ use crate::devices::hub::{DeviceHub, DeviceOptions};
 use crate::devices::mqtt::tls_reload::TlsReloader;
 use crate::devices::mqtt::{LoginOptions, MqttDriver};
 use crate::devices::telemetry::Telemetry;
+use crate::effects::deferred_mail::DeferredMail;
 use crate::effects::feeds::read_feeds;
 use crate::effects::mail_server::MailSettings;
 use crate::effects::{CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, MeshGateways};
@@ -211,7 +212,8 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
         public_url: config.public_url(),
         write: interface.letters.work,
     };
-    tasks.spawn("deferred mails", mail.clone().send_deferred(config.data.clone(), SecretFolder::new(config.secrets.folder.clone())));
+    let deferred = DeferredMail { mesh: Arc::downgrade(&mesh), mail: mail.clone(), secrets: work_item_mail.secrets.clone() };
+    tasks.spawn("deferred mails", mail.outbox.clone().run(config.data.clone(), deferred));
     tasks.spawn("mails about work items", work_item_mail.run());
     tasks.spawn("photos of visitors", crate::visits::Photos::new(&config.data).sweep(Arc::downgrade(&mesh), config.site.clone()));
     let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);

@@ -1,6 +1,7 @@
 //! Visits as a gateway reads them, for the API and for messages. The register itself is in `spalla_engine::access::visit`.
 
 mod calendar;
+mod emergency;
 mod guest_view;
 pub mod people_inside;
 mod photos;
@@ -11,6 +12,7 @@ mod register;
 mod watch_list;
 
 pub use calendar::{Method, calendar_file};
+pub use emergency::emergency_at;
 pub(crate) use guest_view::system_codes;
 pub use guest_view::{building_view, format_code, guest_view, parse_code, pass_view, person_name, unconfirmed_doors};
 pub use photos::{PHOTO_SIZE_MAX, Photos};

@@ -239,3 +239,10 @@ impl Webhooks {
 
 #[cfg(test)]
 mod tests;
+
+/// For fuzzing: reads the bytes as a body of each type.
+pub fn read_anything(bytes: &[u8]) {
+    for content_type in ["application/json", "application/x-www-form-urlencoded", "multipart/form-data; boundary=b"] {
+        drop(body::parse(content_type, bytes));
+    }
+}

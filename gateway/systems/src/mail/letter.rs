@@ -8,7 +8,9 @@ use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{self, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::{GroupId, InstanceId, WorkItemId};
 use spalla_shared::outside_text::unmark;
+use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Letter {
@@ -19,6 +21,23 @@ pub struct Letter {
     pub images: Vec<Attachment>,
     /// One of the type `text/calendar; method=…` is sent so that mail programs show it as an invitation.
     pub attachments: Vec<Attachment>,
+    #[serde(default)]
+    pub occasion: Option<Occasion>,
+}
+
+/// Why a letter is sent. That can end while it waits in the queue.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Occasion {
+    pub group: GroupId,
+    /// The last entry that the group had applied.
+    pub index: u64,
+    /// The letter asks for an answer to it.
+    pub work_item: Option<WorkItemId>,
+    pub visit: Option<InstanceId>,
+    /// The letter contains this pass of the visit.
+    pub pass: Option<Arc<str>>,
+    /// The subject of the step with which the visit records the delivery.
+    pub step: Option<Arc<str>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

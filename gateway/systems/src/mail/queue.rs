@@ -59,7 +59,7 @@ impl Queue {
         let line = self.recipients.entry(to.clone()).or_insert_with(new);
         let is_same = |other: &&mut Queued| other.letter.subject == message.letter.subject && other.letter.text == message.letter.text;
         if let Some(same) = line.messages.iter_mut().find(is_same) {
-            same.until = message.until;
+            (same.letter, same.until) = (message.letter, message.until);
         } else if line.messages.len() < PER_RECIPIENT_MAX {
             line.messages.push_back(message);
             self.len += 1;

@@ -42,6 +42,8 @@ pub struct Grid {
     pub ignored_sheets: Vec<String>,
     /// The numbers of the rows that are hidden or struck through.
     pub marked_rows: BTreeSet<usize>,
+    /// Those of other rows, which a conditional format may strike through that cannot be evaluated.
+    pub unclear_rows: BTreeSet<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,8 +63,8 @@ pub fn read_grid(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> 
         let detail = |problem: Problem| problem.detail.as_deref().unwrap_or(&problem.title).to_owned();
         let (sheet, table, ignored_sheets) = best_sheet(bytes.clone(), &headings, options.sheet).map_err(detail)?;
         // A list whose cells can be read is not refused for its formats.
-        let marked_rows = Package::open(bytes).and_then(|mut package| package.marked_rows(&sheet)).unwrap_or_default();
-        Grid { ignored_sheets, marked_rows, ..grid(table, &headings, options, None)? }
+        let marks = Package::open(bytes).and_then(|mut package| package.marked_rows(&sheet, &table.rows)).unwrap_or_default();
+        Grid { ignored_sheets, marked_rows: marks.rows, unclear_rows: marks.unclear_rows, ..grid(table, &headings, options, None)? }
     } else {
         let (text, encoding) = encoding::decode(&bytes, options.encoding)?;
         let start = text.trim_start();

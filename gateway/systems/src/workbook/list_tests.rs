@@ -153,3 +153,41 @@ fn rows_that_are_hidden_or_struck_through_are_reported() {
         <x14:conditionalFormatting><font><strike/></font></x14:conditionalFormatting>"#;
     assert_eq!(Vec::from_iter(super::marked_rows::find(inline, "", "<si><r><rPr><strike/></rPr></r></si>")), [1]);
 }
+
+#[test]
+fn a_row_that_a_rule_strikes_through_is_marked_or_reported_as_unclear() {
+    use rust_xlsxwriter::{ConditionalFormatFormula, ExcelDateTime, Format, Workbook};
+    for (formula, expected) in [
+        (r#"=$B2="LEFT""#, "{3} {}"),
+        (r#"=$B2<>"""#, "{3, 4} {}"),
+        (r#"=OR(TRIM($B2)="left", $B2="a, (b")"#, "{3, 4} {}"),
+        (r#"=NOT(ISERROR(SEARCH("ef",B2)))"#, "{3} {}"),
+        (r#"=AND($C2<>"",$C2<TODAY())"#, "{2} {}"),
+        ("=$B2=$B$4", "{4} {}"),
+        ("=$D2", "{4} {}"),
+        ("=$D2=TRUE", "{4} {}"),
+        ("=COUNTIF(Leavers!A:A,$A2)>0", "{} {2, 3, 4}"),
+        ("=LEN($B2)+LEN($C2)>0", "{} {2, 3, 4}"),
+        ("=$C2+30<TODAY()", "{} {2, 3, 4}"),
+    ] {
+        let mut workbook = Workbook::new();
+        let sheet = workbook.add_worksheet();
+        sheet.write_column(0, 0, ["Email", "a", "b", "c", "outside"]).unwrap().write_column(2, 1, ["Left", "a, (b", "Left"]).unwrap();
+        for (row, year) in [(1, 2020), (2, 2999)] {
+            sheet
+                .write_with_format(row, 2, ExcelDateTime::from_ymd(year, 1, 1).unwrap(), &Format::new().set_num_format("yyyy-mm-dd"))
+                .unwrap();
+        }
+        sheet.write(3, 3, true).unwrap();
+        for (rule, format) in [("=TRUE", Format::new().set_bold()), (formula, Format::new().set_font_strikethrough())] {
+            sheet.add_conditional_format(1, 0, 3, 0, &ConditionalFormatFormula::new().set_rule(rule).set_format(format)).unwrap();
+        }
+        let grid = read(workbook.save_to_buffer().unwrap()).unwrap();
+        assert_eq!(format!("{:?} {:?}", grid.marked_rows, grid.unclear_rows), expected, "{formula}");
+    }
+
+    let extension = r#"<ext><x14:conditionalFormatting><x14:cfRule type="cellIs" operator="equal"><xm:f>&quot;b&quot;</xm:f>
+        <x14:dxf><font><strike/></font></x14:dxf></x14:cfRule><xm:sqref>A1:A1048576</xm:sqref></x14:conditionalFormatting></ext>"#;
+    let rows = ["a", "b"].map(|text| vec![calamine::Data::String(text.into())]);
+    assert_eq!(Vec::from_iter(super::strike_rules::find(extension, "", &rows, jiff::civil::DateTime::MIN).rows), [2]);
+}

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// Their numbers, from 1. `strings`: the table of shared strings. A struck part of one cell is enough.
 pub(super) fn find(sheet: &str, styles: &str, strings: &str) -> BTreeSet<usize> {
     let (struck, mut marked) = (struck_formats(styles), BTreeSet::new());
-    let strings = struck_strings(strings);
+    let strings = struck_entries(strings, "si");
     let (mut row, mut is_struck, mut is_shared) = (0_usize, false, false);
     for (tag, text) in tags(sheet) {
         if is(&tag, "row") {
@@ -30,11 +30,11 @@ pub(super) fn find(sheet: &str, styles: &str, strings: &str) -> BTreeSet<usize> 
     marked
 }
 
-/// For each shared string, whether a part of it is struck through.
-fn struck_strings(strings: &str) -> Vec<bool> {
+/// For each element of this name, such as a shared string, whether a part of it is struck through.
+pub(super) fn struck_entries(xml: &str, name: &str) -> Vec<bool> {
     let mut struck: Vec<bool> = Vec::new();
-    for (tag, _) in tags(strings) {
-        if is(&tag, "si") {
+    for (tag, _) in tags(xml) {
+        if is(&tag, name) {
             struck.push(false);
         } else if let Some(last) = struck.last_mut() {
             *last |= strikes(&tag);
@@ -61,7 +61,7 @@ fn struck_formats(styles: &str) -> Vec<bool> {
 }
 
 /// Each with the text up to the next tag.
-fn tags(xml: &str) -> impl Iterator<Item = (BytesStart<'_>, &str)> {
+pub(super) fn tags(xml: &str) -> impl Iterator<Item = (BytesStart<'_>, &str)> {
     let xml = xml.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(xml);
     std::iter::from_fn(move || {
@@ -78,15 +78,15 @@ fn tags(xml: &str) -> impl Iterator<Item = (BytesStart<'_>, &str)> {
     })
 }
 
-fn strikes(tag: &BytesStart) -> bool {
+pub(super) fn strikes(tag: &BytesStart) -> bool {
     is(tag, "strike") && attribute(tag, "val").is_none_or(is_true)
 }
 
-fn is(tag: &BytesStart, name: &str) -> bool {
+pub(super) fn is(tag: &BytesStart, name: &str) -> bool {
     tag.local_name().as_ref() == name
 }
 
-fn number(tag: &BytesStart, name: &str) -> Option<usize> {
+pub(super) fn number(tag: &BytesStart, name: &str) -> Option<usize> {
     attribute(tag, name)?.parse().ok()
 }
 

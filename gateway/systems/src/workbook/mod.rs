@@ -15,12 +15,14 @@ mod delimited;
 mod encoding;
 mod erasure;
 mod file;
+mod formula;
 mod list;
 #[cfg(test)]
 mod list_tests;
 mod marked_rows;
 mod package;
 mod sheet_xml;
+mod strike_rules;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -194,4 +196,10 @@ fn find_table(file: &mut File, name: Option<&str>, columns: &[&str]) -> Result<O
 
 fn configuration_problem(detail: impl AsRef<str>) -> Problem {
     Problem::standard("configuration", 500, detail)
+}
+
+/// For fuzzing: reads the text as the XML parts of a workbook. Changed bytes of a whole file would fail at the checksums of its archive.
+pub fn read_anything(text: &str) {
+    marked_rows::find(text, text, text);
+    drop(sheet_xml::set_cells(text, &Cells::from([((1, 1), Data::Int(7)), ((4, 0), Data::String("Anna".into()))])));
 }

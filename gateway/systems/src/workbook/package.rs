@@ -2,11 +2,12 @@
 
 use super::marked_rows;
 use super::sheet_xml::{attribute, escape, set_cells};
+use super::strike_rules::{self, Marks};
 use super::table::Cells;
 use bytes::Bytes;
 use quick_xml::Reader;
 use quick_xml::events::Event;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
@@ -110,14 +111,18 @@ impl Package {
     }
 
     /// The numbers of the rows that are hidden or struck through.
-    pub fn marked_rows(&mut self, sheet: &str) -> Result<BTreeSet<usize>, String> {
+    pub fn marked_rows(&mut self, sheet: &str, rows: &[Vec<calamine::Data>]) -> Result<Marks, String> {
         let (workbook, sheet) = (self.workbook()?, self.sheet(sheet)?);
         let styles = self.relationships(&workbook)?.into_iter().find(|relationship| relationship.kind.ends_with("/styles"));
         let styles = styles.map(|styles| self.part(&styles.target)).transpose()?.unwrap_or_default();
         let strings = self.relationships(&workbook)?.into_iter().find(|relationship| relationship.kind.ends_with("/sharedStrings"));
         // Some programs refer to this part without writing it.
         let strings = strings.and_then(|strings| self.part(&strings.target).ok()).unwrap_or_default();
-        Ok(marked_rows::find(&self.part(&sheet)?, &styles, &strings))
+        let (sheet, today) = (self.part(&sheet)?, jiff::Zoned::now().date().at(0, 0, 0, 0));
+        let mut marks = strike_rules::find(&sheet, &styles, rows, today);
+        marks.rows.extend(marked_rows::find(&sheet, &styles, &strings));
+        marks.unclear_rows.retain(|row| !marks.rows.contains(row));
+        Ok(marks)
     }
 
     /// Removes all cells of a sheet.

@@ -168,7 +168,7 @@ pub(super) fn attribute(tag: &BytesStart, name: &str) -> Option<String> {
 }
 
 /// Column 2 for `C5`.
-fn column_of(cell: &str) -> Option<usize> {
+pub(super) fn column_of(cell: &str) -> Option<usize> {
     let letters = cell.bytes().take_while(u8::is_ascii_alphabetic);
     letters
         .fold(0usize, |column, letter| column.saturating_mul(26).saturating_add(usize::from(letter.to_ascii_uppercase() - b'A') + 1))

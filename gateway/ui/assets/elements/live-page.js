@@ -12,6 +12,8 @@ const USE_TIME = 4000;
 const POLL_INTERVAL = 10000;
 // Changes within this time are read together.
 const PAUSE = 150;
+// A form or link that has not replaced the page after this time was a download, or was cancelled.
+const LEAVE_TIME = 30000;
 
 class LivePage extends HTMLElement {
   connectedCallback() {
@@ -30,6 +32,8 @@ class LivePage extends HTMLElement {
     this.addEventListener("click", (event) => {
       if (event.target.closest?.("[data-print]")) window.print();
     });
+    window.addEventListener("beforeunload", () => (this.leftAt = Date.now()));
+    window.addEventListener("pageshow", () => (this.leftAt = 0));
     this.loaded = Date.now();
     this.connect();
     this.timer = setInterval(() => this.check(), 500);
@@ -139,9 +143,9 @@ class LivePage extends HTMLElement {
       try {
         const response = await fetch(address, { headers: { accept: "text/html" } });
         // The session has ended: the login leads back to this page.
-        if (response.redirected) return location.reload();
+        if (response.redirected) return this.leave(() => location.reload());
         // Somebody else has logged in, in another tab, or the person has lost the role.
-        if (response.status === 403) return location.assign("/");
+        if (response.status === 403) return this.leave(() => location.assign("/"));
         if (response.ok) this.show(wanted, new DOMParser().parseFromString(await response.text(), "text/html"));
       } catch {
         // The gateway is not reachable. When the stream is back, everything is read again.
@@ -149,6 +153,12 @@ class LivePage extends HTMLElement {
       }
     }
     this.loading = false;
+  }
+
+  // An answer ends the page that it is sent from. Leaving now would cancel its request, and show the answer as somebody else's.
+  leave(navigate) {
+    if (Date.now() - (this.leftAt ?? 0) < LEAVE_TIME) setTimeout(() => this.leave(navigate), PAUSE);
+    else navigate();
   }
 
   show(ids, page) {

@@ -57,6 +57,12 @@ function restoreTyped() {
 }
 restoreTyped();
 
+// On a phone, the navigation and tabs scroll sideways. They begin with the current entry in view.
+for (const entry of document.querySelectorAll(":is(.side nav, .tabs) > [aria-current]")) {
+  const [own, bar] = [entry.getBoundingClientRect(), entry.parentElement.getBoundingClientRect()];
+  if (own.right > bar.right) entry.parentElement.scrollLeft = own.left - bar.left - (bar.width - own.width) / 2;
+}
+
 class CopyText extends HTMLElement {
   connectedCallback() {
     const input = this.querySelector("input");

@@ -23,12 +23,17 @@ function remove(row) {
 function add(rows, counts) {
   const last = rows.at(-1);
   if (!last) return;
-  const names = rows.map((row) => row.querySelector("input")?.value.trim() ?? "");
-  const field = (rows[names.indexOf("")] ?? append(last)).querySelector("input");
+  const names = rows.map((row) => firstField(row)?.value.trim() ?? "");
+  const field = firstField(rows[names.indexOf("")] ?? append(last));
   if (!field) return;
   const [, stem, digits] = /^(.*?)(\d+)$/.exec(names.filter(Boolean).at(-1) ?? "") ?? [];
   if (counts && digits) field.value = `${stem}${String(Number(digits) + 1).padStart(digits.length, "0")}`;
   field.focus();
+}
+
+/** @param {Element} row */
+function firstField(row) {
+  return row.querySelector("input") ?? row.querySelector("select");
 }
 
 /**

@@ -35,6 +35,8 @@ struct DoorForm {
     connection: Option<String>,
     /// The type of card, for a reader that reports raw bits. Empty: as in the building.
     encoding: Option<String>,
+    /// How lists write the number of such a card. Empty: as is usual for the type.
+    listed: String,
     /// What the chosen types need to know. They appear when the form comes back.
     parameters: Vec<Parameter>,
     /// By field: the key of a message.
@@ -72,8 +74,11 @@ impl DoorForm {
             }
         }
         form.encoding = reader.filter(|reader| reader.protocol.as_deref() == Some("osdp")).map(|_| typed.text("encoding"));
+        form.listed = typed.text("listed");
+        let has_format = form.encoding.as_ref().is_some_and(|name| !name.is_empty() || !form.listed.is_empty());
         let checks = [
-            (form.encoding.as_ref().is_some_and(|name| !name.is_empty()) && form.card_format().is_none(), "encoding", "door-why-type"),
+            (has_format && form.card_format().is_none(), "encoding", "format-why-encoding"),
+            (form.card_format().is_some_and(|format| format.check().is_err()), "encoding", "format-why-no-facility"),
             (form.title.is_empty(), "title", "setup-why-name"),
             (!form.name.is_empty() && (!is_level(&form.name) || form.name.contains(char::is_whitespace)), "name", "door-why-name"),
             (form.connection.as_deref() == Some(""), "connection", "door-why-system"),
@@ -86,7 +91,7 @@ impl DoorForm {
     }
 
     fn card_format(&self) -> Option<CardFormat> {
-        serde_json::from_value(json!({ "encoding": self.encoding })).ok()
+        serde_json::from_value(json!({ "encoding": self.encoding, "listed": given(&self.listed) })).ok()
     }
 
     fn parameters(&self, of: &str) -> Option<BTreeMap<String, String>> {

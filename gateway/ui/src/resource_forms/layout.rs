@@ -20,6 +20,8 @@ use std::collections::BTreeMap;
 
 const DURATIONS: [&str; 8] = ["PT1H", "PT4H", "PT8H", "PT12H", "P1D", "P7D", "P30D", "P90D"];
 const ACTIONS: [&str; 8] = ["credential", "grant", "opening", "end-lockdown", "message", "write", "approval", "change"];
+/// The ready connectors that deliver the messages for a role.
+const CHATS: [&str; 3] = ["matrix", "slack", "teams"];
 /// Attributes of the units of a pool that get a column.
 const ATTRIBUTES_MAX: usize = 6;
 /// With more buildings, roles are not offered for each of them.
@@ -235,6 +237,9 @@ async fn connection(client: &Client, connector: &ConnectorRow, is_new: bool) -> 
     let expiry =
         Vec::from_iter((connector.secret_slot.is_some() || connector.logins.len() > 1).then(|| Field::at("/secret_expires", Date)));
     let roles = if connector.feeds.iter().any(|feed| feed.declares_people) { vec![roles_of_groups(client).await?] } else { Vec::new() };
+    if CHATS.contains(&&*connector.name) {
+        main.push(Field::at("/chat_roles", Checks).choices("role", role_choices(client, "").await?));
+    }
     Ok(vec![
         ("main", main),
         ("expiry", expiry),

@@ -113,6 +113,9 @@ impl Subject {
         if let Some(headers) = form["headers"].as_object().filter(|_| self == Self::Connections) {
             form["headers"] = headers.iter().map(|(name, value)| json!({ "header_name": name, "header_value": value })).collect();
         }
+        if let Some(channels) = form["channels"].as_object().filter(|_| self == Self::Connections) {
+            form["chat_roles"] = channels.keys().cloned().collect();
+        }
         let authentication = form["authentication"].as_object().and_then(|schemes| schemes.iter().next());
         if let Some((scheme, mut proof)) = authentication.map(|(scheme, proof)| (json!(scheme), proof.clone())) {
             if let Some(header) = proof.as_object_mut().and_then(|proof| proof.remove("name")) {
@@ -136,6 +139,14 @@ impl Subject {
         }
         if self == Self::Connections {
             set(&mut form, "/login", None);
+            // A role keeps a channel of its own. A new one gets that of the parameters.
+            let roles = form["chat_roles"].as_array().into_iter().flatten().filter_map(Value::as_str);
+            let channel = |role: &str| form["channels"].get(role).cloned().unwrap_or_else(|| json!({}));
+            let channels: Map<String, Value> = roles.map(|role| (role.to_owned(), channel(role))).collect();
+            if !channels.is_empty() || form["channels"].is_object() {
+                form["channels"] = channels.into();
+            }
+            set(&mut form, "/chat_roles", None);
             if let Some(rows) = form["headers"].as_array() {
                 let text = |row: &Value, key: &str| row[key].as_str().unwrap_or_default().to_owned();
                 form["headers"] = rows.iter().map(|row| (text(row, "header_name"), text(row, "header_value"))).collect();

@@ -2,6 +2,7 @@
 //! when they are opened from here.
 
 mod buildings;
+mod fire;
 mod further_building;
 mod mail;
 mod organisation;
@@ -21,6 +22,7 @@ pub fn routes() -> Router<Ui> {
     Router::new()
         .route("/setup", get(checklist))
         .merge(buildings::routes())
+        .merge(fire::routes())
         .merge(further_building::routes())
         .merge(mail::routes())
         .merge(organisation::routes())

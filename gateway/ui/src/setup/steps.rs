@@ -19,13 +19,14 @@ pub enum Step {
     Rules,
     Visitors,
     Tablet,
+    Fire,
 }
 
 #[derive(Serialize)]
 pub struct StepState {
     step: Step,
     is_done: bool,
-    /// Without a door, for the rules.
+    /// Without a door, for the rules and the fire release.
     is_blocked: bool,
     address: String,
 }
@@ -74,9 +75,9 @@ pub fn is_usable(progress: &SetupProgress) -> bool {
     [Step::Organisation, Step::Buildings, Step::People].into_iter().all(is_done) && (is_done(Step::Rules) || is_done(Step::Visitors))
 }
 
-pub fn all(progress: &SetupProgress) -> [StepState; 8] {
+pub fn all(progress: &SetupProgress) -> [StepState; 9] {
     use Step::*;
-    [Organisation, Buildings, Mail, Door, People, Rules, Visitors, Tablet].map(|step| state(progress, step))
+    [Organisation, Buildings, Mail, Door, People, Rules, Visitors, Tablet, Fire].map(|step| state(progress, step))
 }
 
 fn state(progress: &SetupProgress, step: Step) -> StepState {
@@ -90,6 +91,7 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
         Step::Rules => progress.rules > 0,
         Step::Visitors => buildings.iter().any(|building| building.receives_visitors),
         Step::Tablet => progress.tablets > 0,
+        Step::Fire => progress.doors > 0 && buildings.iter().all(|building| building.has_fire_release || !building.has_doors),
     };
     let address = match step {
         Step::Organisation => "/setup/organisation".into(),
@@ -103,8 +105,9 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
         Step::Rules => "/setup/rules".into(),
         Step::Visitors => "/setup/visitors".into(),
         Step::Tablet => "/setup/tablet".into(),
+        Step::Fire => "/setup/fire".into(),
     };
-    StepState { step, is_done, is_blocked: step == Step::Rules && progress.doors == 0, address }
+    StepState { step, is_done, is_blocked: matches!(step, Step::Rules | Step::Fire) && progress.doors == 0, address }
 }
 
 /// The first open step after `step`, or the checklist.
@@ -156,6 +159,9 @@ mod tests {
         assert_eq!(next(&progress, Step::Door), "/setup/rules");
         progress.rules = 1;
         assert!(is_usable(&progress));
+        progress.buildings[0].has_doors = true;
+        assert_eq!(next(&progress, Step::Tablet), "/setup/fire");
+        progress.buildings[0].has_fire_release = true;
         assert_eq!(next(&progress, Step::Tablet), "/setup");
     }
 }

@@ -134,9 +134,9 @@ fn record_visitor_passage(context: &mut ApplyContext, event: &Event, at: Timesta
     visit_doors::record_passage(context, &CredentialId::new(credential), &door, enters, at);
 }
 
-/// Whether access control needs the event. It must then be in the log even if no flow listens to it.
+/// Whether access control or the guards need the event. It must then be in the log even if no flow listens to it.
 pub fn needs_event(state: &State, event: &Event) -> bool {
-    concerns_door(state, event) || is_alarm(state, event)
+    concerns_door(state, event) || is_alarm(state, event) || matches!(event.kind.strip_prefix(DEVICE_EVENTS), Some("armed" | "disarmed"))
 }
 
 /// Whether the decisions about a door depend on the event, or report on them.

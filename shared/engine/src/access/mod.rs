@@ -5,6 +5,7 @@ pub mod blocks;
 pub mod control;
 pub mod device_command_conflict;
 pub mod door_control;
+mod drill;
 pub mod evacuation;
 pub mod interlock;
 pub mod modes;

@@ -7,7 +7,7 @@
 //! finish, or 12 hours without a mark --> all marks are removed; the audit trail keeps them
 //! ```
 
-use super::presence;
+use super::{drill, presence};
 use crate::command::{Accepted, MusterCommand, NewMark, Reply};
 use crate::context::ApplyContext;
 use crate::mesh::{relay, semantics};
@@ -44,6 +44,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &MusterCommand) -> Rep
         MusterCommand::Finish { started_at, by, not_seen } => finish_if_current(context, *started_at, by, not_seen.as_ref()),
         MusterCommand::RecordLinks { recipients, reached, by } => record_links(context, *recipients, *reached, by),
         MusterCommand::RecordMessage { site, message } => record_message(context, site, message),
+        MusterCommand::Label { is_drill, by } => label(context, *is_drill, by),
     }
 }
 
@@ -85,8 +86,20 @@ pub(crate) fn handle_expiry(context: &mut ApplyContext) {
     } else {
         context.state.roll_call.messages.clear();
         context.state.roll_call.links = None;
+        context.state.roll_call.drill_since = None;
         expire_at(context.state, None);
     }
+}
+
+fn label(context: &mut ApplyContext, is_drill: bool, by: &Actor) -> Reply {
+    check_supported(context.state)?;
+    semantics::require(context.state, DOORS)?;
+    if context.state.roll_call.drill_since.is_some() == is_drill {
+        return Ok(Accepted::Duplicate);
+    }
+    drill::set(context, is_drill, by.clone());
+    expire_at(context.state, Some(context.now.plus(IDLE_MAX_MS)));
+    Ok(Accepted::Applied)
 }
 
 fn finish_if_current(context: &mut ApplyContext, started_at: Timestamp, by: &Actor, not_seen: Option<&NotSeen>) -> Reply {
@@ -114,11 +127,16 @@ fn announce_finish(context: &mut ApplyContext) {
 
 /// Flows learn what counts now for the people of these marks.
 fn announce_marks(context: &mut ApplyContext, marks: &[NewMark]) {
-    let state_of = |new: &NewMark| context.state.roll_call.marks.get(&new.person).map(|mark| mark.state == Some(MarkState::Safe));
-    let people = |is_safe: bool| {
-        Value::array(marks.iter().filter(|mark| state_of(mark) == Some(is_safe)).map(|mark| Value::String(mark.person.clone())).collect())
+    let people = |has: fn(Option<MarkState>) -> bool| {
+        let counts = |new: &&NewMark| context.state.roll_call.marks.get(&new.person).is_some_and(|mark| has(mark.state));
+        Value::array(marks.iter().filter(counts).map(|mark| Value::String(mark.person.clone())).collect())
     };
-    let data = Value::object([("safe", people(true)), ("notSafe", people(false)), ("atMs", Value::Int(context.now.millis()))]);
+    let data = Value::object([
+        ("safe", people(|state| state == Some(MarkState::Safe))),
+        ("notSafe", people(|state| state != Some(MarkState::Safe))),
+        ("sought", people(|state| matches!(state, Some(MarkState::Missing | MarkState::NeedsHelp)))),
+        ("atMs", Value::Int(context.now.millis())),
+    ]);
     announce(context, MARKED_EVENT, data);
 }
 
@@ -219,6 +237,7 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
         ("at", Value::from(at.to_rfc3339())),
         ("counts", Value::Bool(counts)),
     ];
+    let data = data.into_iter().chain(visit_of(context.state, &new.person).map(|visit| ("instance", visit)));
     // The only record of the name of a person who was not on the list.
     context.audit(by.clone(), "muster.marked", name.as_ref().unwrap_or(&new.person), Value::object(data));
     if counts {
@@ -227,6 +246,15 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
         roll_call.marks.insert(new.person.clone(), Mark { id: new.id.clone(), state: new.state, name, by: by.clone(), at });
         expire_at(context.state, Some(now.plus(IDLE_MAX_MS)));
     }
+}
+
+/// The id of the visit for which a visitor has come last, so that the mark is among its records.
+fn visit_of(state: &State, person: &Arc<str>) -> Option<Value> {
+    if state.semantics < DOORS || state.people.contains_key(person) {
+        return None;
+    }
+    let own = state.visits.iter().filter(|(_, visit)| visit.journey.as_ref().is_some_and(|journey| journey.visitor_id == *person));
+    own.max_by_key(|(_, visit)| (visit.state.is_present(), visit.arrived_at)).map(|(id, _)| Value::from(id.as_str()))
 }
 
 /// A mark of an earlier day says nothing about this emergency.
@@ -243,7 +271,9 @@ fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) {
         let people = people.iter().take(MARKS_PER_COMMAND_MAX).cloned().map(Value::String).collect();
         [("open", Value::Int((*count).into())), ("not_seen", Value::array(people))]
     });
-    context.audit(by, "muster.finished", &site, Value::object([("started_at", started_at)].into_iter().chain(totals).chain(not_seen)));
+    let drill = context.state.roll_call.drill_since.map(|_| ("drill", Value::Bool(true)));
+    let data = [("started_at", started_at)].into_iter().chain(totals).chain(not_seen).chain(drill);
+    context.audit(by, "muster.finished", &site, Value::object(data));
     expire_at(context.state, None);
     context.state.roll_call = RollCall { last_finished_at: Some(context.now), ..RollCall::default() };
 }

@@ -80,6 +80,8 @@ pub enum MusterCommand {
     RecordLinks { recipients: u32, reached: u32, by: Actor },
     /// Records whom an evacuation message has reached, or a further part of that. Also accepted by the mesh group.
     RecordMessage { site: SiteId, message: crate::state::muster::EvacuationMessage },
+    /// Labels the current or next roll call a drill, or removes the label.
+    Label { is_drill: bool, by: Actor },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -8,6 +8,7 @@ pub mod deploy;
 pub mod export;
 mod flow_text;
 pub mod gains;
+pub mod held_doors;
 pub mod kinds;
 pub mod missing_devices;
 pub mod missing_names;

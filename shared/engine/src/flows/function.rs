@@ -22,6 +22,7 @@ mod resource;
 mod visit;
 mod visit_booking;
 mod visit_pass;
+mod visit_room;
 
 use super::caller::Caller;
 use super::effect_lifecycle;
@@ -46,7 +47,7 @@ pub enum CallOutcome {
 type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
 
 /// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
-const FUNCTIONS: [(&str, Function); 40] = [
+const FUNCTIONS: [(&str, Function); 42] = [
     ("access.addMember", access_group::add),
     ("access.endLockdown", door_mode::end_lockdown),
     ("access.endRelease", door_mode::end_release),
@@ -77,6 +78,8 @@ const FUNCTIONS: [(&str, Function); 40] = [
     ("sheet.appendRow", external::append_row),
     ("sheet.findRow", external::find_row),
     ("visit.change", visit_booking::change),
+    ("visit.find", visit_booking::find),
+    ("visit.findRoom", visit_room::find),
     ("visit.invite", visit_booking::invite),
     ("visit.localTime", visit_booking::in_local_time),
     ("visit.notify", journey::notify),

@@ -14,6 +14,7 @@ pub(crate) mod reach;
 pub(crate) mod reading_changes;
 pub(crate) mod restore;
 pub mod schedule;
+pub(crate) mod stand_in;
 pub mod trace;
 pub(crate) mod versions;
 pub mod work_item;

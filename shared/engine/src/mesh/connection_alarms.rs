@@ -4,6 +4,7 @@ use super::semantics;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::operator_task;
+use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::connection_alarm::{Cause, ConnectionAlarm};
 use crate::state::feed::feed_key;
@@ -18,7 +19,8 @@ pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_rai
     semantics::require(context.state, CONNECTOR_RULES)?;
     match context.state.connection_alarms.iter().position(|(known, _)| known == alarm) {
         None if is_raised => {
-            let task = operator_task::create(context, &alarm.text());
+            let title = text(context.state, alarm);
+            let task = operator_task::create(context, &title);
             context.state.connection_alarms.push((alarm.clone(), task));
             if !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }) {
                 publish(context, OutboxClass::Alarm, &format!("spalla.{}", alarm.cause.kind()), alarm);
@@ -37,6 +39,30 @@ pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_rai
     Ok(Accepted::Applied)
 }
 
+/// What has happened, and what to do. Connections and feeds have the titles that the pages show.
+pub fn text(state: &State, alarm: &ConnectionAlarm) -> String {
+    let connection = state.connections.get(&alarm.connection);
+    let name = connection.map(|connection| &connection.title).filter(|title| !title.is_empty()).unwrap_or(&alarm.connection);
+    match &alarm.cause {
+        Cause::LoginRefused => {
+            format!("The system of connection “{name}” refuses the login. Enter it again under Connections, and test it")
+        }
+        Cause::FeedStopped { feed } => {
+            let declared = connection.and_then(|connection| state.connector(&connection.connector)?.feeds.get(feed));
+            let feed = declared.map(|feed| &feed.title).filter(|title| !title.is_empty()).unwrap_or(feed);
+            format!("Connection “{name}” can no longer read “{feed}”, so no change there arrives. Connections shows the reason")
+        }
+        Cause::ConfirmationNeeded { .. } => {
+            format!(
+                "Connection “{name}” would remove many entries. People among them can open doors until you confirm that under Connections"
+            )
+        }
+        Cause::SecretExpiring { day, .. } => {
+            format!("The secret of connection “{name}” ends on {day}. Enter a new one and its date under Connections")
+        }
+    }
+}
+
 fn publish(context: &mut ApplyContext, class: OutboxClass, kind: &str, alarm: &ConnectionAlarm) {
     let ConnectionAlarm { connection, cause } = alarm;
     let event = Event {
@@ -52,7 +78,7 @@ fn publish(context: &mut ApplyContext, class: OutboxClass, kind: &str, alarm: &C
         data: Value::object([
             ("connection", Value::String(connection.clone())),
             ("alarm", Value::from(cause.kind())),
-            ("text", Value::from(alarm.text())),
+            ("text", Value::from(text(context.state, alarm))),
         ]),
         extensions: Default::default(),
     };

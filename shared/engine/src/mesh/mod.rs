@@ -1,7 +1,7 @@
 //! The gateways and groups of a mesh, and what moves between them and to the cloud.
 
 pub mod client_audit;
-pub(crate) mod connection_alarms;
+pub mod connection_alarms;
 pub mod connectivity;
 pub mod incarnation;
 pub mod relay;

@@ -1,14 +1,18 @@
-//! Asks the operators when a badge, a pass or a login may belong to somebody who has left. Changes no person.
+//! Asks the operators when a badge, a pass, a login or a visit may belong to somebody who has left. Changes no person.
 
 use crate::access::badges::lookup;
 use crate::context::ApplyContext;
 use crate::operator_task;
 use crate::state::State;
+use crate::state::changes::Topic;
 use crate::state::person_names::{full_names_agree, is_same, share_a_word};
 use crate::state::provenance::{Source, digest, names_of};
-use spalla_shared::id::Actor;
+use crate::state::work_item::WorkItemKind;
+use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Person;
+use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
+use std::collections::BTreeSet;
 
 /// Open tasks. A faulty export can rename everybody.
 pub(crate) const TASKS_MAX: usize = 100;
@@ -62,6 +66,40 @@ pub(super) fn check_leaver(context: &mut ApplyContext, id: &str) {
     }
 }
 
+/// The guests of a leaver would arrive without anybody to receive them.
+pub(crate) fn check_hosts(context: &mut ApplyContext, is_leaving: impl Fn(&Person) -> bool) {
+    let state = &*context.state;
+    if state.semantics < GOVERNANCE || state.group.site().is_some() {
+        return;
+    }
+    let hosts: BTreeSet<&str> = state.open_journeys().filter_map(|(_, visit, _)| visit.host.as_deref()).collect();
+    let leaving = hosts.into_iter().filter_map(|id| state.people.get(id)).filter(|host| is_leaving(host));
+    let labels: Vec<_> = leaving.map(|host| (host.id.clone(), label(host))).collect();
+    for (id, host) in labels {
+        ask(context, &id, &format!("{host} has left, and is still the host of visits. Under Visits, choose another host or cancel them"));
+    }
+}
+
+/// One feed has dropped somebody whom another one still lists.
+pub(super) fn check_unlisted(context: &mut ApplyContext, connection: &str, id: &str) {
+    let Some(who) = context.state.people.get(id).filter(|person| person.is_active()).map(label) else { return };
+    ask_if_left(context, id, &format!("The connection {connection} no longer lists {who}, but another one does"));
+}
+
+pub(super) fn ask_if_left(context: &mut ApplyContext, id: &str, finding: &str) {
+    ask(context, id, &format!("{finding}. If this person has left, end their access"));
+}
+
+/// Withdraws the tasks which state that the person has left.
+pub(super) fn note_return(context: &mut ApplyContext, person: &Person) {
+    let start = format!("{} has left, ", label(person));
+    for task in open_tasks(context.state, |title| title.starts_with(&start)) {
+        context.state.work_items.remove(&task);
+        context.audit(Actor::system(), "work-item.withdrawn", task.as_str(), Value::empty_object());
+        context.changed(Topic::WorkItems);
+    }
+}
+
 /// For a doubt that each full run of a feed finds again.
 pub(super) fn ask_once(context: &mut ApplyContext, id: &str, text: &str) {
     let asked = &mut context.state.provenance.asked;
@@ -78,8 +116,13 @@ fn ask(context: &mut ApplyContext, id: &str, text: &str) {
     let state = &mut *context.state;
     state.provenance.tasks.retain(|task| state.work_items.contains_key(task));
     let open = state.provenance.tasks.len();
-    if open <= TASKS_MAX {
+    if open <= TASKS_MAX && open_tasks(state, |title| title == text).is_empty() {
         let task = operator_task::create(context, if open < TASKS_MAX { text } else { OVERFLOW });
         context.state.provenance.tasks.push(task);
     }
+}
+
+fn open_tasks(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<WorkItemId> {
+    let items = state.provenance.tasks.iter().filter_map(|task| state.work_items.get(task));
+    items.filter(|item| matches!(&item.kind, WorkItemKind::Task { title, .. } if is_meant(title))).map(|item| item.id.clone()).collect()
 }

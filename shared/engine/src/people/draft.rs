@@ -8,7 +8,8 @@
 //! | feed | what no other feed has set | its own values | itself, and a feed that only misses the person |
 //! | single sign-on | roles | its own roles | none |
 
-use super::{doubts, last_day};
+use super::{doubts, last_day, passed_cards};
+use crate::access::badges::{changes as badges, lookup};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
@@ -16,7 +17,7 @@ use crate::state::person_names::full_names_agree;
 use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
 use spalla_shared::id::Actor;
-use spalla_shared::resource::Person;
+use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -146,9 +147,15 @@ impl Draft {
         }
         if let Some(before) = &self.before {
             doubts::check_rename(context, before, &self.person.name, &self.source);
+            if !before.is_active() && self.person.is_active() {
+                doubts::note_return(context, before);
+            }
         }
+        let cards = self.person.cards.iter().filter(|_| self.before.as_ref() != Some(&self.person));
+        let cards: Vec<Arc<str>> = cards.filter_map(|card| BadgeKind::Card.id_of(card)).collect();
         let (id, timer) = (self.person.id.clone(), last_day::timer(context.state, &self.person));
         let is_changed = self.commit_alone(context, by);
+        cards.iter().for_each(|card| take_from_leavers(context, card, by));
         if let Some(timer) = timer {
             await_last_day(context, &id, timer);
         }
@@ -177,7 +184,20 @@ impl Draft {
         state.people.duplicates_of(before).into_iter().filter(follows).collect()
     }
 
+    fn drop_passed_cards(&mut self, context: &mut ApplyContext) {
+        for card in passed_cards::listed_by(context.state, self.before.as_ref(), &self.person) {
+            self.set(context.state, &Field::Card(card), None);
+        }
+        if self.before.as_ref().is_some_and(|before| !before.is_active() || !self.person.is_active()) {
+            for id in passed_cards::declared_for(context.state, &self.person.id) {
+                badges::remove(context.state, &id);
+                context.state.declared_index = context.index;
+            }
+        }
+    }
+
     fn commit_alone(mut self, context: &mut ApplyContext, by: &Actor) -> bool {
+        self.drop_passed_cards(context);
         let (id, is_changed) = (self.person.id.clone(), self.before.as_ref() != Some(&self.person));
         let is_new_departure = self.stamp_departure(context, by);
         if self.is_deactivation || !self.decided.is_empty() || self.before.is_none() {
@@ -245,6 +265,16 @@ impl Draft {
         } else if !before.is_active() && self.person.is_active() {
             context.audit(by.clone(), "person.reactivated", subject.as_str(), Value::object([source]));
         }
+    }
+}
+
+/// Leavers lose the card with this id if somebody else holds it now.
+pub(crate) fn take_from_leavers(context: &mut ApplyContext, card: &str, by: &Actor) {
+    if lookup::holders(context.state, card, context.state.clock).is_empty() {
+        return;
+    }
+    for leaver in passed_cards::former_holders(context.state, card) {
+        Draft::new(context.state, &leaver, Source::Manual).commit_alone(context, by);
     }
 }
 

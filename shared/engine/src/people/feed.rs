@@ -21,7 +21,7 @@ use crate::state::State;
 use crate::state::feed::{FeedState, KnownRecord, feed_key};
 use crate::state::provenance::Source;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::connector::{Connection, Feed, Missing, RECORDS_MAX, RecordKind};
+use spalla_shared::connector::{Connection, Feed, FeedRecord, Missing, RECORDS_MAX, RecordKind};
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{FlowKey, Schedule};
 use spalla_shared::id::{Actor, GroupId};
@@ -63,7 +63,9 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
             feed.apply_changes(context, changes);
             if *is_last {
                 losses::settle(&feed, context);
+                names::check_orphans(context, &feed.key);
                 feed.complete(context);
+                names::check_doubted(context, &feed.key);
                 names::check_leavers(context, &feed.key);
             }
             Ok(Accepted::Applied)
@@ -136,6 +138,37 @@ pub(crate) fn restart(state: &mut State, connection: &str) {
         feed.end_run();
         (feed.is_requested, feed.cursor, feed.full_at) = (true, Value::Null, None);
     }
+}
+
+/// Before the connection is deleted. Whom it has listed stays known, so that its replacement notices who has left in between.
+pub(crate) fn retire(state: &mut State, connection: &str) {
+    let prefix = feed_key(connection, "");
+    let rest = |feed: &FeedState| FeedState {
+        run: feed.run,
+        records: feed.records.clone(),
+        keys: feed.keys.clone(),
+        retired_system: state.connections.get(connection).map(|known| system_digest(known)),
+        ..FeedState::default()
+    };
+    let own = state.feeds_of_people().filter(|(key, feed)| state.semantics >= GOVERNANCE && key.starts_with(&*prefix) && !feed.is_empty());
+    let kept: Vec<_> = own.map(|(key, feed)| (key.clone(), rest(feed))).collect();
+    state.feeds.retain(|key, _| !key.starts_with(&*prefix));
+    state.feeds.extend(kept);
+}
+
+/// Before the connection is declared. The keys of one system mean other people in another.
+pub(crate) fn drop_foreign_keys(state: &mut State, connection: &Connection) {
+    let (prefix, declared) = (feed_key(&connection.name, ""), state.connections.get(&connection.name).map(|known| system_digest(known)));
+    for (_, feed) in state.feeds.iter_mut().filter(|(key, _)| key.starts_with(&*prefix)) {
+        if feed.retired_system.take().or(declared) != Some(system_digest(connection)) {
+            feed.keys = Arc::new(feed.keys.only_renames());
+        }
+    }
+}
+
+fn system_digest(connection: &Connection) -> u64 {
+    let settings = connection.parameters.iter().chain(&connection.headers).flat_map(|(name, value)| [name, value]);
+    FeedRecord::digest(&Value::array(settings.chain([&connection.connector]).cloned().map(Value::String).collect()))
 }
 
 /// A feed as it is declared.

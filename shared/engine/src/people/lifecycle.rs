@@ -49,7 +49,7 @@ pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -
 pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     let Some(person) = context.state.people.get(id) else { return };
     context.people.leavers.insert(id.clone(), (person.roles.first().cloned(), by.clone()));
-    end_access_of_leavers(context);
+    end_access(context, Some(id));
     if context.state.semantics >= GOVERNANCE {
         let departures = provenance::departures(context.state, id);
         context.state.provenance.set_absent(id, departures, true, context.index);
@@ -58,7 +58,7 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     context.state.identity.remove_account(id);
     members::remove_person(context, id, by);
     badges::remove_holder(context.state, id);
-    for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id)) {
+    for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id) || !feed.keys.is_empty()) {
         Arc::make_mut(&mut feed.records).remove(id);
         Arc::make_mut(&mut feed.keys).remove_person(id);
         feed.missing.remove(id);
@@ -79,6 +79,11 @@ pub(crate) fn review_last_days(context: &mut ApplyContext) {
 
 /// Ends everything with which those who have left in this entry could enter or act, and passes their work items on.
 pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
+    end_access(context, None);
+}
+
+/// No task about visits names `deleted`, because the deletion can be part of an erasure.
+fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
     let leavers = std::mem::take(&mut context.people.leavers);
     if leavers.is_empty() {
         return;
@@ -95,6 +100,7 @@ pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
             end_logins_before_governance(context, person);
         }
     }
+    doubts::check_hosts(context, |host| leavers.contains_key(&host.id) && Some(&host.id) != deleted);
     pass_work_on(context, &leavers);
 }
 

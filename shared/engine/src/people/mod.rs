@@ -8,6 +8,7 @@ pub(crate) mod feed;
 pub mod identity;
 pub(crate) mod last_day;
 pub mod lifecycle;
+mod passed_cards;
 pub mod permission;
 pub(crate) mod requests;
 pub mod retention;

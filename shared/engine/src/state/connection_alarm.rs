@@ -37,24 +37,3 @@ impl Cause {
         }
     }
 }
-
-impl ConnectionAlarm {
-    /// What has happened, and what to do.
-    pub fn text(&self) -> String {
-        let name = &self.connection;
-        match &self.cause {
-            Cause::LoginRefused => {
-                format!("The system of connection `{name}` refuses the login. Enter it again under Connections, and test it")
-            }
-            Cause::FeedStopped { feed } => {
-                format!("Connection `{name}` can no longer read `{feed}`, so no change there arrives. Connections shows the reason")
-            }
-            Cause::ConfirmationNeeded { .. } => {
-                format!("Connection `{name}` would remove many entries. They stay valid until you confirm that under Connections")
-            }
-            Cause::SecretExpiring { day, .. } => {
-                format!("The secret of connection `{name}` ends on {day}. Enter a new one and its date under Connections")
-            }
-        }
-    }
-}

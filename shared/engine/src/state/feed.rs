@@ -19,6 +19,10 @@ pub fn feed_key(connection: &str, feed: &str) -> FeedKey {
     format!("{connection}/{feed}").into()
 }
 
+pub(crate) fn connection_of(key: &str) -> &str {
+    key.split('/').next().unwrap_or_default()
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FeedState {
     /// Number of the current run, or of the last one.
@@ -77,6 +81,9 @@ pub struct FeedState {
     /// Digests of the word pairs in the names of reported leavers, until the run is complete.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub leaver_names: BTreeSet<u64>,
+    /// While its connection is deleted: a digest of the system that the keys are from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retired_system: Option<u64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -170,6 +177,11 @@ impl State {
     pub fn feed_lists(&self, key: &str, person: &str) -> bool {
         self.feeds.get(key).and_then(|feed| feed.records.get(person)).is_some_and(|record| !record.is_deleted)
             && self.is_feed_of_people(key)
+    }
+
+    /// Whether the connection of the feed was deleted. Only feeds of people outlast that.
+    pub(crate) fn is_feed_retired(&self, key: &str) -> bool {
+        !self.connections.contains_key(connection_of(key))
     }
 
     fn is_feed_of_people(&self, key: &str) -> bool {

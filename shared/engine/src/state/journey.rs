@@ -154,6 +154,9 @@ pub struct Signature {
     /// As the visitor has typed it.
     pub name: Arc<str>,
     pub at: Timestamp,
+    /// Reception has recorded it, and the visitor has typed nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_on_paper: bool,
 }
 
 /// What the pass opens. The grants decide; this says what a passage means.
@@ -232,6 +235,7 @@ step_kinds! {
     Stopped "stopped",
     SpaceReserved "space-reserved",
     NoSpace "no-space",
+    /// Its text is the typed name. A signature on paper has none.
     Signed "signed",
     Arrived "arrived",
     /// The visitor came after the booked end, which was moved.

@@ -61,6 +61,9 @@ pub struct OwnRecord {
     /// In a system that stores only cards: those that Spalla may have written for this holder.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub cards: BTreeSet<u64>,
+    /// The rights in refused records that the system has not stored since, each with the end of the warning about it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub refused_rights: BTreeMap<u64, Timestamp>,
 }
 
 /// A record without its name and its numbers.
@@ -83,11 +86,23 @@ pub enum Status {
     Confirmed,
     Failed(Arc<str>),
     /// Since it was confirmed, somebody has changed it, or brought it back after its removal.
-    Changed,
+    Changed(Difference),
     /// Since it was confirmed, somebody has deleted it.
     Missing,
     /// It was changed or missing, and a person has asked to write it again.
     Repairing,
+}
+
+/// The first thing in which a record in the system differs from what was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Difference {
+    Absent,
+    /// It should be gone.
+    Present,
+    Levels,
+    Validity,
+    /// Or the PIN.
+    Cards,
 }
 
 /// The result of reading all records of the system.
@@ -122,6 +137,18 @@ pub enum Concern {
     Drift,
 }
 
+impl Difference {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Absent => "absent",
+            Self::Present => "present",
+            Self::Levels => "levels",
+            Self::Validity => "validity",
+            Self::Cards => "cards",
+        }
+    }
+}
+
 impl Ledger {
     pub fn of(&self, holder: &Holder) -> Option<(u64, &Arc<OwnRecord>)> {
         let id = *self.ids.get(holder)?;
@@ -135,6 +162,7 @@ impl Ledger {
                 let record = Arc::make_mut(record);
                 self.ids.remove(&std::mem::replace(&mut record.holder, Holder::Erased(*id)));
                 self.ids.insert(record.holder.clone(), *id);
+                record.refused_rights.clear();
                 record.sent = record.sent.take().map(|sent| Content { rights: Vec::new(), label: 0, ..sent });
             }
         }
@@ -156,11 +184,6 @@ impl OwnRecord {
         self.unanswered_until != Timestamp::default() && at < self.unanswered_until.plus(WATCH_MS)
     }
 
-    /// Whether its removal has been sent, and nothing since.
-    pub fn is_vacated(&self) -> bool {
-        self.sent.is_none() && matches!(self.status, Status::Unverified | Status::Confirmed)
-    }
-
     /// Whether the system may admit the holder, now or later, where `wanted` does not.
     pub fn exceeds(&self, wanted: Option<&Content>, now: Timestamp) -> bool {
         let is_within = |sent: &Content, wanted: &Content| {
@@ -169,6 +192,8 @@ impl OwnRecord {
                 && sent.until <= wanted.until
         };
         let has_more = self.sent.as_ref().is_some_and(|sent| now < sent.until && !wanted.is_some_and(|wanted| is_within(sent, wanted)));
-        self.is_withdrawing || has_more || self.status == Status::Changed && (wanted.is_none() || self.is_watched(self.changed_at))
+        self.is_withdrawing
+            || has_more
+            || matches!(self.status, Status::Changed(_)) && (wanted.is_none() || self.is_watched(self.changed_at))
     }
 }

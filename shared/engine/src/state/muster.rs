@@ -6,6 +6,9 @@ use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// The alarm of a drill follows its label within this time. A forgotten label must not pass a fire off as a drill.
+const DRILL_LEAD_MS: u64 = 15 * 60 * 1000;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MarkState {
@@ -120,9 +123,17 @@ pub struct RollCall {
     /// The newest ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub links: Option<SentLinks>,
+    /// When a warden labelled it a drill, which is possible before it starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drill_since: Option<Timestamp>,
 }
 
 impl RollCall {
+    /// Whether an alarm at this time belongs to a drill.
+    pub fn expects_alarm(&self, now: Timestamp) -> bool {
+        self.drill_since.is_some_and(|since| now.since(since) <= DRILL_LEAD_MS)
+    }
+
     pub fn is_unused(&self) -> bool {
         *self == Self::default()
     }

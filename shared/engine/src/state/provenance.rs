@@ -208,7 +208,7 @@ impl Source {
 
     /// Of an action of `by`.
     pub fn of_action(by: &Actor) -> Self {
-        if by.as_str().starts_with("flow:") { Self::Flow } else { Self::Manual }
+        if by.is_flow() { Self::Flow } else { Self::Manual }
     }
 
     /// It copies what another system says.

@@ -9,7 +9,7 @@ use super::instance::PolicyHistory;
 use super::journey::VisitRequest;
 use super::lineage::{Lineage, Reach};
 use super::visit::Visit;
-use packed::Packed;
+pub use packed::Packed;
 use serde::{Deserialize, Serialize};
 use spalla_shared::envelope;
 use spalla_shared::event::Event;

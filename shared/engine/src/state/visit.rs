@@ -3,7 +3,7 @@
 use super::credential::Credential;
 use super::effect::Owner;
 pub use super::journey::Visitor;
-use super::journey::{Journey, KnownVisitor, Terms, VisitKind};
+use super::journey::{Journey, KnownVisitor, StepKind, Terms, VisitKind};
 use super::presence::LastSeen;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{CredentialId, InstanceId, SiteId};
@@ -213,6 +213,13 @@ impl Visit {
     pub fn is_overtaken_by(&self, seen: &LastSeen) -> bool {
         let pass = self.journey.as_ref().and_then(|journey| journey.pass.as_ref());
         self.left_at.is_none_or(|left_at| left_at < seen.at) && pass.is_none_or(|pass| !pass.barriers.contains(&seen.device))
+    }
+
+    /// The visit is over, but another system has let the visitor in again, and no exit has followed.
+    pub fn is_back(&self) -> bool {
+        let Some(journey) = self.journey.as_ref().filter(|_| self.state == VisitState::Gone) else { return false };
+        let last_move = journey.steps.iter().rfind(|step| matches!(step.kind, StepKind::Returned | StepKind::Left));
+        last_move.is_some_and(|step| step.kind == StepKind::Returned && self.left_at.is_some_and(|left_at| left_at < step.at))
     }
 
     /// Inside for longer than booked.

@@ -107,3 +107,14 @@ fn invalid_arguments_are_named() {
         assert!(harness.state.visits.is_empty());
     }
 }
+
+#[test]
+fn a_room_is_found_by_its_name_or_title_and_the_longer_of_two_names_counts() {
+    let mut harness = Harness::flow("do: [ { find: { call: visit.findRoom, with: { place: '${ .place }', among: '${ .among }' } } } ]");
+    let area = spalla_shared::resource::Area { name: "room/saal-muerz".into(), title: Some("Saal Mürz".into()), ..Default::default() };
+    harness.state.areas.insert(area.name.clone(), area);
+    for entry in ["Saal Mürz", "saal-muerz"] {
+        let id = harness.start(&format!(r#"{{"place": "SAAL MÜRZ, 1. OG", "among": ["Saal", "{entry}"]}}"#));
+        assert!(harness.completed(&id).contains(r#""room":"saal-muerz""#), "{entry}");
+    }
+}

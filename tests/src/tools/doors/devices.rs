@@ -14,6 +14,8 @@ use tokio::sync::mpsc;
 /// Fewer than the logins of one address that a gateway checks at the same time.
 const CONCURRENT_LOGINS: usize = 16;
 const KEEP_ALIVE: Duration = Duration::from_secs(60);
+/// With a shorter one, the attempts of thousands of devices would take the processor from a gateway that restarts.
+const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(5);
 
 /// A command that a door has received.
 pub struct Received {
@@ -22,6 +24,7 @@ pub struct Received {
     pub at: Instant,
 }
 
+/// All disconnect when this is dropped.
 pub struct Devices {
     /// By door.
     readers: Vec<(Login, Client)>,
@@ -54,14 +57,20 @@ async fn connect_both(
 ) -> (Login, Client) {
     let device = connect(&logins[0]).await;
     device.subscribe_to_commands().await.expect("the subscription is granted");
-    tokio::spawn(run_door(door, device, answer_delay, received));
+    tokio::spawn(async move {
+        tokio::select! {
+            () = run_door(door, device, answer_delay, received.clone()) => {}
+            () = received.closed() => {}
+        }
+    });
     let Device { login, client, mut events, .. } = connect(&logins[1]).await;
     tokio::spawn(async move { while events.recv().await.is_some() {} });
     (login, client)
 }
 
 async fn connect(login: &Login) -> Device {
-    let mut device = Device::start_connecting_with(login, ClientConfig { keep_alive: KEEP_ALIVE, ..login.config(Version::V5) });
+    let config = ClientConfig { keep_alive: KEEP_ALIVE, reconnect_delay_max: RECONNECT_DELAY_MAX, ..login.config(Version::V5) };
+    let mut device = Device::start_connecting_with(login, config);
     device.wait_connected().await;
     device
 }

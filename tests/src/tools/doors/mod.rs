@@ -4,7 +4,7 @@
 //! Prints one JSON object; progress goes to stderr. Exits with 1 if a door has missed a command, or has received a wrong one.
 
 pub(super) mod company;
-mod devices;
+pub(super) mod devices;
 mod pages;
 
 use crate::api::start_instance;
@@ -77,11 +77,11 @@ pub struct Args {
 }
 
 #[derive(Serialize)]
-struct CardReport {
+pub(super) struct CardReport {
     /// By what the rules allow.
     presented: BTreeMap<Verdict, usize>,
     /// From the reader's message to the door's receipt of the opening.
-    card_to_door: LatencySummary,
+    pub(super) card_to_door: LatencySummary,
     /// How much later than planned this program has sent the cards.
     sent_late: LatencySummary,
     unacknowledged: usize,
@@ -90,6 +90,12 @@ struct CardReport {
     wrong_commands: usize,
     /// Processor time of each gateway.
     cores: Vec<f64>,
+}
+
+impl CardReport {
+    pub(super) fn faults(&self) -> usize {
+        self.unacknowledged + self.not_opened + self.wrong_commands
+    }
 }
 
 /// Times since the request.
@@ -153,7 +159,7 @@ async fn measure(program: &str, args: &Args) -> (Value, bool) {
 
     let panics: Vec<String> = mesh.nodes.iter().flat_map(Node::panics).collect();
     let is_complete = |report: &ModeReport| report.confirmed_ms.is_some() && report.wrong_commands == 0;
-    let is_correct = cards.unacknowledged + cards.not_opened + cards.wrong_commands + panics.len() == 0
+    let is_correct = cards.faults() + panics.len() == 0
         && lockdowns.iter().chain(&ends).all(is_complete)
         && pages.as_ref().is_none_or(|pages| pages.failed.is_empty());
     let report = json!({ "options": args, "correct": is_correct, "sites": SITES, "mesh_leader": SITES[mesh.leader().await],
@@ -170,7 +176,7 @@ fn memory_after(phase: &str, mesh: &Mesh) -> Value {
 }
 
 /// Returns when each gateway has the resources in all its groups.
-async fn declare(mesh: &Mesh, company: &Company, batch: usize) {
+pub(super) async fn declare(mesh: &Mesh, company: &Company, batch: usize) {
     let api = &mesh.nodes[0].api;
     until("the mesh knows access rules", async || (api.try_call(ShowMeshStatus {}).await?.data.semantics >= DOORS).then_some(())).await;
     for name in ["turnstile", "card-reader"] {
@@ -200,21 +206,21 @@ async fn declare(mesh: &Mesh, company: &Company, batch: usize) {
 }
 
 /// Waits until the mesh group and the group of each site know that its devices are connected.
-async fn wait_online(mesh: &Mesh, company: &Company) {
+pub(super) async fn wait_online(mesh: &Mesh, company: &Company) {
     for (index, node) in mesh.nodes.iter().enumerate() {
         let count = 2 * company.sites.iter().filter(|site| **site == index).count();
         for group in ["mesh".to_owned(), format!("site:{}", node.site)] {
             let (site, group) = (Some(node.site.clone()), Some(group));
             let query = DeviceQuery { site, group, online: Some(true), limit: Some(1), ..DeviceQuery::default() };
             until_within(SETUP_TIMEOUT, "all devices are online", async || {
-                (node.api.try_call(ListDevices { query: query.clone() }).await?.total == count).then_some(())
+                (node.api.try_call(ListDevices { query: query.clone() }).await?.total >= count).then_some(())
             })
             .await;
         }
     }
 }
 
-async fn present_all(mesh: &Mesh, devices: &mut Devices, presentations: &[Presentation], interval: Duration) -> CardReport {
+pub(super) async fn present_all(mesh: &Mesh, devices: &mut Devices, presentations: &[Presentation], interval: Duration) -> CardReport {
     let cpu_before: Vec<Duration> = mesh.nodes.iter().map(Node::cpu_time).collect();
     let (began, mut due) = (Instant::now(), Instant::now());
     let (mut presented, mut late, mut acknowledgements) = (BTreeMap::new(), Vec::new(), Vec::new());

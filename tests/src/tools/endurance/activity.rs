@@ -159,7 +159,7 @@ impl Activity<'_> {
     async fn dismiss(&self, number: usize) -> Option<()> {
         let (campus, site, (id, card)) = (self.campus, number % SITES.len(), contractor(number));
         let is_to_be_erased = number.is_multiple_of(2);
-        if !is_to_be_erased && campus.controller.present(1, &card) {
+        if !is_to_be_erased && campus.controller().present(1, &card) {
             // The controller reports it with its own clock, and gets no acknowledgement.
             campus.set_position(0, &id, None);
             campus.count("admitted_by_the_other_system");
@@ -179,7 +179,7 @@ impl Activity<'_> {
         };
         campus.retry(&format!("the confirmation that {id} has left"), confirm).await?;
         campus.state().model.ban(&id, Instant::now());
-        if campus.controller.present(1, &card) {
+        if campus.controller().present(1, &card) {
             campus.fail(Check::Leaver, format!("the other system has admitted {id} after the confirmation"));
         }
         for door in (0..SITES.len()).map(|site| campus.entrance(site)).chain([STORE.to_owned()]) {

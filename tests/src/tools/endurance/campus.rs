@@ -7,6 +7,7 @@ use crate::tools::doors::company::{Company, SITES};
 use crate::{Api, ApiResponse, Login, Mesh, lobby, until};
 use serde_json::{Value, json};
 use spalla_api::devices::declared::{AddDevice, NewDevice};
+use spalla_broker::clock::wall_now;
 use spalla_demo::hikvision::Hikvision;
 use spalla_shared::resource::BadgeKind;
 use std::cell::{Cell, RefCell};
@@ -16,6 +17,7 @@ use std::time::{Duration, Instant};
 
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(400);
 const DOOR_POLL_INTERVAL: Duration = Duration::from_millis(20);
+const LOGGED_VIOLATIONS_MAX: usize = 20;
 const DEPLOY_LEN: usize = 250;
 
 pub struct Campus {
@@ -25,9 +27,11 @@ pub struct Campus {
     pub apis: Vec<Api>,
     /// The turnstiles of each site. The first one is its entrance.
     pub doors: Vec<Vec<usize>>,
-    pub controller: Hikvision,
+    controller: Option<Hikvision>,
     /// When steps give up.
     pub deadline: Cell<Instant>,
+    /// Whether some cards carry the time of their reader.
+    pub sends_times: Cell<bool>,
     pub violations: RefCell<Vec<Violation>>,
     /// What was completed, by kind.
     pub done: RefCell<BTreeMap<&'static str, usize>>,
@@ -53,37 +57,16 @@ impl Badge {
 }
 
 impl Campus {
-    pub async fn declare(mesh: &Mesh, people: usize, doors: usize, contractors: usize) -> Self {
+    /// Declares and connects the turnstiles and their readers, in a form that every baseline accepts.
+    pub async fn connect(mesh: &Mesh, people: usize, doors: usize) -> Self {
         let (api, equipment) = (&mesh.nodes[0].api, Equipment::default());
         let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
         let of_site = |site: usize| (0..doors).filter(|door| company.sites[*door] == site).collect::<Vec<usize>>();
         let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(of_site).collect();
-        until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
-        for name in ["turnstile", "card-reader"] {
-            api.declare(&profile(name)).await;
-        }
-        for chunk in company.resources(spalla_broker::clock::wall_now()).chunks(DEPLOY_LEN) {
-            api.declare(&chunk.iter().map(Value::to_string).collect::<Vec<_>>().join("\n---\n")).await;
-        }
-        equipment.state().hrms = vec![Employment::Active; contractors];
-        let ids = (0..people).map(Company::person_id).chain((0..contractors).map(|number| contractor(number).0));
-        equipment.state().model.people = ids.map(|id| (id, Employment::Active)).collect();
-        let (controller, relay, hrms) = (lobby::connect(mesh).await, equipment.start_relay().await, equipment.start_hrms().await);
-        let entrances: Vec<String> = by_site.iter().map(|doors| company.door_id(doors[0])).collect();
-        let resources =
-            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tools/endurance/resources.yaml")).expect("a file");
-        api.declare(&resources.replace("ENTRANCES", &json!(entrances).to_string()).replace("RELAY", &relay).replace("HRMS", &hrms)).await;
-
+        declare_all(api, company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] == "device")).await;
         let ports: Vec<u16> = mesh.nodes.iter().map(|node| node.devices_port).collect();
-        let id = format!("{STORE}-reader");
-        let body = NewDevice { id: id.clone(), profile: Some("card-reader".into()), opens: Some(STORE.into()), ..NewDevice::default() };
-        let password = api.expect(|| AddDevice { body: body.clone() }).await.data.password.expect("a password");
-        for node in &mesh.nodes {
-            let path = format!("/devices/{id}");
-            until("each gateway has all devices", async || (node.api.try_get(&path).await?.status == 200).then_some(())).await;
-        }
-        let mut readers = BTreeMap::from([(STORE.to_owned(), equipment.connect(Login { id, password, port: ports[2] }).await)]);
-        let mut turnstiles = BTreeMap::new();
+        wait_for_device(mesh, &company.logins(doors - 1, &ports)[1].id).await;
+        let (mut readers, mut turnstiles) = (BTreeMap::new(), BTreeMap::new());
         for [door, reader] in (0..doors).map(|door| company.logins(door, &ports)) {
             equipment.state().modes.insert(door.id.clone(), Mode::Normal);
             readers.insert(door.id.clone(), equipment.connect(reader).await);
@@ -94,8 +77,9 @@ impl Campus {
             people,
             apis: mesh.nodes.iter().map(|node| node.api.clone()).collect(),
             doors: by_site,
-            controller,
+            controller: None,
             deadline: Cell::new(Instant::now()),
+            sends_times: Cell::new(true),
             violations: RefCell::default(),
             done: RefCell::default(),
             equipment,
@@ -103,6 +87,37 @@ impl Campus {
             turnstiles,
             last_id: Cell::new(0),
         }
+    }
+
+    /// Declares the rest, which needs the current build at all gateways.
+    pub async fn complete(&mut self, mesh: &Mesh, contractors: usize) {
+        let (api, equipment) = (&mesh.nodes[0].api, self.equipment.clone());
+        until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+        api.declare(&profile("turnstile")).await;
+        declare_all(api, self.company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] != "device")).await;
+        equipment.state().hrms = vec![Employment::Active; contractors];
+        let ids = (0..self.people).map(Company::person_id).chain((0..contractors).map(|number| contractor(number).0));
+        equipment.state().model.people = ids.map(|id| (id, Employment::Active)).collect();
+        self.controller = Some(lobby::connect(mesh).await);
+        let (relay, hrms) = (equipment.start_relay().await, equipment.start_hrms().await);
+        api.declare(&self.resources("resources.yaml").replace("RELAY", &relay).replace("HRMS", &hrms)).await;
+
+        let id = format!("{STORE}-reader");
+        let body = NewDevice { id: id.clone(), profile: Some("card-reader".into()), opens: Some(STORE.into()), ..NewDevice::default() };
+        let password = api.expect(|| AddDevice { body: body.clone() }).await.data.password.expect("a password");
+        wait_for_device(mesh, &id).await;
+        self.readers.insert(STORE.to_owned(), equipment.connect(Login { id, password, port: mesh.nodes[2].devices_port }).await);
+    }
+
+    /// A file of this folder, with the entrances filled in.
+    pub fn resources(&self, name: &str) -> String {
+        let entrances: Vec<String> = (0..SITES.len()).map(|site| self.entrance(site)).collect();
+        let text = std::fs::read_to_string(format!("{}/src/tools/endurance/{name}", env!("CARGO_MANIFEST_DIR"))).expect("a file");
+        text.replace("ENTRANCES", &json!(entrances).to_string())
+    }
+
+    pub fn controller(&self) -> &Hikvision {
+        self.controller.as_ref().expect("the campus is complete")
     }
 
     pub fn state(&self) -> MutexGuard<'_, State> {
@@ -118,7 +133,11 @@ impl Campus {
     }
 
     pub fn fail(&self, check: Check, text: String) {
-        self.violations.borrow_mut().push((check, text));
+        let mut violations = self.violations.borrow_mut();
+        if violations.len() < LOGGED_VIOLATIONS_MAX {
+            eprintln!("{} {check:?}: {text}", wall_now());
+        }
+        violations.push((check, text));
     }
 
     /// Repeats `attempt` until it succeeds. At the deadline, its last error becomes a violation.
@@ -148,10 +167,10 @@ impl Campus {
     pub async fn present(&self, door: &str, badge: &Badge, is_entitled: bool) -> Option<bool> {
         let (id, key) = (self.new_id(), (door.to_owned(), if door == STORE { String::new() } else { badge.id.clone() }));
         // Only some: after a jump of the clocks, cards with a time open nothing for hours.
-        let has_time = fastrand::Rng::with_seed(id).u8(..8) == 0;
+        let has_time = self.sends_times.get() && fastrand::Rng::with_seed(id).u8(..8) == 0;
         let mut event = json!({ "id": format!("event-{id}"), "data": badge.data });
         if has_time {
-            event["time"] = json!(spalla_broker::clock::wall_now().to_rfc3339());
+            event["time"] = json!(wall_now().to_rfc3339());
         }
         let mut shown = Presentation { holder: badge.holder.clone(), is_entitled, has_time, at: Instant::now(), acknowledged_at: None };
         let (index, openings) = {
@@ -210,6 +229,20 @@ impl Campus {
     fn new_id(&self) -> u64 {
         self.last_id.set(self.last_id.get() + 1);
         self.last_id.get()
+    }
+}
+
+pub async fn declare_all(api: &Api, resources: impl Iterator<Item = Value>) {
+    let texts: Vec<String> = resources.map(|resource| resource.to_string()).collect();
+    for chunk in texts.chunks(DEPLOY_LEN) {
+        api.declare(&chunk.join("\n---\n")).await;
+    }
+}
+
+async fn wait_for_device(mesh: &Mesh, id: &str) {
+    let path = format!("/devices/{id}");
+    for node in &mesh.nodes {
+        until("each gateway has all devices", async || (node.api.try_get(&path).await?.status == 200).then_some(())).await;
     }
 }
 

@@ -63,14 +63,18 @@ impl Inspection<'_> {
         }
     }
 
+    /// Patience starts again with each new low, because writing all people to the controller takes long.
     async fn settle(&self, compare: impl AsyncFn() -> Vec<Violation>) {
-        let began = Instant::now();
         let mut violations = compare().await;
+        let (mut began, mut fewest) = (Instant::now(), usize::MAX);
         while !violations.is_empty() && began.elapsed() < self.patience {
+            if violations.len() < fewest && violations.iter().all(|(check, _)| *check != Check::Progress) {
+                (began, fewest) = (Instant::now(), violations.len());
+            }
             tokio::time::sleep(INTERVAL).await;
             violations = compare().await;
         }
-        self.campus.violations.borrow_mut().extend(violations);
+        violations.into_iter().for_each(|(check, text)| self.campus.fail(check, text));
     }
 
     /// The last start or end of a lockdown, if it may have been lost with a gateway.
@@ -85,7 +89,7 @@ impl Inspection<'_> {
     }
 
     fn wrong_modes(&self) -> Vec<Violation> {
-        let lobby = match self.campus.controller.state().door_status[0] {
+        let lobby = match self.campus.controller().state().door_status[0] {
             2 => Mode::Released,
             3 => Mode::LockedDown,
             _ => Mode::Normal,
@@ -122,7 +126,7 @@ impl Inspection<'_> {
         let contractors = campus.state().hrms.len();
         let holders =
             (0..campus.people).map(|person| (Company::person_id(person), Company::card(person))).chain((0..contractors).map(contractor));
-        found.in_system = holders.filter(|(_, card)| campus.controller.state().cards.contains_key(card)).map(|(id, _)| id).collect();
+        found.in_system = holders.filter(|(_, card)| campus.controller().state().cards.contains_key(card)).map(|(id, _)| id).collect();
         Ok(found)
     }
 

@@ -12,16 +12,19 @@ mod campus;
 mod equipment;
 mod inspection;
 mod model;
+mod passes;
 
 use crate::chaos::World;
-use crate::chaos::fault::FaultPlan;
+use crate::chaos::fault::{Fault, FaultPlan};
+use crate::mesh::profile;
 use activity::{Activity, Plan};
-use campus::Campus;
+use campus::{Campus, require};
 use inspection::Inspection;
 use model::Check;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde_json::json;
 use spalla_cloud::TestCloud;
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -54,6 +57,9 @@ pub struct Args {
     /// The gateway to test. Default: this build.
     #[arg(long, value_name = "FILE", value_parser = existing_file)]
     program: Option<PathBuf>,
+    /// An older program. The run begins with a rolling upgrade from it, which takes a quarter of `--minutes` more.
+    #[arg(long, value_name = "PROGRAM", value_parser = existing_file)]
+    from: Option<PathBuf>,
 }
 
 fn existing_file(path: &str) -> Result<PathBuf, String> {
@@ -66,7 +72,7 @@ pub fn run(args: Args) -> ExitCode {
     let program = args.program.clone().unwrap_or_else(|| std::env::current_exe().expect("this program has a path"));
     let run = Run { seed: args.seed.unwrap_or_else(|| fastrand::u64(..1_000_000)), program, args, started: Instant::now() };
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    if runtime.block_on(Box::pin(run.passes())) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if runtime.block_on(Box::pin(run.succeeds())) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 struct Run {
@@ -77,19 +83,19 @@ struct Run {
 }
 
 impl Run {
-    async fn passes(&self) -> bool {
+    async fn succeeds(&self) -> bool {
         let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
-        let mut world = World::start(&self.program.display().to_string(), &cloud).await;
+        let mut world = World::start(&self.program.display().to_string(), self.args.from.as_deref(), &cloud).await;
         world.mesh.folder.disable_cleanup(true);
         self.log(&format!("seed {}; the gateways' folders are in {}", self.seed, world.mesh.folder.path().display()));
         let (people, patience) = (self.args.people as usize, Duration::from_secs(self.args.settle_s));
         let plan = Plan::new(people, self.args.days as usize);
-        let campus = Campus::declare(&world.mesh, people, self.args.doors as usize, 2 * plan.leavers).await;
+        let campus = Box::pin(self.set_up(&mut world, &plan)).await;
         let inspection = Inspection { campus: &campus, patience };
         self.log("the company is declared");
         inspection.gateways().await;
         inspection.admissions().await;
-        campus.done.borrow_mut().clear();
+        campus.done.borrow_mut().retain(|what, _| *what == "passes_admitted");
         let is_set_up = campus.violations.borrow().is_empty();
         if is_set_up {
             self.work(&mut world, &inspection, &plan).await;
@@ -99,11 +105,13 @@ impl Run {
             self.log("comparing the gateways and the doors with the model");
             inspection.gateways().await;
             inspection.modes().await;
+            campus.sends_times.set(false);
             inspection.admissions().await;
             campus.deadline.set(Instant::now() + patience);
             for node in &world.mesh.nodes {
                 campus.retry("a backup", async || self.back_up(&node.config).await).await;
             }
+            campus.retry("equal states and audit trails", async || world.mesh.common_digest("mesh").await).await;
         }
         let mut violations = campus.violations.take();
         violations.extend(campus.state().model.check_openings());
@@ -118,6 +126,56 @@ impl Run {
         cloud.stop().await;
         world.mesh.folder.disable_cleanup(!violations.is_empty());
         violations.is_empty()
+    }
+
+    async fn set_up(&self, world: &mut World, plan: &Plan) -> Campus {
+        let turnstile = match self.args.from {
+            Some(_) => std::fs::read_to_string(crate::baseline::folder(2).join("config/profiles/turnstile.yaml")).expect("a profile"),
+            None => profile("turnstile"),
+        };
+        for text in [turnstile, profile("card-reader")] {
+            world.mesh.nodes[0].api.declare(&text).await;
+        }
+        let mut campus = Campus::connect(&world.mesh, self.args.people as usize, self.args.doors as usize).await;
+        if self.args.from.is_some() {
+            self.upgrade(world, &campus).await;
+        }
+        campus.complete(&world.mesh, 2 * plan.leavers).await;
+        campus
+    }
+
+    /// Faults hit each mix of builds. No gateway is replaced meanwhile, since that would upgrade it.
+    async fn upgrade(&self, world: &mut World, campus: &Campus) {
+        let (duration, patience) = (Duration::from_secs(self.args.minutes * 15), Duration::from_secs(self.args.settle_s));
+        let (gateways, is_upgraded) = (world.mesh.nodes.len(), Cell::new(false));
+        passes::declare(campus).await;
+        campus.deadline.set(Instant::now() + duration + patience);
+        let faults = async {
+            let mut steps = FaultPlan::new(!self.seed, gateways);
+            for index in 0..gateways {
+                let began = Instant::now();
+                while began.elapsed() < duration / gateways as u32 {
+                    let mut step = steps.step();
+                    step.faults.retain(|fault| !matches!(fault, Fault::Replace { .. }));
+                    self.log(&step.to_string());
+                    world.run_step(&step).await;
+                }
+                self.log(&format!("upgrade {index}"));
+                world.upgrade(index, &self.program).await;
+            }
+            campus.deadline.set(Instant::now() + patience);
+            let is_current = async || -> Result<(), String> {
+                let status = campus.get(0, "/mesh/status").await?;
+                require(status["data"]["semantics"] == spalla_shared::semantics::VERSION, &status)
+            };
+            campus.retry("the newest semantics", is_current).await;
+            is_upgraded.set(true);
+        };
+        let ((), issued) = tokio::join!(Box::pin(faults), Box::pin(passes::walk(campus, duration, &is_upgraded)));
+        if !campus.done.borrow().contains_key("passes_admitted") {
+            campus.fail(Check::Progress, "no door opened during the upgrade".into());
+        }
+        passes::end(campus, &issued, patience).await;
     }
 
     async fn work(&self, world: &mut World, inspection: &Inspection<'_>, plan: &Plan) {
@@ -150,6 +208,10 @@ impl Run {
                 campus.fail(Check::Progress, format!("the run had no {what}"));
             }
         }
+        let walks = campus.done.borrow().get("walks").copied().unwrap_or_default();
+        if walks < plan.walks / 2 {
+            campus.fail(Check::Progress, format!("only {walks} of {} walks were done; give the run more minutes", plan.walks));
+        }
     }
 
     /// The command verifies the audit trails in the backup against its state.
@@ -161,6 +223,6 @@ impl Run {
     }
 
     fn log(&self, line: &str) {
-        eprintln!("{:>8.1} s  {line}", self.started.elapsed().as_secs_f32());
+        eprintln!("{} {:>8.1} s  {line}", spalla_broker::clock::wall_now(), self.started.elapsed().as_secs_f32());
     }
 }

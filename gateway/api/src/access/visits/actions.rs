@@ -74,7 +74,7 @@ endpoints! {
         access: Needs(Verb::Start, Scope::Any),
     }
 
-    /// Records that the visitor has signed the agreement at the desk, for example on paper.
+    /// Records that the visitor has signed the agreement on paper.
     SignForVisitor {
         route: POST "/api/v1/visits/{id}/signature",
         path: { id: String },

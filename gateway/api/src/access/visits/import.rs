@@ -39,6 +39,7 @@ pub struct VisitListQuery {
     /// Of a file that is not Unicode, such as `windows-1250`. Default: it is guessed.
     pub encoding: Option<String>,
     /// Whether rows that are hidden or struck through count. Without it, a workbook that has any gives the remark `marked-rows`, and no rows.
+    /// One with the remark `unclear-rows` needs `true`.
     pub read_marked: Option<bool>,
 }
 
@@ -49,6 +50,9 @@ pub struct VisitListPreview {
     pub missing: Vec<String>,
     pub remarks: Vec<ListRemark>,
     pub rows: Vec<ListedVisit>,
+    /// The other sheets of the workbook that have known headings.
+    #[serde(default)]
+    pub other_sheets: Vec<String>,
 }
 
 /// With neither `visit` nor `problem`, this visit is already registered.

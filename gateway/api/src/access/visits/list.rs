@@ -35,7 +35,8 @@ endpoints! {
 #[serde(deny_unknown_fields)]
 pub struct VisitQuery {
     pub site: Option<String>,
-    /// States, separated by commas: expected, waiting, inside, away, gone, refused, cancelled, missed. `overstayed`: inside for longer than
+    /// States, separated by commas: expected, waiting, inside, away, gone, refused, cancelled, missed.
+    /// `back`: gone, but let in again by another system; in `totals` only if there is such a visit. `overstayed`: inside for longer than
     /// booked.
     pub state: Option<String>,
     /// Part of the name, company or number plate of the visitor, of the host or of the room; or the code of an invitation.

@@ -18,6 +18,9 @@ pub struct VisitRow {
     pub state: String,
     /// Inside for longer than booked.
     pub overstayed: bool,
+    /// The visit is over, but another system has let the visitor in again.
+    #[serde(default)]
+    pub is_back: bool,
     /// For example why the visitor was refused.
     pub reason: Option<String>,
     pub visitor: VisitorRow,
@@ -155,6 +158,9 @@ pub struct SignatureRow {
     pub hash: String,
     pub name: String,
     pub at: Time,
+    /// Reception has recorded it.
+    #[serde(default)]
+    pub on_paper: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

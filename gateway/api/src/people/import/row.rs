@@ -3,6 +3,7 @@
 use crate::lists::{Row, mailbox};
 use crate::people::card_list::{self, Damage, MangledCard};
 use crate::resources::apply::DeclaredPerson;
+use spalla_shared::resource::BadgeKind;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
@@ -36,6 +37,7 @@ pub enum RowProblem {
     Total,
     /// Hidden or struck through, and what that means was not chosen.
     Marked,
+    Unclear,
     /// The number of the other row.
     Twice(usize),
     /// The message of the gateway.
@@ -59,6 +61,9 @@ impl fmt::Display for RowProblem {
             Self::UnknownRole(role) => write!(out, "there is no role `{role}`"),
             Self::UnknownGroup(group) => write!(out, "there is no access group `{group}`; declare it first"),
             Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter an e-mail address and a name"),
+            Self::Unclear => {
+                write!(out, "conditional formatting may strike it through; remove that rule, or confirm with --marked-rows read")
+            }
             Self::Marked => write!(out, "it is hidden or struck through; choose with --marked-rows skip, read or deactivate"),
             Self::Twice(first) => write!(out, "this person is also in row {first}; remove one of them"),
             Self::Refused(message) => write!(out, "{message}"),
@@ -199,7 +204,10 @@ impl<'a> Reader<'a> {
                 return Err(RowProblem::NotACard(card.clone()));
             }
         }
-        Ok(cards)
+        // A spreadsheet drops leading zeros, which leaves the card the same.
+        let as_held =
+            |card: &str| held.iter().find(|own| BadgeKind::Card.id_of(own).is_some_and(|id| BadgeKind::Card.id_of(card) == Some(id)));
+        Ok(cards.iter().map(|card| as_held(card).unwrap_or(card).clone()).collect())
     }
 }
 

@@ -6,7 +6,7 @@ fn plan(lines: &[&str], prunes: bool) -> Plan {
     plan_at(lines, prunes, None, "2027-01-15T12:00:00Z")
 }
 
-/// A row that ends with `|~` is struck through.
+/// A row that ends with `|~` is struck through; one with `|?` may be.
 fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &str) -> Plan {
     let person = |id: &str, role: &str| json!({ "id": id, "name": id, "roles": [role] });
     let people = json!([
@@ -24,9 +24,10 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         cells: line.split('|').map(Into::into).collect(),
         numeric: Vec::new(),
         is_marked: line.ends_with("|~"),
+        is_unclear: line.ends_with("|?"),
     };
     let sheet =
-        Sheet { columns: lines[0].split('|').map(column).collect(), rows: (2..).zip(&lines[1..]).map(row).collect(), remarks: vec![] };
+        Sheet { columns: lines[0].split('|').map(column).collect(), rows: (2..).zip(&lines[1..]).map(row).collect(), ..Sheet::default() };
     let import = Import {
         declared: &serde_json::from_value(declared).unwrap(),
         roles: Names::new([("engineer".into(), "Site engineer".into()), ("guard".into(), "Guard".into())]),
@@ -51,6 +52,7 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
         ("id|first_name|last_name", "v|Na|Null", "name", json!("Na Null")),
         ("id", "\"Vogel, Vera\" <Vera@example.com>;", "id", json!("vera@example.com")),
         ("id", "mailto:ANNA@example.com", "id", json!("Anna")),
+        ("id|cards", "anna|007", "cards", json!(["7"])),
         ("id|cards", "anna|n/a", "cards", json!(["7"])),
         ("id|cards", "anna|0042; 04 A1 B2; A-1", "cards", json!(["0042", "04 A1 B2", "A-1"])),
         ("id|phone|plate", "anna|+49 1|-", "contact", json!({ "email": "anna@example.com", "phone": "+49 1" })),
@@ -169,4 +171,27 @@ fn a_list_does_not_promise_the_return_of_a_leaver_of_another_source() {
 fn a_plan_names_who_gets_another_name() {
     let remarks = plan(&["id|name", "anna|Arno", "tom|Tom Berg"], false).remarks;
     assert_eq!(remarks.last(), Some(&ListRemark { kind: ListRemarkKind::OtherNames, about: "Anna → Arno".into() }));
+}
+
+#[test]
+fn a_row_that_may_be_struck_through_gives_access_only_after_a_confirmation_and_ends_none() {
+    use MarkedRows::{Deactivate, Read, Restrict, Skip};
+    for (choice, expected) in
+        [(None, (0, 1)), (Some(Skip), (0, 1)), (Some(Deactivate), (0, 1)), (Some(Restrict), (0, 0)), (Some(Read), (1, 0))]
+    {
+        let plan = plan_at(&["id|name", "v|Vera|?"], false, choice, "2027-01-15T12:00:00Z");
+        assert_eq!((plan.people.len(), plan.problems.len()), expected, "{choice:?}");
+    }
+}
+
+#[test]
+fn whoever_has_access_without_a_tick_is_named() {
+    let remarks = plan(&["id|active", "vera|x", "max|", "tom|"], false).remarks;
+    assert!(remarks.contains(&ListRemark { kind: ListRemarkKind::NoStatus, about: "max".into() }), "{remarks:?}");
+}
+
+#[test]
+fn a_plan_warns_of_later_starts_overruled_systems_and_similar_departments() {
+    let remarks = plan(&["id|department|Eintritt", "nina|BÜRO|1.3.2027", "vera|Büro|15.1.2027", "fed|IT|", "anna|it|"], false).remarks;
+    assert_eq!(Vec::from_iter(remarks.iter().map(|remark| remark.about.as_str())), ["nina", "fed", "BÜRO / Büro"]);
 }

@@ -26,6 +26,7 @@ use std::sync::Arc;
 const PIN_LEN: RangeInclusive<usize> = 4..=12;
 /// Without a card, a guess is tried against the PINs of all people at once.
 const ALONE_PIN_LEN_MIN: usize = 6;
+const UNFIT_READERS_MAX: usize = 3;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(give).serve(set_pin).serve(set_state).serve(readers).serve(presented_card)
@@ -42,6 +43,7 @@ async fn list(app: App, ListBadges { person }: ListBadges) -> Result<Read<Vec<Ba
 }
 
 pub(crate) fn rows(state: &State, person: &str, now: Timestamp) -> Vec<BadgeRow> {
+    let title = |reader: &Device| if reader.title.is_empty() { reader.id.name().to_owned() } else { reader.title.to_string() };
     let row = |(id, badge): (Arc<str>, Badge)| BadgeRow {
         kind: badge.kind(),
         number: badge.number().map(ToString::to_string),
@@ -50,6 +52,7 @@ pub(crate) fn rows(state: &State, person: &str, now: Timestamp) -> Vec<BadgeRow>
         listed: lookup::listing(state, &id).any(|listing| *listing.id == *person),
         alone: badge.alone,
         is_in_conflict: lookup::find(state, &id, now).is_some_and(|claim| claim.standing == Standing::Conflict),
+        unfit_readers: badge.card.iter().flat_map(|card| lookup::unfit_readers(state, card)).take(UNFIT_READERS_MAX).map(title).collect(),
         id: id.to_string(),
     };
     lookup::of_person(state, person).into_iter().map(row).collect()

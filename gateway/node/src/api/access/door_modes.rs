@@ -7,6 +7,7 @@ use spalla_engine::State;
 use spalla_engine::access::modes::controller_holds::{self, Outlook};
 use spalla_engine::access::modes::summary::{self, DoorSummary};
 use spalla_engine::state::door_mode::ModeOrder;
+use spalla_engine::state::muster::MarkState;
 use spalla_shared::device::Cover;
 use spalla_shared::flow::plan::{Call, Schedule, Task, TaskKind};
 use spalla_shared::id::{GroupId, SiteId};
@@ -33,7 +34,8 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
         let state = group.state().read();
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())
     };
-    let uncovered_in_lockdown = all.iter().filter(|door| door.lockdown_cover == Cover::None).count();
+    let (uncovered_in_lockdown, uncovered_titles) = count_and_name(&all, |door| door.lockdown_cover == Cover::None);
+    let (offline, offline_titles) = count_and_name(&all, |door| door.is_offline && door.lockdown_cover != Cover::None);
     let uncovered_in_fire = all.iter().filter(|door| door.fire_cover == Cover::None).count();
     let selected = all.iter().filter(|door| is_wanted(door) && named.as_ref().is_none_or(|named| named.contains(door.id.as_str())));
     let selected: Vec<(String, &DoorSummary)> = selected.map(|door| (door.id.to_string(), door)).collect();
@@ -46,6 +48,9 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let data = DoorModeList {
         modes,
         uncovered_in_lockdown,
+        uncovered_titles,
+        offline,
+        offline_titles,
         uncovered_in_fire,
         lacks_fire_flow,
         lacks_fire_panel,
@@ -58,7 +63,12 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     Ok(Read { data, freshness })
 }
 
-fn has_fire_panel(mesh: &State, site: &SiteId) -> bool {
+fn count_and_name(doors: &[DoorSummary], is_wanted: fn(&DoorSummary) -> bool) -> (usize, Vec<String>) {
+    let found = doors.iter().filter(|door| is_wanted(door));
+    (found.clone().count(), found.take(summary::NAMED_MAX).map(|door| door.title.to_string()).collect())
+}
+
+pub(crate) fn has_fire_panel(mesh: &State, site: &SiteId) -> bool {
     let mut profiles =
         mesh.devices.iter().filter(|(id, _)| id.site() == *site).filter_map(|(_, known)| mesh.profiles.get(&known.device.profile));
     profiles.any(|profile| profile.declares_event("fire-confirmed"))
@@ -66,7 +76,7 @@ fn has_fire_panel(mesh: &State, site: &SiteId) -> bool {
 
 /// Whether a life-safety flow that is switched on at the site starts with a fire that a device of the site can confirm, or with another
 /// event and calls `access.release`.
-fn has_fire_flow(mesh: &State, site: &SiteId, lacks_panel: bool) -> bool {
+pub(crate) fn has_fire_flow(mesh: &State, site: &SiteId, lacks_panel: bool) -> bool {
     let releases = |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == "access.release");
     let plans = mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow));
     plans.filter(|plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site))).any(|plan| {
@@ -88,6 +98,7 @@ pub(crate) fn site_modes(state: &State, site: &SiteId, is_stale: bool) -> SiteMo
         doors: summary.doors,
         confirmed: summary.confirmed,
         unconfirmed: summary.unconfirmed.iter().map(row).collect(),
+        sought: state.roll_call.count(MarkState::Missing) + state.roll_call.count(MarkState::NeedsHelp),
         is_stale,
     }
 }

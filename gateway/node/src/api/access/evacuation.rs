@@ -6,6 +6,7 @@ use spalla_engine::access::evacuation::{evacuations, inside_at_alarm};
 use spalla_engine::access::modes::DoorMode;
 use spalla_engine::access::muster::IDLE_MAX_MS;
 use spalla_engine::state::muster::{EvacuationMessage, RollCall};
+use spalla_engine::state::provenance::{Departure, departures};
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,8 +59,9 @@ impl<'a> Warning<'a> {
     /// Whom the message has not reached, with the reason: recipients, and people at the site who were none.
     pub fn missed(&self, mesh: &State, known: &Known, site: &SiteId) -> BTreeMap<Arc<str>, &'static str> {
         let Some(message) = self.message else { return BTreeMap::new() };
-        let is_staff = |person: &str| mesh.people.get(person).is_some_and(|person| person.is_active());
-        let is_sent = |person: &str| message.sent_to.contains(person) || message.is_to_everybody && is_staff(person);
+        let is_later = |departure: &Departure| departure.at.is_some_and(|at| message.at < at);
+        let was_staff = |person: &str| mesh.people.contains_key(person) && departures(mesh, person).iter().all(is_later);
+        let is_sent = |person: &str| message.sent_to.contains(person) || message.is_to_everybody && was_staff(person);
         let mut missed: BTreeMap<Arc<str>, &'static str> =
             known.people_at(site).filter(|person| !is_sent(person)).map(|person| (person.clone(), NOT_KNOWN)).collect();
         missed.extend(message.not_reached.iter().map(|(person, reason)| (person.clone(), reason.as_str())));

@@ -11,8 +11,8 @@ use crate::auth::Principal;
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
 use spalla_api::access::muster::{
-    FinishRollCall, ListNotReached, MarkInRollCall, MarkRequest, MusterDoor, MusterLinks, MusterList, MusterMark, MusterMessage,
-    MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, ShowRollCall,
+    FinishRollCall, LabelRollCall, ListNotReached, MarkInRollCall, MarkRequest, MusterDoor, MusterLinks, MusterList, MusterMark,
+    MusterMessage, MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, ShowRollCall,
 };
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page, Read, Time};
@@ -20,6 +20,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::access::muster;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::people::permission::Place;
+use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::muster::{Mark, MarkState, NotSeen, RollCall};
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::{Visit, VisitState};
@@ -40,7 +41,7 @@ const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
 const UNDONE: &str = "none";
 
 pub fn routes() -> Routes {
-    Routes::default().serve(show).serve(not_reached).serve(mark).serve(finish)
+    Routes::default().serve(show).serve(not_reached).serve(mark).serve(label).serve(finish)
 }
 
 async fn show(app: App, principal: Principal, ShowRollCall { site, query }: ShowRollCall) -> Result<Read<MusterList>, ApiError> {
@@ -63,7 +64,8 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
 pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, ApiError> {
     let site = site.clone();
     let group = app.local_group(&GroupId::of_site(&site))?;
-    let can_send_links = app.members.mail.in_force().is_some() && group.state().read().semantics >= DOORS;
+    let is_updated = group.state().read().semantics >= DOORS;
+    let can_send_links = app.members.mail.in_force().is_some() && is_updated;
     let isolated = app.group.freshness().stale;
     // One lock at a time.
     let (roll_call, local, released_since) = {
@@ -101,6 +103,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         is_message_missing,
         links: roll_call.links.map(|sent| MusterLinks { at: sent.at.into(), recipients: sent.recipients, reached: sent.reached }),
         can_send_links,
+        is_drill: is_updated.then_some(roll_call.drill_since.is_some()),
     };
     Ok(Read { data, freshness: group.freshness() })
 }
@@ -192,11 +195,19 @@ fn list(
         }
         let is_signed_out = known.visits.get(person).is_some_and(|visit| matches!(visit.state, VisitState::Gone | VisitState::Away));
         let has_left = left.contains(person) || (is_signed_out && seen.is_none());
-        let seen = if has_left { known.seen.get(person) } else { seen };
+        let exit = known.seen.get(person).filter(|seen| !known.visits.get(person).is_some_and(|visit| is_sign_out(seen, visit)));
+        let seen = if has_left { exit } else { seen };
         people.push(MusterPerson { has_left, ..row(mesh, person, seen, known.visits.get(person), roll_call.marks.get(person), mark) });
     }
     people.sort_by_cached_key(position);
     (people, totals)
+}
+
+/// Whether `seen` has the time at which a visitor was signed out, and not that of a passage through its door.
+fn is_sign_out(seen: &LastSeen, visit: &Visit) -> bool {
+    let steps = visit.journey.iter().flat_map(|journey| &journey.steps);
+    let last_exit = steps.rev().find(|step| matches!(step.kind, StepKind::CheckedOut | StepKind::Left));
+    !seen.inside && visit.left_at == Some(seen.at) && last_exit.is_none_or(|step| !step.by.as_str().starts_with("device:"))
 }
 
 /// A tab sorts before every letter and the space, so `Anna` comes before `Anna Berg`.
@@ -292,6 +303,10 @@ fn new_mark(request: MarkRequest, now: Timestamp) -> Result<NewMark, ApiError> {
     Ok(NewMark { id: id.into(), person: person.into(), name: name.map(Into::into), state, at })
 }
 
+async fn label(app: App, principal: Principal, LabelRollCall { site, body }: LabelRollCall) -> Result<Data<RollCallChanged>, ApiError> {
+    commit(&app, &site, MusterCommand::Label { is_drill: body.is_drill, by: principal.actor }).await
+}
+
 async fn finish(app: App, principal: Principal, FinishRollCall { site, body }: FinishRollCall) -> Result<Data<RollCallChanged>, ApiError> {
     let started_at = body.started_at;
     let message = || format!("invalid `started_at` `{started_at}`; use the value of GET /api/v1/muster/{site}");
@@ -318,7 +333,7 @@ pub(super) async fn commit(app: &App, site: &str, command: MusterCommand) -> Res
 mod tests {
     use super::*;
     use serde_json::json;
-    use spalla_engine::state::journey::{Journey, Pass};
+    use spalla_engine::state::journey::{Journey, Pass, Step};
 
     const SITE: &str = "hq";
 
@@ -396,6 +411,18 @@ mod tests {
                 known.system_doors.insert("hq/door".into());
                 assert_eq!(names(known, &RollCall::default()).len(), expected, "{state:?} {minute} {barrier}");
             }
+        }
+    }
+
+    #[test]
+    fn a_sign_out_is_shown_as_no_passage() {
+        let mesh = spalla_engine::State::new(GroupId::mesh());
+        for (by, has_door) in [(Actor::user("rita"), false), (Actor::system(), false), (Actor::device(&DeviceId::new("hq/door")), true)] {
+            let journey = Journey { steps: vec![Step::new(StepKind::CheckedOut, at(5), by.clone())], ..Journey::default() };
+            let visit = Visit { state: VisitState::Gone, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
+            let known = Known { visits: [("vera".into(), visit)].into(), ..known(&[("vera", seen("hq", false, 5))]) };
+            let (people, _) = list(&mesh, &SITE.into(), &RollCall::default(), known, &["vera".into()].into());
+            assert_eq!((people[0].has_left, people[0].door.is_some()), (true, has_door), "{by}");
         }
     }
 

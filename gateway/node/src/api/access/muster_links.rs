@@ -23,7 +23,9 @@ use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::state::muster::{MarkState, NotReached};
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::outside_text::unmark;
+use spalla_shared::time::Timestamp;
 use spalla_systems::mail::{Letter, Mailer, address_of, is_refusal};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -35,6 +37,9 @@ const SEND_TIME_MAX: Duration = Duration::from_secs(25);
 const CONNECTIONS_MAX: usize = 8;
 /// So that two wardens with the same idea send one message.
 const PAUSE_MS: u64 = 60_000;
+/// So long after a message, a corrected address gets it too. Later, its instructions would mislead.
+const FOLLOW_TIME_MAX: Duration = Duration::from_secs(60 * 60);
+const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
 
 pub fn routes() -> Routes {
     Routes::default().serve(send).serve(show).serve(answer)
@@ -59,7 +64,9 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
         list.people.into_iter().filter(|person| person.mark.as_ref().is_none_or(|mark| mark.state != "safe")).collect();
     let until = Instant::now() + SEND_TIME_MAX;
     let mut sends = Vec::new();
-    for (person, address) in people.iter().zip(addresses(&app, &site, &people)?) {
+    let mut recipients = BTreeMap::new();
+    for (person, address) in people.iter().zip(addresses(&app, &site, people.iter().map(|person| person.id.as_str()))?) {
+        recipients.insert(person.id.clone(), address.clone().ok());
         let sent_to = address.as_ref().ok().map(address_hash);
         let link = SafeLink { site: site.clone(), person: person.id.as_str().into(), sent_at: now, sent_to };
         sends.push(send_one(&app, &mailer, &body, link, address, until));
@@ -75,21 +82,70 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
     if let Err(error) = commit(&app, site.as_str(), record).await {
         tracing::warn!(%site, reason = error.message, "cannot record the message of a fire warden");
     }
+    tokio::spawn(Mailing { site, message: body, sent_at: now, recipients }.follow_corrections(app));
     Ok(Data { data: SafeLinksSent { reached, not_reached } })
 }
 
-fn addresses(app: &App, site: &SiteId, people: &[MusterPerson]) -> Result<Vec<Result<Address, NotReached>>, ApiError> {
+/// A message that was sent. Only this gateway has it, in memory.
+struct Mailing {
+    site: SiteId,
+    message: SafeMessage,
+    sent_at: Timestamp,
+    /// By person: the address that was used last.
+    recipients: BTreeMap<String, Option<Address>>,
+}
+
+impl Mailing {
+    /// Addresses change at the desk, on the pages of people, and in feeds, at any gateway. Ends when the message is out of date.
+    async fn follow_corrections(mut self, app: App) {
+        let (end, occasion) = (Instant::now() + FOLLOW_TIME_MAX, self.occasion(&app));
+        loop {
+            tokio::time::sleep(FOLLOW_INTERVAL).await;
+            if end <= Instant::now() || occasion.is_none() || self.occasion(&app) != occasion {
+                return;
+            }
+            if let Err(error) = self.send_to_corrected(&app).await {
+                tracing::debug!(site = %self.site, reason = error.message, "cannot send roll call links to corrected addresses");
+            }
+        }
+    }
+
+    /// The time of the newest message, and whether it is a drill. `None`: the roll call is over.
+    fn occasion(&self, app: &App) -> Option<(Timestamp, bool)> {
+        let group = app.local_group(&GroupId::of_site(&self.site)).ok()?;
+        let state = group.state().read();
+        Some((state.roll_call.links?.at, state.roll_call.drill_since.is_some()))
+    }
+
+    async fn send_to_corrected(&mut self, app: &App) -> Result<(), ApiError> {
+        let current = addresses(app, &self.site, self.recipients.keys().map(String::as_str))?;
+        for ((person, used), address) in self.recipients.iter_mut().zip(current) {
+            let Some(address) = address.ok().filter(|address| used.as_ref() != Some(address)) else { continue };
+            let (mailer, sent_to) = (mail::mailer(app)?, Some(address_hash(&address)));
+            let link = SafeLink { site: self.site.clone(), person: person.as_str().into(), sent_at: self.sent_at, sent_to };
+            if send_one(app, &mailer, &self.message, link, Ok(address.clone()), Instant::now() + SEND_TIME_MAX).await
+                == Err(NotReached::Unavailable)
+            {
+                break;
+            }
+            *used = Some(address);
+        }
+        Ok(())
+    }
+}
+
+fn addresses<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>) -> Result<Vec<Result<Address, NotReached>>, ApiError> {
     // One lock at a time.
     let local = Known::of(&app.local_group(&GroupId::of_site(site))?.state().read(), site);
     let mesh = app.group.state().read();
     let known = Known::of(&mesh, site).merge(local);
-    let address = |person: &MusterPerson| {
-        if mesh.people.get(person.id.as_str()).is_some_and(|known| !known.is_active()) {
+    let address = |person: &str| {
+        if mesh.people.get(person).is_some_and(|known| !known.is_active()) {
             return Err(NotReached::Inactive);
         }
-        current_address(&mesh, &known, &person.id).ok_or(NotReached::NoAddress)
+        current_address(&mesh, &known, person).ok_or(NotReached::NoAddress)
     };
-    Ok(people.iter().map(address).collect())
+    Ok(people.map(address).collect())
 }
 
 fn current_address(mesh: &State, known: &Known, person: &str) -> Option<Address> {
@@ -135,6 +191,10 @@ async fn answer(app: App, AnswerSafeLink { token, body }: AnswerSafeLink) -> Res
     view(&app, &link)
 }
 
+fn is_drill(app: &App, site: &SiteId) -> bool {
+    app.local_group(&GroupId::of_site(site)).is_ok_and(|group| group.state().read().roll_call.drill_since.is_some())
+}
+
 fn invalid() -> ApiError {
     ApiError::not_found("this link is incomplete or withdrawn, or its roll call is over; report to a fire warden in person")
 }
@@ -158,5 +218,6 @@ fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {
     let MusterPerson { name, mark, .. } = own_row(app, &link.site, &link.person)?.ok_or_else(invalid)?;
     let title = app.group.state().read().sites.get(link.site.as_str()).map(|site| site.title.to_string());
     let building = title.filter(|title| !title.is_empty()).unwrap_or_else(|| link.site.to_string());
-    Ok(Data { data: SafeLinkView { name, building, state: mark.map_or_else(|| "open".into(), |mark| mark.state) } })
+    let is_drill = is_drill(app, &link.site);
+    Ok(Data { data: SafeLinkView { name, building, is_drill, state: mark.map_or_else(|| "open".into(), |mark| mark.state) } })
 }

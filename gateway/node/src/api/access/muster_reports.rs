@@ -83,6 +83,7 @@ fn summary(app: &App, end: &AuditRow) -> RollCallSummary {
         finished_by: (end.actor != Actor::system()).then(|| mark_author(&app.group.state().read(), &end.actor)),
         totals: totals(count("open"), ["safe", "needs-help", "missing"].map(count)),
         has_unmarked: field(end, "open").is_some(),
+        is_drill: field(end, "drill").is_some(),
     }
 }
 

@@ -3,6 +3,7 @@
 use super::titles;
 use crate::api::{App, Routes, pagination, propose_to};
 use crate::auth::Principal;
+use crate::provisioning::CARD_REFUSED;
 use crate::provisioning::survey::{Groups, Survey};
 use spalla_api::access::rules::Titled;
 use spalla_api::access::systems::{
@@ -16,7 +17,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::access::badges::lookup;
 use spalla_engine::access::provisioning::standing::{Phase, Standing};
 use spalla_engine::access::provisioning::system::doors_of;
-use spalla_engine::access::provisioning::wanted::Obstacle;
+use spalla_engine::access::provisioning::wanted::{Obstacle, has_ended_refused_card};
 use spalla_engine::command::LedgerCommand;
 use spalla_engine::state::ledger::{Holder, Status};
 use spalla_engine::state::visit::Visit;
@@ -55,7 +56,8 @@ async fn show(app: App, ShowAccessSystem { name, query }: ShowAccessSystem) -> R
         let holder = row.holder.as_ref().map(|holder| format!("{} {}", holder.title, holder.id)).unwrap_or_default();
         let text = format!("{holder} {}", row.id.unwrap_or_default()).to_lowercase();
         if folded(&text).contains(&search) {
-            rows.push((format!("{} {text}", row.state as u8), row));
+            let rank = if row.reason.as_deref() == Some("never-stored") { SystemRecordState::Removing } else { row.state };
+            rows.push((format!("{} {text}", rank as u8), row));
         }
     });
     each.await;
@@ -97,6 +99,8 @@ async fn of_person(app: App, ListSystemRecordsOfPerson { person }: ListSystemRec
 /// Finds the records of people and of their passes. No state may be locked while it is used.
 pub(super) struct PersonRecords {
     locations: Vec<Location>,
+    /// The building and the title of each system that has doors, but gets no people. Spalla ends no access there.
+    unmanaged: BTreeSet<(SiteId, String)>,
     /// By person.
     passes: BTreeMap<String, Vec<CredentialId>>,
 }
@@ -109,18 +113,30 @@ impl PersonRecords {
                 passes.entry(lookup::person_of(credential).to_owned()).or_default().push(credential.id.clone());
             }
         }
-        Self { locations, passes }
+        let mesh = app.group.state().read();
+        let unmanaged = mesh.devices.iter().filter_map(|(door, known)| {
+            let connection = mesh.connections.get(known.device.connection.as_ref()?)?;
+            connection.access.is_none().then(|| (door.site(), title(&mesh, connection).title))
+        });
+        let unmanaged = unmanaged.collect();
+        Self { locations, unmanaged, passes }
     }
 
-    /// The titles of the systems that may still admit the person with what was taken away, by their building.
-    pub fn unconfirmed(&self, person: &str) -> BTreeMap<SiteId, Vec<&str>> {
+    /// The titles of the systems that may still admit the person with what was taken away, by their building. `None`: a card without a
+    /// holder, which any system can have in a record of its own.
+    pub fn unconfirmed(&self, person: Option<&str>) -> BTreeMap<SiteId, Vec<&str>> {
         let is_open = |row: &SystemRecord| {
             matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown)
-                || matches!(row.reason.as_deref(), Some("never-stored" | "watched"))
+                || matches!(row.reason.as_deref(), Some("never-stored" | "watched" | "changed" | "missing" | "refused" | "card-refused"))
         };
-        let (holders, mut found) = (self.holders(person), BTreeMap::<SiteId, Vec<&str>>::new());
-        for location in self.locations.iter().filter(|location| location.rows(&holders).iter().any(is_open)) {
+        let (holders, mut found) = (person.map(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
+        for location in
+            self.locations.iter().filter(|location| holders.as_ref().is_none_or(|holders| location.rows(holders).iter().any(is_open)))
+        {
             found.entry(location.site.clone()).or_default().push(&location.system.title);
+        }
+        for (site, title) in &self.unmanaged {
+            found.entry(site.clone()).or_default().push(title);
         }
         found
     }
@@ -228,9 +244,13 @@ fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRe
     let problem = site.ledgers.get(system.id.as_str()).and_then(|ledger| ledger.health.problem.as_deref());
     let known = standing.known.as_ref().map(|(_, known)| known);
     let (reason, detail) = match (standing.status(), &standing.wanted.obstacle) {
-        (Some(Status::Failed(problem)), _) => (Some("refused"), Some(problem.to_string())),
-        (Some(Status::Changed), _) => (Some("changed"), None),
+        (Some(Status::Failed(problem)), _) => match problem.strip_prefix(CARD_REFUSED) {
+            Some(problem) => (Some("card-refused"), Some(problem.to_owned())),
+            None => (Some("refused"), Some(problem.to_string())),
+        },
+        (Some(Status::Changed(difference)), _) => (Some("changed"), Some(difference.as_str().to_owned())),
         _ if known.is_some_and(|known| known.status == Status::Missing) => (Some("missing"), None),
+        _ if known.is_some_and(|known| has_ended_refused_card(&site, &system.id, known, standing.at)) => (Some("never-stored"), None),
         (_, Some(Obstacle::NoLevel(door))) => (Some("no-level"), Some(titles::door(&site, door).title)),
         (_, Some(Obstacle::TooShort)) => (Some("too-short"), None),
         (_, Some(Obstacle::NoNumber)) => (Some("no-number"), None),

@@ -3,14 +3,14 @@
 use super::cameras;
 use crate::api::access::titles;
 use crate::api::flows::versions;
-use crate::api::pagination::{self, TimeKey};
+use crate::api::pagination;
 use crate::api::sight::Sight;
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Raw;
 use spalla_api::devices::alarms::{
-    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture,
+    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture, is_danger_to_life,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_broker::clock::wall_now;
@@ -19,7 +19,7 @@ use spalla_engine::command::{AlarmAction, WorkItemAction};
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Command, State};
-use spalla_shared::id::{Actor, DeviceId, SiteId, WorkItemId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId, WorkItemId};
 use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -48,8 +48,7 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
     for_each(&app, |_, own, item| {
         let device = device_of(item);
         if own.as_str() == site && (wanted.is_none() || device.is_some() && (device == wanted || device == contact)) {
-            // The negative time puts the newest first.
-            found.push((TimeKey { at: Timestamp(-item.created_at.millis()), id: item.id.to_string() }, item.clone()));
+            found.push((position(item), item.clone()));
         }
     });
     let total = found.len();
@@ -57,6 +56,15 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
     let (sight, site) = (Sight::of(&app, &principal), SiteId::new(site));
     let rows = items.iter().map(|item| row(&app, &sight, &site, item)).collect();
     Ok(pagination::page(&app, rows, total, next))
+}
+
+/// A text that sorts dangers to life first, then the newest.
+fn position(item: &WorkItem) -> String {
+    format!("{},{:020},{}", u8::from(!is_danger_to_life(kind_of(item))), i64::MAX.abs_diff(item.created_at.millis()), item.id)
+}
+
+fn kind_of(item: &WorkItem) -> Option<&str> {
+    item.data.get("alarm")?.as_str()
 }
 
 async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm) -> Result<Data<AlarmDetails>, ApiError> {
@@ -148,10 +156,9 @@ pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm>
     let (now, mut urgent) = (wall_now(), None);
     for_each(app, |state, site, item| {
         let is_waiting = item.claimed_by.is_none() && item.handling.snoozed_until.is_none_or(|until| until <= now);
-        let kind = item.data.get("alarm").and_then(|alarm| alarm.as_str());
-        let is_about_life = matches!(kind, Some("fire-suspected" | "fire-confirmed" | "panic" | "medical" | "hazard"));
-        let rank =
-            (is_waiting, sight.may_answer(state, item, Some(site)), is_about_life, item.handling.repeated_at.unwrap_or(item.created_at));
+        let kind = kind_of(item);
+        let danger = (is_danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown")));
+        let rank = (is_waiting, sight.may_answer(state, item, Some(site)), danger, item.handling.repeated_at.unwrap_or(item.created_at));
         if sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
             urgent = Some((rank, site.clone(), item.clone()));
         }
@@ -219,8 +226,23 @@ fn camera_of(mesh: &State, item: &WorkItem) -> Option<DeviceId> {
 }
 
 /// No state may be locked.
+fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
+    if let Some(holder) = item.data.get("holder").and_then(|holder| holder.as_str()) {
+        return Some(titles::person(&app.group.state().read(), holder));
+    }
+    let pass = CredentialId::new(item.data.get("credentialId")?.as_str()?);
+    let title = app.local_groups().into_iter().find_map(|group| {
+        let state = group.state().read();
+        state.visit_of_pass(&pass).map(|(_, visit)| visit.visitor.name.to_string())
+    })?;
+    Some(Titled { id: pass.to_string(), title })
+}
+
+/// No state may be locked.
 fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
+    let person = person_of(app, item);
     let mesh = app.group.state().read();
+    let may_answer = sight.may_answer(&mesh, item, Some(site));
     let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;
     let (device, watched_by) = (device_of(item), camera_of(&mesh, item));
     let named = |actor: &Actor| {
@@ -233,7 +255,8 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     OpenAlarm {
         id: item.id.clone(),
         to: item.to.to_string(),
-        may_answer: Some(sight.may_answer(&mesh, item, Some(site))),
+        may_answer: Some(may_answer),
+        person: person.filter(|_| may_answer || sight.sees_data(Some(site), &Actor::system())),
         at: item.created_at.into(),
         happened_at: happened_at.filter(|at| item.created_at.since(*at) > REPORT_DELAY_MAX_MS).map(Into::into),
         text: text.to_string(),
@@ -241,6 +264,7 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         title: device.as_ref().and_then(|id| mesh.devices.get(id)).map(|entry| entry.device.title.to_string()),
         door: device.as_ref().and_then(|id| door_of(&mesh, id)).map(|door| titles::door(&mesh, &door.id)),
         has_picture: picture.map_or_else(|| watched_by.is_some() && is_recent(item), |picture| !matches!(picture.get(), Some(None))),
+        is_pass: item.data.get("credentialId").is_some_and(|pass| !pass.is_null()),
         watched_by,
         device,
         site: Some(site.clone()),

@@ -93,6 +93,8 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
         principal.require_declaration(&app, state, &declared)?;
         Ok((vec![declared], device))
     };
+    let changed = declare(&app.group.state().read()).ok();
+    changed.map_or(Ok(()), |(_, device)| super::rewiring::check(&app, &device))?;
     let (deployed, device) = update(&app.group, &by, declare).await?;
     let (publishes, subscribes) = mqtt_topics(&app, &device);
     let username = password.as_ref().map(|_| id.to_string());

@@ -13,6 +13,7 @@ pub mod installation;
 pub mod list;
 pub mod proposals;
 pub mod remote;
+pub mod rewiring;
 pub mod sites;
 pub mod states;
 pub mod watch;

@@ -109,10 +109,22 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
             let lockdowns = visit.as_ref().map(|_| sessions::lockdowns(&app)).unwrap_or_default();
             let locked = lockdowns.into_iter().find(|lockdown| site.is_some() && lockdown.site == site);
             let locked_since = locked.map(|lockdown| lockdown.since);
+            let emergency = site.as_ref().and_then(|site| crate::visits::emergency_at(&app.group, &app.local_groups(), site));
+            let is_evacuated = visit.is_some() && emergency == Some("evacuation");
             let watch_list = watch_list::entries_of(&app.group.state().read(), &item, site.as_ref(), Some(&link.person));
             let work_item = work_items::row(&app.group.state().read(), group.id(), site, item);
             let time_zone = visit.as_ref().map_or(own_zone, |visit| visit.time_zone.clone());
-            LinkedWorkItem { person, state: "open".into(), work_item: Some(work_item), visit, watch_list, time_zone, locked_since, answer }
+            LinkedWorkItem {
+                person,
+                state: "open".into(),
+                work_item: Some(work_item),
+                visit,
+                watch_list,
+                time_zone,
+                locked_since,
+                is_evacuated,
+                answer,
+            }
         }
         None => {
             let (state, answer) = match last_record(&app, &link.work_item).await? {
@@ -131,6 +143,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                 watch_list: Vec::new(),
                 time_zone: own_zone,
                 locked_since: None,
+                is_evacuated: false,
                 answer,
             }
         }

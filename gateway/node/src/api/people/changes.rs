@@ -65,13 +65,22 @@ pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by
         let (id, draft) = (&person.id, Draft::of_declaration(state, person, Source::of_declaration(by)));
         if !draft.person().is_active() {
             return Some(format!(
-                "person {id} stays deactivated, because another source has done that; `spalla person reactivate {id}` ends it"
+                "person {id} stays deactivated, because another source has done that; to overrule it, give them access again under People, or run \
+                 `spalla person reactivate {id}`"
             ));
         }
         let has_left = state.people.get(id).is_some_and(|known| !known.is_active());
         has_left.then(|| format!("person {id} had left, and is declared as active again; `spalla person deactivate {id}` undoes it"))
     };
     people.filter_map(finding).collect()
+}
+
+/// The ids of the new people in `resources` whom the deactivation by another source keeps out.
+pub(in crate::api) fn added_as_deactivated(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
+    let source = Source::of_declaration(by);
+    let new = resources.iter().filter_map(Person::of).filter(|person| !state.people.contains_key(&person.id));
+    let is_out = |id: &str| provenance::departures(state, id).iter().any(|one| one.source != Source::LastDay && !one.is_ended_by(&source));
+    new.filter(|person| is_out(&person.id)).map(|person| person.id.to_string()).collect()
 }
 
 async fn change(app: App, principal: Principal, ChangePerson { person, body }: ChangePerson) -> Result<Data<ChangedPerson>, ApiError> {

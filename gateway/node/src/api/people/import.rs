@@ -14,8 +14,11 @@ pub fn routes() -> Routes {
     Routes::default().serve(read)
 }
 
-async fn read(_: App, ReadPeopleSheet { body: File(bytes) }: ReadPeopleSheet) -> Result<Data<Sheet>, ApiError> {
-    let read = tokio::task::spawn_blocking(move || crate::lists::read(bytes, &COLUMNS, ListOptions::default())).await;
+async fn read(_: App, ReadPeopleSheet { query, body: File(bytes) }: ReadPeopleSheet) -> Result<Data<Sheet>, ApiError> {
+    let read = tokio::task::spawn_blocking(move || {
+        crate::lists::read(bytes, &COLUMNS, ListOptions { sheet: query.sheet.as_deref(), ..ListOptions::default() })
+    })
+    .await;
     let sheet = read.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::invalid)?;
     // Each cell also costs its quotes and a comma.
     let text_len: usize = sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 3).sum();

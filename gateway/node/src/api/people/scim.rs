@@ -335,3 +335,13 @@ fn check_pending(deployed: &Deployed) -> Result<(), Refusal> {
     }
     Err(Refusal(StatusCode::CONFLICT, "", "other people must approve this change first; `spalla change list` shows it".into()))
 }
+
+/// For fuzzing: reads the text as a filter, as the path of a patch, and as a whole patch.
+pub fn read_anything(text: &str) {
+    drop(syntax::conditions(text));
+    let with_path = ["add", "replace", "remove"].map(|op| json!({ "Operations": [{ "op": op, "path": text, "value": "x" }] }));
+    for request in with_path.into_iter().chain(serde_json::from_str::<Value>(text).ok()) {
+        let mut user = json!({ "userName": "anna", "name": { "givenName": "Anna" }, "emails": [{ "type": "work", "value": "a@b.de" }] });
+        drop(patch::apply(&mut user, &syntax::respelled(request)));
+    }
+}

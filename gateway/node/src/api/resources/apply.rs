@@ -5,8 +5,8 @@ use super::floor_pictures::{self, FloorPictures};
 use super::library::not_set_up;
 use crate::api::access::areas;
 use crate::api::devices::declared::door_findings;
-use crate::api::devices::sites;
-use crate::api::people::changes::declared_returns;
+use crate::api::devices::{rewiring, sites};
+use crate::api::people::changes::{added_as_deactivated, declared_returns};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
@@ -145,6 +145,9 @@ impl Request {
         for resource in &resources {
             let about = |error: ApiError| error.with_details(RefusedResource { resource: title(resource) });
             self.read(copy.as_ref(), |state| principal.require_declaration(app, state, resource)).map_err(about)?;
+            if let Resource::Device(device) = resource {
+                rewiring::check(app, device).map_err(about)?;
+            }
             if let Resource::Profile(profile) = resource {
                 home_assistant_templates::check_profile(profile).map_err(ApiError::invalid).map_err(about)?;
             }
@@ -169,8 +172,14 @@ impl Request {
                 findings.chain(declared_returns(state, &resources, &principal.actor)).chain(super::conditions::findings(&resources));
             (policy_findings(state, &resources), findings.chain(roles_without_building(state, &resources)).collect())
         });
-        let response =
-            AppliedResources { declared: resources.iter().map(title).collect(), findings, policies, ..AppliedResources::default() };
+        let added_as_deactivated = self.read(copy.as_ref(), |state| added_as_deactivated(state, &resources, &principal.actor));
+        let response = AppliedResources {
+            added_as_deactivated,
+            declared: resources.iter().map(title).collect(),
+            findings,
+            policies,
+            ..AppliedResources::default()
+        };
         Ok(Prepared { is_large: large_deploy::is_large(&resources), resources, plans, pictures, response })
     }
 

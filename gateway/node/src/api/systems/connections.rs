@@ -9,35 +9,74 @@ use spalla_api::systems::connections::{
     ConnectionRow, FeedLoss, FeedProblem, FeedReceipt, FeedStatus, ListConnections, OperationExample, RunFeed, ShowConnection, SkippedRow,
 };
 use spalla_api::{ApiError, Data, Page, Read, Time};
+use spalla_engine::mesh::connection_alarms;
 use spalla_engine::state::connection_alarm::Cause;
 use spalla_engine::state::feed::feed_key;
+use spalla_engine::state::ledger::{Concern, Ledger, Status};
 use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector, Example};
+use spalla_shared::time::Timestamp;
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 /// Missing or skipped records that are listed.
 const MISSING_MAX: usize = 50;
+/// How long a test waits for a feed that had failed.
+const RETRY_TIME_MAX: Duration = Duration::from_secs(5);
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show).serve(check).serve(run_feed).serve(confirm_deletions)
 }
 
+/// What the gateways have seen of each connection.
+struct Seen {
+    activity: BTreeMap<Arc<str>, Activity>,
+    /// An access control system can answer every read, and still refuse records.
+    unwritten: BTreeMap<Arc<str>, (Timestamp, Arc<str>)>,
+}
+
+impl Seen {
+    async fn of(app: &App) -> Self {
+        let (activity, mut unwritten) = (app.connections.activity().await, BTreeMap::new());
+        for group in app.local_groups() {
+            let now = group.now();
+            for (name, ledger) in &group.state().read().ledgers {
+                unwritten.extend(problem_of(ledger).map(|problem| (name.clone(), (now, problem))));
+            }
+        }
+        Self { activity, unwritten }
+    }
+}
+
+fn problem_of(ledger: &Ledger) -> Option<Arc<str>> {
+    if let Some(problem) = &ledger.health.problem {
+        return Some(problem.clone());
+    }
+    if ledger.health.concerns.contains(&Concern::Overdue)
+        || ledger.records.values().any(|record| matches!(record.status, Status::Failed(_)))
+    {
+        return Some("not all changes are confirmed; see its people and passes".into());
+    }
+    ledger.comparison.as_ref()?.problem.clone()
+}
+
 async fn list(app: App, ListConnections { query }: ListConnections) -> Result<Page<ConnectionRow>, ApiError> {
-    let activity = app.connections.activity().await;
+    let seen = Seen::of(&app).await;
     let rows = {
         let state = app.group.state().read();
-        state.connections.iter().map(|(name, connection)| (name.to_string(), summary(&state, connection, activity.get(name)))).collect()
+        state.connections.iter().map(|(name, connection)| (name.to_string(), summary(&state, connection, &seen))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
 async fn show(app: App, ShowConnection { name }: ShowConnection) -> Result<Read<ConnectionDetails>, ApiError> {
-    let activity = app.connections.activity().await;
+    let seen = Seen::of(&app).await;
     let data = {
         let state = app.group.state().read();
         let connection = state.connections.get(name.as_str()).ok_or_else(|| unknown(&name))?;
         ConnectionDetails {
-            connection: summary(&state, connection, activity.get(&connection.name)),
+            connection: summary(&state, connection, &seen),
             operations: state.connector(&connection.connector).map(|connector| operations(connection, connector)).unwrap_or_default(),
             parameters: texts_by_name(&connection.parameters),
             certificate_sha256: connection.certificate_sha256.as_deref().map(Into::into),
@@ -51,11 +90,12 @@ fn unknown(name: &str) -> ApiError {
     ApiError::not_found(format!("there is no connection `{name}`; declare one with `kind: connection`"))
 }
 
-fn summary(state: &spalla_engine::State, connection: &Connection, activity: Option<&Activity>) -> ConnectionRow {
+fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -> ConnectionRow {
+    let activity = seen.activity.get(&connection.name).filter(|activity| activity.is_about(connection));
     let connector = state.connector(&connection.connector);
     let is_call =
         |effect: &&spalla_engine::Effect| matches!(&effect.request, Request::Connection(call) if call.connection() == &*connection.name);
-    let problem = activity.and_then(|activity| activity.problem.as_ref());
+    let problem = activity.and_then(Activity::problem).or_else(|| seen.unwritten.get(&connection.name).cloned());
     let alarms = state.connection_alarms.iter().filter(|(alarm, _)| alarm.connection == connection.name);
     let alarms = alarms.filter(|(alarm, _)| !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }));
     // The alarm itself ends a few seconds later.
@@ -71,8 +111,10 @@ fn summary(state: &spalla_engine::State, connection: &Connection, activity: Opti
         reachable_from: connection.reachable_from.iter().map(ToString::to_string).collect(),
         open_calls: state.effects.values().filter(is_call).count(),
         last_response_at: activity.and_then(|activity| activity.last_response_at).map(Time),
-        problem: problem.map(|(at, problem)| ConnectionProblem { at: Time(*at), problem: problem.to_string() }),
-        alarms: alarms.map(|(alarm, _)| ConnectionAlarmRow { kind: alarm.cause.kind().into(), text: alarm.text() }).collect(),
+        problem: problem.map(|(at, problem)| ConnectionProblem { at: Time(at), problem: problem.to_string() }),
+        alarms: alarms
+            .map(|(alarm, _)| ConnectionAlarmRow { kind: alarm.cause.kind().into(), text: connection_alarms::text(state, alarm) })
+            .collect(),
         secret_expires: connection.secret_expires.as_deref().map(Into::into),
         feeds: connection.feeds.iter().map(|name| feed(state, connection, connector, name)).collect(),
     }
@@ -126,10 +168,43 @@ fn operations(connection: &Connection, connector: &Connector) -> Vec<ConnectionO
     operations.collect()
 }
 
-async fn check(app: App, CheckConnection { name }: CheckConnection) -> Result<Read<Vec<ConnectionCheck>>, ApiError> {
+async fn check(app: App, principal: Principal, CheckConnection { name }: CheckConnection) -> Result<Read<Vec<ConnectionCheck>>, ApiError> {
     let sites = app.group.state().read().connections.get(name.as_str()).map(|connection| connection.reachable_from.clone());
     let sites = sites.ok_or_else(|| unknown(&name))?;
-    Ok(app.read(app.connections.check(&app.group, &name, app.config.node, &sites).await))
+    let mut checks = app.connections.check(&app.group, &name, app.config.node, &sites).await;
+    if checks.iter().any(|check| check.ok)
+        && let Some(problem) = retry_feeds(&app, &name, &principal).await
+    {
+        for check in checks.iter_mut().filter(|check| check.ok) {
+            (check.ok, check.problem) = (false, Some(problem.clone()));
+        }
+    }
+    Ok(app.read(checks))
+}
+
+/// A check reads one page, but a feed can fail on any. Runs the feeds that have failed, and returns a problem that remains.
+async fn retry_feeds(app: &App, name: &str, principal: &Principal) -> Option<String> {
+    for (feed, _) in failed_feeds(app, name) {
+        let command = FeedCommand::Run { connection: name.into(), feed, is_full: false, by: principal.actor.clone() };
+        // Without a quorum, the problem stays and is reported.
+        let _ = tokio::time::timeout(RETRY_TIME_MAX, app.group.propose(Command::Feed(command))).await;
+    }
+    let until = Instant::now() + RETRY_TIME_MAX;
+    loop {
+        let (feed, problem) = failed_feeds(app, name).pop()?;
+        if Instant::now() >= until {
+            return Some(format!("the login works, but the feed `{feed}` has had no complete run since this problem: {problem}"));
+        }
+        tokio::time::sleep(RETRY_TIME_MAX / 50).await;
+    }
+}
+
+/// Each with its problem.
+fn failed_feeds(app: &App, name: &str) -> Vec<(Arc<str>, String)> {
+    let state = app.group.state().read();
+    let Some(connection) = state.connections.get(name) else { return Vec::new() };
+    let problem = |feed: &Arc<str>| Some(state.feeds.get(&feed_key(&connection.name, feed))?.problem.as_ref()?.1.to_string());
+    connection.feeds.iter().filter_map(|feed| Some((feed.clone(), problem(feed)?))).collect()
 }
 
 async fn run_feed(app: App, principal: Principal, RunFeed { name, feed, query }: RunFeed) -> Result<Data<FeedReceipt>, ApiError> {

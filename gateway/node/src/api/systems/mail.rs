@@ -34,7 +34,8 @@ async fn show(app: App, _: ShowMail) -> Result<Read<MailOverview>, ApiError> {
     });
     let waiting = app.members.mail.outbox.waiting().into_iter();
     let deferred = waiting.map(|one| DeferredMail { to: one.to.to_string(), messages: one.messages, answer: one.answer }).collect();
-    Ok(app.read(MailOverview { deferred, server: settings(&app), gateways: gateways.collect(), warnings: status.mail_warnings }))
+    let outage = app.members.mail.outbox.outage();
+    Ok(app.read(MailOverview { deferred, outage, server: settings(&app), gateways: gateways.collect(), warnings: status.mail_warnings }))
 }
 
 async fn set(

@@ -4,6 +4,7 @@ use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_drivers::Event as ReportedEvent;
 use spalla_engine::Command;
+use spalla_shared::device::PRESENTED;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
@@ -39,7 +40,8 @@ pub(super) struct NormalizedEvent {
 impl NormalizedEvent {
     /// The event for the log of `group`.
     pub fn event_for(&self, group: &GroupRef) -> Event {
-        if self.has_device_time { self.event.clone() } else { in_log_time(group, &self.event) }
+        let event = if self.has_device_time { self.event.clone() } else { in_log_time(group, &self.event) };
+        Event { time: not_after(group.now(), &event.kind, event.time), ..event }
     }
 
     pub fn command_for(&self, group: &GroupRef) -> Command {
@@ -56,6 +58,12 @@ fn in_log_time(group: &GroupRef, event: &Event) -> Event {
     let ahead_ms = group.now().since(wall_now());
     let time = if ahead_ms < CLOCK_TOLERANCE_MS { event.time } else { event.time.plus(ahead_ms) };
     Event { time, ..event.clone() }
+}
+
+/// The log does not follow a clock that is far ahead, and neither may events: in the mesh group, to which a site relays them, such a passage
+/// would count as newer than the next ones of that person. A presentation keeps its time, and is denied for it.
+fn not_after(log_time: Timestamp, kind: &str, time: Timestamp) -> Timestamp {
+    if kind.strip_prefix(DEVICE_EVENTS) == Some(PRESENTED) { time } else { time.min(log_time) }
 }
 
 pub(super) fn from_device(origin: &Origin, name: &str, reported: ReportedEvent, alarm: bool) -> NormalizedEvent {
@@ -107,4 +115,16 @@ pub(super) fn from_reading(
 
 fn source(device: &DeviceId) -> Arc<str> {
     format!("/sites/{}/devices/{}", device.site(), device.name()).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_presentation_can_be_ahead_of_the_log() {
+        for (name, time, expected) in [("passed", 9, 5), ("admitted", 9, 5), ("forced", 9, 5), ("passed", 2, 2), (PRESENTED, 9, 9)] {
+            assert_eq!(not_after(Timestamp(5), &format!("{DEVICE_EVENTS}{name}"), Timestamp(time)), Timestamp(expected), "{name}");
+        }
+    }
 }

@@ -97,7 +97,7 @@ mod tests {
     const HRMS: &str = "
 { kind: connector, name: hr, version: 1, base: 'https://hr', feeds: { f: { every: PT15M, request: {}, records: '.[]', map: ., emit: x } } }
 ---
-{ kind: connection, name: hrms, connector: hr, feeds: [ f ], secret_expires: '1970-03-02' }";
+{ kind: connection, name: hrms, title: Personnel, connector: hr, feeds: [ f ], secret_expires: '1970-03-02' }";
 
     #[test]
     fn each_alarm_is_raised_once_and_ends_with_its_cause() {
@@ -120,6 +120,8 @@ mod tests {
         };
         assert_eq!(at(&mut state, 29, Some(true)), "+connection.login-refused");
         assert_eq!(at(&mut state, 30, None), "+feed.stopped");
+        let text = spalla_engine::mesh::connection_alarms::text(&state, &state.connection_alarms[1].0);
+        assert!(text.starts_with("Connection “Personnel” can no longer read “f”"), "{text}");
         assert_eq!(at(&mut state, 31, None), "");
         state.feeds.insert("hrms/f".into(), FeedState::default());
         assert_eq!(at(&mut state, 32, Some(false)), "-connection.login-refused -feed.stopped");

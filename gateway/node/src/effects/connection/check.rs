@@ -5,7 +5,7 @@ use futures::FutureExt;
 use spalla_api::systems::connections::{ConnectionCheck, UntrustedCertificate};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
-use spalla_shared::connector::{CompiledConnector, Connection, Failure, FeedFailure, PageContext};
+use spalla_shared::connector::{CompiledConnector, Connection, Failure, FeedFailure, PageContext, SEND};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_systems::http::{NOT_TRUSTED, ServerCertificate};
 use spalla_systems::ldap;
@@ -104,12 +104,22 @@ impl Connections {
                 result = Err(format!("the login works, but the feed `{feed}` cannot be read: {problem}"));
             }
         }
-        self.note(&connection.name, result.as_ref().err().map(|problem| problem.as_str().into()));
+        self.note(&connection, result.as_ref().err().map(|problem| problem.as_str().into()));
+        // A rare call would stay a problem for months. Only a message shows that messages are accepted again.
+        for operation in connector.operations.keys().filter(|operation| result.is_ok() && ***operation != *SEND) {
+            self.note_result(&connection, operation, None);
+        }
         result
     }
 
-    /// A feed can need more permissions than the check. A system that is only slow or busy has not refused it.
-    async fn refusal_of_feed(&self, connection: &Connection, connector: &CompiledConnector, name: &str, until: Instant) -> Option<String> {
+    /// A feed can need more permissions than the check. A system that is only slow, or limits its rate, has not refused it.
+    pub(in crate::effects) async fn refusal_of_feed(
+        &self,
+        connection: &Connection,
+        connector: &CompiledConnector,
+        name: &str,
+        until: Instant,
+    ) -> Option<String> {
         let feed = connector.feeds.get(name)?.clone();
         let parameters = connection.parameters(&connector.connector);
         let context = PageContext { parameters, now: wall_now(), zone: "UTC".into(), ..PageContext::default() };
@@ -119,14 +129,19 @@ impl Connections {
             Ok(request) => request,
             Err(problem) => return Some(problem),
         };
-        let exchange = self.send_from_here(connection, connector, &request, &[], until.min(Instant::now() + FEED_TIMEOUT)).await.ok()?;
+        let until = until.min(Instant::now() + FEED_TIMEOUT);
+        let exchange = match self.send_from_here(connection, connector, &request, &[], until).await {
+            Ok(exchange) => exchange,
+            Err(_) if Instant::now() + FEED_TIMEOUT / 10 >= until => return None,
+            Err(error) => return Some(error.problem().detail.as_deref().unwrap_or_default().to_owned()),
+        };
         let status = exchange.answer.status;
         let FeedFailure { failure, message } =
             tokio::task::spawn_blocking(move || feed.read(&exchange.answer, &context)).await.ok()?.err()?;
         match failure {
             Failure::Unreadable(problem) => Some(problem),
-            Failure::Means(_) if status != 401 => None,
-            _ if matches!(status, 429 | 500..) => None,
+            Failure::Means(_) if !matches!(status, 401 | 500..) => None,
+            _ if status == 429 => None,
             _ => {
                 Some(message.map_or_else(
                     || format!("the system responded with status {status}: {}", exchange.excerpt),

@@ -6,19 +6,20 @@
 //!                                                                                              -> controllers::exchange
 //! ```
 
+mod activity;
 mod alarms;
 mod check;
 mod controllers;
 mod gate;
 mod remote;
 
+pub use activity::Activity;
 pub use alarms::watch_connections;
 pub use remote::{ConnectionService, MeshGateways, PREFIX, RemoteGateways, SendRequest};
 
 use crate::mesh::secrets::EnteredSecrets;
 use gate::Gate;
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
 use spalla_broker::clock::wall_now;
 use spalla_drivers::zkteco::Controllers;
 use spalla_engine::State;
@@ -64,30 +65,6 @@ struct Shared {
     parcels: Vec<(u64, bytes::Bytes)>,
 }
 
-/// What this gateway has seen of a system since its start.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Activity {
-    pub requests: u64,
-    pub last_response_at: Option<Timestamp>,
-    /// The last request without a response or with a refused login, unless a later one went well.
-    pub problem: Option<(Timestamp, Arc<str>)>,
-    /// When the system last judged the login, and whether it refused it.
-    #[serde(default)]
-    pub login: Option<(Timestamp, bool)>,
-    /// The first response after a problem.
-    #[serde(skip)]
-    recovered_at: Option<Timestamp>,
-    /// The system asked for a pause.
-    #[serde(skip)]
-    paused_until: Option<Instant>,
-}
-
-impl Activity {
-    fn last_at(&self) -> Option<Timestamp> {
-        self.last_response_at.max(self.problem.as_ref().map(|(at, _)| *at))
-    }
-}
-
 impl Connections {
     pub fn new(http: HttpClient, secrets: SecretFolder, site: SiteId, remote: Arc<dyn RemoteGateways>) -> Self {
         Self {
@@ -121,12 +98,7 @@ impl Connections {
     pub async fn activity(&self) -> BTreeMap<Arc<str>, Activity> {
         let mut newest = self.own_activity();
         for (name, other) in self.remote.activity().await.into_iter().flatten() {
-            let known = newest.entry(name).or_default();
-            let login = known.login.max(other.login);
-            if other.last_at() > known.last_at() {
-                *known = other;
-            }
-            known.login = login;
+            newest.entry(name).or_default().merge(other);
         }
         newest
     }
@@ -194,7 +166,7 @@ impl Connections {
         self.wait_for_pause(&connection.name, until).await?;
         let until = until.min(Instant::now() + Duration::from_millis(connector.connector.limits.timeout_ms));
         let result = self.send_from_sites(connection, connector, request, cookies, until).await;
-        self.note(&connection.name, problem_of(result.as_ref().map(|exchange| exchange.answer.status)));
+        self.note(connection, problem_of(result.as_ref().map(|exchange| exchange.answer.status)));
         result
     }
 
@@ -214,7 +186,7 @@ impl Connections {
         self.leave(&connection.name, login, status.ok());
         // A long poll without news ends without a response.
         if !matches!(status, Err(ExchangeError::Lost(_))) {
-            self.note(&connection.name, problem_of(status));
+            self.note(connection, problem_of(status));
         }
         result
     }
@@ -229,18 +201,17 @@ impl Connections {
         self.shared.lock().gates.get(connection).inspect(|gate| gate.resume());
     }
 
-    fn note(&self, connection: &Arc<str>, problem: Option<Arc<str>>) {
+    /// How an operation or a stream has ended. A problem is shown until the same `usage` succeeds, and must quote no response.
+    pub fn note_result(&self, connection: &Connection, usage: &str, problem: Option<String>) {
         let mut shared = self.shared.lock();
-        let activity = shared.activity.entry(connection.clone()).or_default();
-        activity.requests += 1;
-        match &problem {
-            Some(problem) => tracing::warn!(%connection, %problem, "another system cannot be reached"),
-            None => activity.last_response_at = Some(wall_now()),
+        shared.activity.entry(connection.name.clone()).or_default().note_result(connection, usage, wall_now(), problem.map(Into::into));
+    }
+
+    fn note(&self, connection: &Connection, problem: Option<Arc<str>>) {
+        if let Some(problem) = &problem {
+            tracing::warn!(connection = %connection.name, %problem, "another system cannot be reached");
         }
-        if activity.problem.is_some() && problem.is_none() {
-            activity.recovered_at = activity.last_response_at;
-        }
-        activity.problem = problem.map(|problem| (wall_now(), problem));
+        self.shared.lock().activity.entry(connection.name.clone()).or_default().note_request(connection, wall_now(), problem);
     }
 
     /// Tries the sites that reach the system, in their order, until one can send the request.
@@ -370,11 +341,24 @@ impl Connections {
 fn problem_of(status: Result<u16, &ExchangeError>) -> Option<Arc<str>> {
     match status {
         Ok(401) => Some(refusal(401).into()),
+        Ok(status @ 500..) => Some(format!("the system responded with status {status}; check that it is running").into()),
         Ok(_) => None,
         Err(error) => Some(error.problem().detail.clone().unwrap_or_default()),
     }
 }
 
 fn refusal(status: u16) -> String {
-    format!("{REFUSES_LOGIN} with status {status}; check the secret on this gateway")
+    format!("{REFUSES_LOGIN} with status {status}; check the secret, or enter the login again at the connection")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_error_is_a_problem_of_the_connection_and_a_refused_request_is_not() {
+        for (status, is_problem) in [(200, false), (400, false), (401, true), (404, false), (500, true), (503, true)] {
+            assert_eq!(problem_of(Ok(status)).is_some(), is_problem, "{status}");
+        }
+    }
 }

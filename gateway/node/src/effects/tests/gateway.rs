@@ -22,6 +22,7 @@ pub struct Gateway {
     /// The messages that have reached MQTT devices.
     pub messages: mpsc::UnboundedReceiver<Message>,
     pub tasks: Tasks,
+    pub connections: crate::effects::Connections,
     broker: Arc<FakeBroker>,
     /// With it, all declared devices belong to the driver in memory.
     wire: Option<Wire>,
@@ -54,8 +55,9 @@ impl Gateway {
         let (broker, messages) = FakeBroker::new();
         let mut tasks = Tasks::default();
         hub.start_drivers(&mut tasks, Default::default());
-        tasks.spawn("dispatcher", dispatcher(group, &hub, broker.clone(), secrets, webhook).run());
-        Self { mqtt: mqtt_driver(&hub), hub, messages, tasks, broker, wire }
+        let connections = connections(secrets.clone());
+        tasks.spawn("dispatcher", dispatcher(group, &hub, broker.clone(), secrets, connections.clone(), webhook).run());
+        Self { mqtt: mqtt_driver(&hub), hub, messages, tasks, connections, broker, wire }
     }
 
     /// The next command that reaches the door.
@@ -146,6 +148,7 @@ pub fn dispatcher(
     hub: &DeviceHub,
     broker: Arc<dyn Sessions>,
     secrets: SecretFolder,
+    connections: crate::effects::Connections,
     webhook: Option<Webhook>,
 ) -> Dispatcher {
     let options = ExecutorOptions {
@@ -166,7 +169,7 @@ pub fn dispatcher(
         acks: hub.acks.clone(),
         metrics: hub.metrics.clone(),
         http: HttpClient::new(LocalCalls::Allowed),
-        connections: connections(secrets.clone()),
+        connections,
         secrets,
         workbooks: None,
         history: None,

@@ -27,7 +27,8 @@ async fn gateway() -> Gateway {
     let config = BrokerConfig { tcp: Some("127.0.0.1:0".parse().unwrap()), ..BrokerConfig::default() };
     let broker = Broker::start(config, mqtt_driver(&hub)).await.unwrap();
     let mut tasks = tokio::task::JoinSet::new();
-    tasks.spawn(dispatcher(&group, &hub, Arc::new(broker.clone()), SecretFolder::default(), None).run());
+    let connections = crate::effects::test_support::connections(SecretFolder::default());
+    tasks.spawn(dispatcher(&group, &hub, Arc::new(broker.clone()), SecretFolder::default(), connections, None).run());
     tasks.spawn(hub.clone().report_connections());
     Gateway { group, broker, telemetry: hub.telemetry.clone(), tasks }
 }

@@ -28,7 +28,7 @@ async fn cards_follow_their_holder_and_those_of_others_stay() {
     assert_eq!((cards(&building), status()), (vec![12, 13, 14, 9000], Status::Confirmed));
     building.system().records.get_mut(&13).unwrap().levels.insert("2".into());
     building.compare(false).await;
-    assert_eq!(status(), Status::Changed);
+    assert!(matches!(status(), Status::Changed(_)));
 
     building.system().records.extend([stranger(11)]);
     building.declare("{ kind: person, id: anna, cards: [ '12', '14' ] }").await;

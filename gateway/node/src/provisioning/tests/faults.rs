@@ -5,6 +5,7 @@ use crate::provisioning::passes;
 use spalla_consensus::Group;
 use spalla_engine::access::provisioning::standing::Phase;
 use spalla_engine::declare::references;
+use spalla_engine::state::ledger::{Difference, Status};
 use spalla_engine::{Command, State};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, DeviceId};
@@ -86,6 +87,43 @@ async fn a_late_put_finds_no_record_in_which_it_could_restore_access() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_id_with_an_unanswered_put_gets_no_second_one_and_few_ids_are_used_up() {
+    let building = Building::with("{ kind: person, id: anna }").await;
+    building.system().needs_record = true;
+    building.system().delay = Some(Duration::from_secs(400));
+    building.declare(ANNA).await;
+    for _ in 0..300 {
+        building.system().delay = Some(Duration::from_secs(400));
+        wait(1).await;
+    }
+    assert_eq!(building.standing("anna").known.unwrap().0, 9_005);
+    building.declare(ANNA_LEAVES).await;
+    building.system().is_down = true;
+    wait(400).await;
+    assert_eq!(building.system().records.len(), 6, "all puts have arrived");
+    assert_eq!(building.opens("11"), "");
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_a_free_id_a_holder_waits_until_no_late_put_is_expected() {
+    let building = Building::with(&format!("{ANNA}\n{}", CONNECTION.replace("9999", "9000"))).await;
+    let opened = || ["11", "12"].map(|card| building.opens(card));
+    building.system().needs_record = true;
+    building.system().delay = Some(Duration::from_secs(200));
+    building.declare(&ANNA.replace("Anna", "Anna Adler")).await;
+    building.declare("{ kind: person, id: anna, name: Anna, cards: [ '12' ] }").await;
+    wait(120).await;
+    assert!(building.tasks().starts_with("lobby has not received"), "{}", building.tasks());
+    building.system().is_down = true;
+    wait(100).await;
+    assert_eq!(opened(), ["", ""]);
+    building.system().is_down = false;
+    building.jump_to(building.site.now().plus(3_700_000)).await;
+    wait(5).await;
+    assert_eq!(opened(), ["", "1"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_removal_raises_an_alarm_while_the_system_is_down_and_then_overtakes_all_others() {
     let building = Building::with(ANNA).await;
     building.system().is_down = true;
@@ -130,6 +168,7 @@ async fn changes_by_hand_are_reported_and_foreign_records_stay_as_they_are() {
     wait(2).await;
     assert_eq!(["a0", "a1", "anna"].map(|person| building.phase(person)), [Phase::Drifted, Phase::Drifted, Phase::Removed]);
     assert_eq!(opened(), ["12", "", ""]);
+    assert_eq!(building.standing("a0").status(), Some(&Status::Changed(Difference::Levels)));
     let found = building.site.state().read().ledgers["lobby"].comparison.clone().unwrap();
     assert_eq!((found.foreign, found.surplus_ids), (1_000, vec![9_001]));
     assert!(building.tasks().contains("Check the differences"));
@@ -148,6 +187,23 @@ async fn changes_by_hand_are_reported_and_foreign_records_stay_as_they_are() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_ended_card_that_somebody_adds_to_a_record_is_removed_although_drift_is_only_reported() {
+    for (card, phase, opened) in [
+        ("{ kind: badge, holder: anna, card: '12', state: lost }", Phase::Confirmed, ""),
+        ("{ kind: badge, holder: anna, card: '12', state: suspended }", Phase::Confirmed, ""),
+        ("{ kind: person, id: ben, cards: [ '12' ], active: false }", Phase::Confirmed, ""),
+        ("{ kind: person, id: ben }", Phase::Drifted, "1"),
+    ] {
+        let building = Building::with(ANNA).await;
+        building.declare(card).await;
+        building.system().records.get_mut(&9_000).unwrap().cards.insert("12".into());
+        building.compare(false).await;
+        assert_eq!(["11", "12"].map(|card| building.opens(card)), ["1", opened], "{card}");
+        assert_eq!(building.phase("anna"), phase, "{card}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_record_that_the_system_refuses_or_stores_without_its_end_is_removed_and_tried_again() {
     for ignores_ends in [false, true] {
         let building = Building::with(ANNA).await;
@@ -163,6 +219,18 @@ async fn a_record_that_the_system_refuses_or_stores_without_its_end_is_removed_a
         *building.system() = Default::default();
         building.compare(true).await;
         assert_eq!((building.phase("anna"), building.opens("71"), building.tasks()), (Phase::Confirmed, "1".into(), "".into()));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_card_leaves_the_other_cards_of_its_holder_but_none_that_has_ended() {
+    let building = Building::with("{ kind: person, id: anna, cards: [ '11', '12' ] }").await;
+    building.system().records.extend([stranger(1)]);
+    for (cards, opened) in [("'11', '12', '71'", ["1", "1"]), ("'11', '71'", ["1", ""]), ("'71'", ["", ""])] {
+        building.declare(&format!("{{ kind: person, id: anna, cards: [ {cards} ] }}")).await;
+        wait(55).await;
+        assert_eq!(["11", "12"].map(|card| building.opens(card)), opened, "{cards}");
+        assert_eq!(building.phase("anna"), Phase::Failed);
     }
 }
 

@@ -130,6 +130,22 @@ async fn a_record_has_a_plain_name_and_its_cards_as_the_system_writes_them() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_card_with_a_facility_code_is_sent_only_in_a_declared_notation() {
+    for (format, expected) in [
+        ("", None),
+        (", card_format: { encoding: wiegand-26 }", None),
+        (", card_format: { encoding: wiegand-26, reported: decimal }", Some("8065495")),
+        (", card_format: { encoding: wiegand-26, reported: facility-number }", Some("123-4567")),
+    ] {
+        let site = format!("{{ kind: site, name: hq, time_zone: Europe/Berlin{format} }}");
+        let building = Building::with(&format!("{site}\n{{ kind: person, id: anna, name: Anna, cards: [ 123-4567 ] }}")).await;
+        let card = building.system().records.get(&9_000).and_then(|record| record.cards.first().cloned());
+        let is_unfit = building.standing("anna").wanted.obstacle == Some(Obstacle::UnfitCard);
+        assert_eq!((card.as_deref(), is_unfit), (expected, expected.is_none()), "{format}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn what_a_record_cannot_express_is_left_out_and_named() {
     let building = Building::with(ANNA).await;
     let mut one_level = Planner::new(&building.site.state().read(), "lobby", building.site.now()).unwrap();

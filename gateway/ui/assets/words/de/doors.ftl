@@ -48,7 +48,11 @@ modes-last-known = Der Zustand ist unbekannt. Letzte Meldung:
 doubt-stale = keine aktuelle Meldung
 evacuation-title = Räumung
 evacuation-since = Räumung von { $site } seit { $time }
-evacuation-end = Die Türen bleiben bis zur Entwarnung der Räumung freigegeben. Die Einsatzleitung erhält diese Aufgabe, wenn alle Personen als in Sicherheit markiert sind, oder nach der Suche nach den übrigen.
+evacuation-end = Die Türen bleiben bis zur Entwarnung der Räumung freigegeben. Die Einsatzleitung, meist der Wachdienst, erhält diese Aufgabe, wenn alle, die beim Alarm im Gebäude waren, als in Sicherheit markiert sind, oder nach der Suche nach den übrigen.
+modes-sought = { $count ->
+    [one] Eine Person wird vermisst oder braucht Hilfe.
+   *[other] { $count } Personen werden vermisst oder brauchen Hilfe.
+}
 evacuation-who = Wer fehlt?
 evacuation-cut-off = { $site } hat keine Verbindung, die Entwarnung der Räumung kann nicht ankommen. Räumung in diesem Gebäude beenden?
 evacuation-doors = Hier ist nicht bestätigt, dass die Türen offen sind. Für Türen ohne Antwort erhalten die Räumungshelfer eine Aufgabe.
@@ -120,8 +124,8 @@ muster-no-message-isolated = Ein Feuer in einem abgeschnittenen Gebäude löst k
 unreached-inactive = nicht mehr aktiv
 record-muster-message-sent = Die Räumungsnachricht für { $what } wurde an { $reached } von { $recipients } Personen gesendet
 lockdown-title = Abriegelung
-lockdown-help = Verriegelt die Türen des Gebäudes oder eines Teils. Hinaus kommt man immer, und eine Brandfreigabe oder Räumung hat Vorrang.
+lockdown-help = Verriegelt die Türen des Gebäudes oder eines Teils. Durch Türen mit funktionierendem Fluchtweg kommt man weiter hinaus, und eine Brandfreigabe oder Räumung hat Vorrang.
 lockdown-start = { $site } abriegeln
 lockdown-end = Abriegelung von { $site } beenden
 done-lockdown = Die Abriegelung ist angefordert. Diese Seite zeigt, welche Türen schon verriegelt sind.
-done-end-lockdown = Die Abriegelung endet. Die Türen arbeiten wieder wie sonst.
+done-end-lockdown = Das Ende der Abriegelung ist angefordert. Sie ist vorbei, sobald ihr roter Hinweis verschwunden ist.

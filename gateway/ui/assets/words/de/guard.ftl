@@ -17,13 +17,14 @@ alarm-snooze-help = 10 Minuten stumm, außer er tritt erneut auf
 alarm-more = Weiterleiten und mehr
 alarm-forward = Weiterleiten an
 alarm-forward-help = Die Seiten dieser Person bitten sie, ihn zu übernehmen. Bis jemand das tut, ertönt er bei allen.
+alarm-is-for = Jemand mit der Rolle „{ $role }“ muss ihn quittieren.
 alarm-waiting = Noch nicht übernommen
 alarm-yours = Sie kümmern sich darum
 alarm-taken-by = { $who } kümmert sich darum
 alarm-snoozed-until = Stumm bis { $time }
 alarm-forwarded-to = Weitergeleitet an { $who }
 alarm-forwarded-to-you = An Sie weitergeleitet
-alarm-repeats = { $count }-mal, zuletzt um { $time }
+alarm-repeats = { $count }-mal, zuletzt gemeldet um { $time }
 alarm-times = { $count }-mal
 alarm-picture = Kamerabild vom Beginn des Alarms
 alarm-picture-at = Beim Alarm, { $time }
@@ -69,13 +70,14 @@ responders-choose = Einsatzkräfte einlassen
 lockdown-of = Abriegelung von { $site }
 lockdown-in-force = Abriegelung aktiv
 lockdown-end-short = Beenden
+lockdown-end-in-fire = Abriegelung beenden
 lockdown-start-chosen = Abriegeln
 lockdown-ends = Endet von selbst
 lockdown-after = { $hours ->
     [one] Nach einer Stunde
    *[other] Nach { $hours } Stunden
 }
-lockdown-staying-shut = Schon vor der Abriegelung im eigenen System gesperrt: { $doors }. Das Ende gibt sie nicht frei: Heben Sie die Sperre dort auf.
+lockdown-staying-shut = Schon vor der Abriegelung im eigenen System gesperrt: { $doors }. Das Ende gibt sie nicht frei: Heben Sie die Sperre dort auf. In Gallagher folgen sie den anderen Türen ihrer Zone.
 lockdown-losing-holds = Türen anderer Systeme, die auch dann wieder wie sonst arbeiten, wenn jemand sie dort gesperrt oder offen gehalten hat: { $count }. Stellen Sie das danach erneut ein.
 lockdown-end-help = Danach gelten Karten und Pässe wieder, und Türen mit Öffnungszeiten folgen ihrem Zeitplan. Zuvor offen gehaltene Türen bleiben verriegelt.
 lockdown-not-started = Die Abriegelung von { $site } hat NICHT begonnen.

@@ -160,6 +160,7 @@ case-visit-of = Besuch von { $name }
 case-alarm = Ein Alarm
 case-alarm-of = Alarm: { $name }
 case-flow = Ein Ablauf
+case-earlier = Frühere Einträge
 case-all = Von Anfang bis Ende
 
 # The exported file

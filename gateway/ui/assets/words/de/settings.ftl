@@ -47,6 +47,7 @@ mail-application = Anwendungs-ID (Client)
 mail-client-secret = Wert des geheimen Clientschlüssels
 mail-google-help = Aktivieren Sie in Google Cloud die Gmail API, und erstellen Sie ein Dienstkonto mit Schlüssel. Geben Sie ihm in der Admin-Konsole die domainweite Delegierung für https://www.googleapis.com/auth/gmail.send. Der Absender muss ein Nutzer Ihrer Organisation sein.
 mail-key-file = Text der Schlüsseldatei
+mail-outage = Die letzte Nachricht konnte nicht gesendet werden. Eine Testnachricht zeigt, ob der Server wieder funktioniert. Ursache: { $cause }
 mail-deferred = Noch nicht zugestellt
 mail-deferred-help = Dieses Gateway versucht jede Nachricht 30 Minuten lang erneut.
 mail-test = Testnachricht

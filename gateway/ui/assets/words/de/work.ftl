@@ -20,7 +20,7 @@ done-work-completed = Danke. Ihre Antwort ist gespeichert.
 
 # Link zur Genehmigung
 approval-title = Eine Frage an Sie
-approval-locked = Das Gebäude ist seit { $time } abgeriegelt. Der Besucher kann erst danach herein.
+approval-locked = Das Gebäude ist seit { $time } abgeriegelt. Der Besucher darf erst danach herein.
 approval-answered = Das ist beantwortet
 approval-approved = Freigegeben
 approval-declined = Abgelehnt

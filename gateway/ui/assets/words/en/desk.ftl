@@ -20,6 +20,7 @@ desk-mine-expected = Invited
 desk-mine-inside = Inside
 desk-none-waiting = No one is waiting.
 desk-none-expected = No one else is expected.
+desk-out-of-date = { $site } cannot be reached. Visitors who have come or gone since are not shown correctly.
 desk-none-inside = No visitor is in the building.
 desk-show-all = Show all { $count }
 desk-minutes = { $count ->
@@ -62,10 +63,10 @@ journey-corrected = Corrected
 journey-pass-withdrawn = Pass withdrawn: it may have gone to a wrong address
 record-visit-host-reminded = { $who } reminded the host of { $visitor }
 record-visit-pass-requested = { $who } had the pass of { $visitor } sent again
-record-visit-corrected = { $who } corrected the details or the host of { $visitor }
+record-visit-corrected = { $who } corrected the visit of { $visitor }: { $about }
 record-visit-pass-withdrawn = The pass of { $visitor } was withdrawn after the correction of an address
-scan-lockdown = The building is locked down. No one can go in
-scan-evacuation = The building is being evacuated. No one can go in
+scan-lockdown = The building is locked down. Let no one in
+scan-evacuation = The building is being evacuated. Let no one in
 
 # Answers of a host
 host-answer-approve = Send them up
@@ -128,12 +129,13 @@ visit-next-early = { $name } is early: the pass opens no door before { $from }.
 visit-next-no-pass = { $name } is admitted, but has no pass that opens a door now.
 visit-next-overstayed = The booked time ended at { $until }. Extend the visit, or sign { $name } out.
 visit-next-away = { $name } is out, and can come back until { $until }.
+visit-is-back = Came in again after signing out
 visit-next-back = The visit is over, but its pass was used to enter again. { $name } may be in the building: tell the guards.
 visit-next-gone = The visit is over. Nothing is left to do.
 visit-next-refused = { $name } cannot go in. The visit is over.
 visit-next-cancelled = The visit does not take place.
 visit-next-missed = { $name } did not come. The invitation has ended.
-visit-next-lockdown = The building is locked down. No visitor can go in until the lockdown has ended.
+visit-next-lockdown = The building is locked down. Let no visitor in. A pass may still open doors that have not confirmed the lockdown.
 visit-next-evacuation = The building is being evacuated. Send visitors to the assembly point, and let no one in.
 
 # The badge, and the pass on a phone

@@ -48,7 +48,11 @@ modes-last-known = The state is unknown. Last report:
 doubt-stale = no current report
 evacuation-title = Evacuation
 evacuation-since = Evacuation of { $site } since { $time }
-evacuation-end = The doors stay released until the all-clear for re-entry. The fire chiefs get that task when everybody on the roll call is marked as safe, or after the search for the others.
+evacuation-end = The doors stay released until the all-clear for re-entry. The fire chiefs, usually the guards, get that task when all who were inside at the alarm are marked as safe, or after the search for the others.
+modes-sought = { $count ->
+    [one] One person is missing or needs help.
+   *[other] { $count } people are missing or need help.
+}
 evacuation-who = Who is missing?
 evacuation-cut-off = { $site } is cut off, so the all-clear of the evacuation cannot arrive. End the evacuation in this building?
 evacuation-doors = It is not confirmed here that the doors have opened. Fire wardens get a task for those that do not respond.
@@ -120,8 +124,8 @@ muster-no-message-isolated = A fire in a building that is cut off sends none.
 unreached-inactive = no longer active
 record-muster-message-sent = The evacuation message for { $what } was sent to { $reached } of { $recipients } people
 lockdown-title = Lockdown
-lockdown-help = Locks the doors of the building, or of a part of it. People can leave at any time, and a fire release or an evacuation has priority.
+lockdown-help = Locks the doors of the building, or of a part of it. People can still leave through doors with a working way out, and a fire release or an evacuation has priority.
 lockdown-start = Lock down { $site }
 lockdown-end = End the lockdown of { $site }
 done-lockdown = The lockdown is requested. This page shows which doors have confirmed it.
-done-end-lockdown = The lockdown is ending. The doors return to normal.
+done-end-lockdown = The end of the lockdown is requested. It is over when its red banner is gone.

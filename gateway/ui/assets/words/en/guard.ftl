@@ -17,13 +17,14 @@ alarm-snooze-help = Silent for 10 minutes, unless it happens again
 alarm-more = Forward, and more
 alarm-forward = Forward to
 alarm-forward-help = Their pages ask them to take it. It sounds for all guards until somebody does.
+alarm-is-for = Somebody with the role “{ $role }” has to acknowledge it.
 alarm-waiting = No one has taken it
 alarm-yours = You are on it
 alarm-taken-by = { $who } is on it
 alarm-snoozed-until = Snoozed until { $time }
 alarm-forwarded-to = Forwarded to { $who }
 alarm-forwarded-to-you = Forwarded to you
-alarm-repeats = { $count } times, last at { $time }
+alarm-repeats = { $count } times, last reported at { $time }
 alarm-times = { $count } times
 alarm-picture = Picture of the camera when the alarm began
 alarm-picture-at = At the alarm, { $time }
@@ -69,13 +70,14 @@ responders-choose = Let responders in
 lockdown-of = Lockdown of { $site }
 lockdown-in-force = Lockdown in force
 lockdown-end-short = End
+lockdown-end-in-fire = End the lockdown
 lockdown-start-chosen = Lock down
 lockdown-ends = Ends by itself
 lockdown-after = { $hours ->
     [one] After one hour
    *[other] After { $hours } hours
 }
-lockdown-staying-shut = Held shut in their own system before the lockdown: { $doors }. Ending it does not release them: do that there.
+lockdown-staying-shut = Held shut in their own system before the lockdown: { $doors }. Ending it does not release them: do that there. In Gallagher, they follow the other doors of their zone.
 lockdown-losing-holds = Doors of other systems that return to normal even if somebody has held them shut or open there: { $count }. Set such a hold again afterwards.
 lockdown-end-help = Afterwards, cards and passes work again, and doors with an unlock schedule follow it. Doors that were held open stay locked.
 lockdown-not-started = The lockdown of { $site } has NOT started.

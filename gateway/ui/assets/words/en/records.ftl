@@ -160,6 +160,7 @@ case-visit-of = Visit of { $name }
 case-alarm = An alarm
 case-alarm-of = Alarm at { $name }
 case-flow = A flow
+case-earlier = Earlier records
 case-all = From start to end
 
 # The exported file

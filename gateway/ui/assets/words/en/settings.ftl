@@ -47,6 +47,7 @@ mail-application = Application (client) ID
 mail-client-secret = Value of the client secret
 mail-google-help = In Google Cloud, enable the Gmail API and create a service account with a key. In the Admin console, give it domain-wide delegation for https://www.googleapis.com/auth/gmail.send. The sender must be a user of your organisation.
 mail-key-file = Text of the key file
+mail-outage = The last message could not be sent. A test message shows whether the server works again. Cause: { $cause }
 mail-deferred = Not delivered yet
 mail-deferred-help = This gateway tries each message again for 30 minutes.
 mail-test = Test message

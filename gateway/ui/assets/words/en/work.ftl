@@ -20,7 +20,7 @@ done-work-completed = Thank you. Your answer was recorded.
 
 # Approval link
 approval-title = A question for you
-approval-locked = The building has been locked down since { $time }. The visitor cannot come in until the lockdown ends.
+approval-locked = The building has been locked down since { $time }. The visitor must not come in until the lockdown ends.
 approval-answered = This has already been answered
 approval-approved = Approved
 approval-declined = Declined

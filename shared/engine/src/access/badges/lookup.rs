@@ -5,7 +5,7 @@ use crate::state::State;
 use crate::state::credential::Credential;
 use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
 use spalla_shared::id::{CredentialId, DeviceId};
-use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Person, without_separators};
+use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, without_separators};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -200,6 +200,12 @@ fn is_leaver_meant(state: &State, leaver: &str, data: &Value) -> bool {
     let abbreviates =
         |short: &str, long: &str| !short.is_empty() && short.split(' ').all(|start| long.split(' ').any(|word| word.starts_with(start)));
     abbreviates(&reported, &own) || abbreviates(&own, &reported)
+}
+
+/// The readers that never report this card of the lists, because of their card format.
+pub fn unfit_readers<'a>(state: &'a State, card: &'a str) -> impl Iterator<Item = &'a Device> {
+    let readers = state.devices.values().map(|known| &known.device).filter(|device| device.opens.is_some());
+    readers.filter(move |reader| format_of(state, &reader.id).is_some_and(|format| format.as_reported(card).is_none()))
 }
 
 fn format_of(state: &State, reader: &DeviceId) -> Option<CardFormat> {

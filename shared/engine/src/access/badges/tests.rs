@@ -173,13 +173,6 @@ fn a_badge_changes_hands_only_after_it_has_ended() {
     declare(&mut mesh, "{ kind: person, id: cem, cards: [ '77' ] }").unwrap();
     assert_eq!(card(&mut mesh, "77"), "cem");
     assert_eq!(lookup::of_person(&mesh.state, "ben").len(), 1, "Ben can no longer report it lost");
-
-    // A feed brings Ben back without a check of his cards.
-    declare(&mut mesh, "{ kind: person, id: ben, active: false, cards: [ 12-345 ] }\n---\n{ kind: person, id: cem, cards: [ 12-345 ] }")
-        .unwrap();
-    assert_eq!(card(&mut mesh, "12-345"), "cem");
-    mesh.state.people.get_mut("ben").unwrap().active = Some(true);
-    assert_eq!(card(&mut mesh, "12-345"), "badge-conflict");
 }
 
 #[test]

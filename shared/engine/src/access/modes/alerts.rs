@@ -6,7 +6,7 @@ use super::DoorMode;
 use super::confirmation::Doubt;
 use super::wanted::Door;
 use crate::context::ApplyContext;
-use crate::flows::work_item;
+use crate::flows::{stand_in, work_item};
 use crate::state::changes::Topic;
 use crate::state::door_mode::{Alert, DoorStatus, DoorTask};
 use crate::state::effect::Owner;
@@ -92,6 +92,7 @@ pub(crate) fn review(context: &mut ApplyContext) {
 fn create(context: &mut ApplyContext, mode: DoorMode, doors: &BTreeSet<DeviceId>) -> WorkItemId {
     let id = WorkItemId::new(context.new_id("work-item"));
     let to = context.state.door_modes.assignees.get(&mode).cloned().unwrap_or_else(|| DEFAULT_ASSIGNEE.into());
+    let to = stand_in::recipient(context.state, to, context.state.group.site().as_ref(), stand_in::IN_EMERGENCY);
     let (title, data) = content(context.state, mode, doors);
     let record = Value::object([("kind", Value::from("task")), ("to", Value::String(to.clone())), ("text", Value::String(title.clone()))]);
     context.audit(Actor::system(), "work-item.created", id.as_str(), record);

@@ -108,6 +108,7 @@ pub(crate) fn doors_of(state: &State, order: &ModeOrder) -> Vec<DeviceId> {
 
 pub(super) fn begin(context: &mut ApplyContext, order: ModeOrder) {
     audit(context, order.by.clone(), "started", &order);
+    crate::access::drill::handle_emergency(context);
     let doors = doors_of(context.state, &order);
     context.state.door_modes.orders.push(order);
     doors.iter().for_each(|door| sync::reconcile(context, door));

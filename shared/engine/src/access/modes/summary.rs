@@ -36,6 +36,7 @@ pub struct DoorSummary {
     pub mode: DoorMode,
     /// `None` if the mode is confirmed, or the door is in normal operation.
     pub doubt: Option<Doubt>,
+    pub is_offline: bool,
     pub lockdown_cover: Cover,
     pub fire_cover: Cover,
 }
@@ -77,6 +78,7 @@ pub fn doors<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = DoorSu
             title: door.title().into(),
             mode: status.map_or(DoorMode::Normal, |status| status.mode),
             doubt: status.and_then(|status| confirmation::doubt(state, door, status)),
+            is_offline: status.map_or(door.known.attached.is_none(), |status| confirmation::is_offline(door, status)),
             lockdown_cover: door.plan(DoorMode::LockedDown).cover,
             fire_cover: door.plan(DoorMode::Released).cover,
         }

@@ -37,7 +37,7 @@ pub(super) fn update(context: &mut ApplyContext, connection: &Arc<str>, ledger: 
                     publish(context, connection, OutboxClass::Alarm, &format!("spalla.{OVERDUE_ALARM}"));
                     OVERDUE_TEXT
                 }
-                Concern::Failed => "has not received the access of some people. Its doors stay closed for them",
+                Concern::Failed => "has not received the access of some people. Its doors may stay closed for them",
                 Concern::Drift => "may have other records than Spalla has sent. Check the differences",
             };
             let title = format!("{} {text}", title(context.state, connection));
@@ -53,7 +53,9 @@ pub(super) fn report_abandoned(context: &mut ApplyContext, connection: &Arc<str>
 }
 
 fn title<'a>(state: &'a State, connection: &'a str) -> &'a str {
-    state.connections.get(connection).map(|known| &*known.title).filter(|title| !title.is_empty()).unwrap_or(connection)
+    let Some(known) = state.connections.get(connection) else { return connection };
+    let product = state.connector(&known.connector).filter(|_| known.name == known.connector).map(|connector| &*connector.title);
+    [Some(&*known.title), product].into_iter().flatten().find(|title| !title.is_empty()).unwrap_or(connection)
 }
 
 /// The start or the end of the alarm about an overdue removal.

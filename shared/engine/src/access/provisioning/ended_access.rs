@@ -1,8 +1,9 @@
-//! Calls the guards when another access control system has let somebody in whose access has ended.
+//! Calls the guards when another access control system has let somebody in whose access has ended, or anybody during a lockdown.
 
 use super::system;
 use crate::access::badges::lookup::{self, Standing};
 use crate::access::door_control::openings::new_event;
+use crate::access::modes::{self, DoorMode};
 use crate::access::{blocks, presence};
 use crate::context::ApplyContext;
 use crate::mesh::relay;
@@ -16,23 +17,45 @@ use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
-const ALARM: &str = "ended-access";
-
 /// For the event `admitted`, before it is recorded. Returns the reason for the audit trail. Only the group of the site raises the alarm.
 pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'static str> {
-    let door = event.source_device().filter(|door| context.state.semantics >= DOORS && system::has_door(context.state, door))?;
-    if presence::is_entry(context.state, event) == Some(false) || !has_ended(context, &door, event) {
+    let door = event.source_device().filter(|_| context.state.semantics >= DOORS)?;
+    if presence::is_entry(context.state, event) == Some(false) {
         return None;
     }
+    let reason = if system::has_door(context.state, &door) && has_ended(context, &door, event) {
+        "ended-access"
+    } else {
+        is_locked_down(context.state, &door, event.time).then_some("during-lockdown")?
+    };
     if context.state.group.site().is_some() {
-        let data = Value::object([("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))]);
-        let alarm = new_event(context, &format!("{DEVICE_EVENTS}{ALARM}"), &door, &door, data);
+        let fields = [("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
+        let data = Value::object(fields.into_iter().chain(entrant(context, &door, event)));
+        let alarm = new_event(context, &format!("{DEVICE_EVENTS}{reason}"), &door, &door, data);
         let alarm = Event { time: event.time.min(context.now), ..alarm };
         context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
         relay::enqueue_event(context, &alarm, None);
         context.events.push_back(alarm);
     }
-    Some(ALARM)
+    Some(reason)
+}
+
+fn is_locked_down(state: &State, door: &DeviceId, at: Timestamp) -> bool {
+    let door = state.devices.get(door).and_then(|reader| reader.device.opens.as_ref()).unwrap_or(door);
+    modes::wanted(state, door, at) == DoorMode::LockedDown
+        && state.door_modes.orders_for(door, DoorMode::LockedDown).any(|order| order.since <= at)
+}
+
+/// The field that identifies whose access it was: a declared person, or else a pass.
+fn entrant(context: &ApplyContext, door: &DeviceId, event: &Event) -> Option<(&'static str, Value)> {
+    let state = &*context.state;
+    let named = presence::person(context, &event.data, None).filter(|person| state.people.contains_key(person));
+    let person = named.or_else(|| {
+        let card = lookup::number_id(state, door, &event.data)?;
+        let claim = lookup::find(state, &card, event.time)?;
+        Some(state.people.get(claim.holder.as_ref()?)?.id.clone())
+    });
+    person.map(|person| ("holder", Value::String(person))).or_else(|| Some(("credentialId", event.data.get("credentialId")?.clone())))
 }
 
 /// The state does not know since when a person has left or a card is lost, so these count whenever the entry was. It knows a last day.

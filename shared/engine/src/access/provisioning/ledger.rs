@@ -68,7 +68,7 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             set_status(context, record, if is_premature { Status::Unverified } else { status.clone() });
             let action = match record.status {
                 Status::Confirmed if std::mem::take(&mut record.is_withdrawing) => "access-system.withdrawn",
-                Status::Changed => "access-system.changed",
+                Status::Changed(_) => "access-system.changed",
                 Status::Missing => "access-system.missing",
                 _ => return Ok(()),
             };
@@ -77,7 +77,8 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
                 Holder::Pass(credential) => Some(("credentialId", Value::from(credential.as_str()))),
                 Holder::Erased(_) => None,
             };
-            let data = Value::object(holder.into_iter().chain([("record", Value::from(id.to_string()))]));
+            let part = if let Status::Changed(part) = record.status { Some(("difference", Value::from(part.as_str()))) } else { None };
+            let data = Value::object(holder.into_iter().chain(part).chain([("record", Value::from(id.to_string()))]));
             context.audit(Actor::system(), action, connection, data);
         }
         LedgerCommand::Compared { comparison, request } => {
@@ -143,7 +144,8 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
 fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Holder, content: Option<&Content>) -> Result<(), Rejection> {
     let is_new = !ledger.records.contains_key(&id);
     let has_left = matches!(holder, Holder::Person(person) if !context.state.people.get(person).is_some_and(|person| person.is_active()));
-    let former = ledger.of(holder).filter(|(_, record)| is_new && record.is_vacated()).map(|(id, _)| id);
+    let is_moving = |record: &OwnRecord| record.status == Status::Writing && record.unanswered_until != Timestamp::default();
+    let former = ledger.of(holder).filter(|(_, record)| is_new && is_moving(record)).map(|(id, _)| id);
     if ledger.ids.get(holder).copied() != (!is_new).then_some(id).or(former) || has_left && content.is_some() {
         return Err(outdated());
     }
@@ -159,8 +161,9 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
     if let Some(id) = former
         && let Some(record) = ledger.records.get_mut(&id).map(Arc::make_mut)
     {
-        (record.holder, record.revision) = (Holder::Erased(id), context.index);
         (is_withdrawing, in_doubt_until) = (record.is_withdrawing, record.in_doubt_until);
+        (record.holder, record.sent, record.in_doubt_until) = (Holder::Erased(id), None, in_doubt_until.max(record.unanswered_until));
+        set_status(context, record, Status::Unverified);
         ledger.ids.insert(Holder::Erased(id), id);
         ledger.review_index = context.index;
     }
@@ -175,6 +178,7 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
         unanswered_until: Timestamp::default(),
         in_doubt_until,
         cards: Default::default(),
+        refused_rights: Default::default(),
     };
     let record = Arc::make_mut(ledger.records.entry(id).or_insert_with(|| Arc::new(absent())));
     note_unanswered(record);
@@ -189,7 +193,7 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
 fn mark_for_repair(context: &mut ApplyContext, record: &mut Arc<OwnRecord>) {
     let status = match record.status {
         Status::Failed(_) => Status::Unverified,
-        Status::Changed | Status::Missing => Status::Repairing,
+        Status::Changed(_) | Status::Missing => Status::Repairing,
         Status::Writing | Status::Unverified | Status::Confirmed | Status::Repairing => return,
     };
     let record = Arc::make_mut(record);
@@ -204,10 +208,14 @@ fn note_unanswered(record: &mut OwnRecord) {
 }
 
 fn set_status(context: &mut ApplyContext, record: &mut OwnRecord, status: Status) {
-    // A record that could not be written has been removed.
+    // A record that could not be written has been removed, or has only a part of what was sent.
     record.is_withdrawing &= !(matches!(status, Status::Failed(_)) && record.sent.is_some() && record.in_doubt_until <= context.now);
-    if record.sent.is_some() && matches!(status, Status::Confirmed | Status::Failed(_)) {
+    if let Some(sent) = record.sent.as_ref().filter(|_| matches!(status, Status::Confirmed | Status::Failed(_))) {
         record.was_refused = status != Status::Confirmed;
+        record.refused_rights.retain(|right, until| context.now < *until && !sent.rights.contains(right));
+        if record.was_refused {
+            record.refused_rights.extend(sent.rights.iter().map(|right| (*right, context.now.plus(REMOVED_KEPT_MS))));
+        }
     }
     (record.status, record.revision, record.changed_at) = (status, context.index, context.now);
     if matches!(record.holder, Holder::Pass(_)) {

@@ -48,7 +48,7 @@ impl Standing {
         Some(match self.status() {
             _ if self.is_withdrawal() => Phase::Removing,
             Some(Status::Failed(_)) => Phase::Failed,
-            Some(Status::Changed | Status::Missing) => Phase::Drifted,
+            Some(Status::Changed(_) | Status::Missing) => Phase::Drifted,
             _ if self.wanted.obstacle.is_some() => Phase::Failed,
             Some(Status::Confirmed) if self.wanted.record.is_some() => Phase::Confirmed,
             _ if self.wanted.record.is_some() || self.wanted.awaits_code => Phase::Pending,
@@ -61,7 +61,7 @@ impl Standing {
     pub fn urgency(&self, drift: OnDrift) -> Option<Urgency> {
         Some(match (self.status(), self.wanted.content()) {
             (Some(Status::Confirmed), _) => return None,
-            (Some(Status::Changed | Status::Missing), Some(_)) if drift == OnDrift::Report && !self.is_withdrawal() => return None,
+            (Some(Status::Changed(_) | Status::Missing), Some(_)) if drift == OnDrift::Report && !self.is_withdrawal() => return None,
             (_, None) if self.is_withdrawal() => Urgency::Removal,
             (_, None) => self.known.as_ref().map(|_| Urgency::Later)?,
             _ if self.is_withdrawal() => Urgency::Reduction,

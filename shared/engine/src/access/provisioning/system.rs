@@ -38,6 +38,15 @@ impl System {
         Some(Self { connection, site, capabilities, doors, levels, card_format })
     }
 
+    /// The card as the system writes it. `None`: it does not fit the card format.
+    pub(super) fn number_of(&self, card: &str) -> Option<String> {
+        let number = self.card_format.map_or_else(|| Some(card.trim().to_owned()), |format| format.as_reported(card))?;
+        // A system would store `10-44840`, but its readers report one number, in a notation that only `reported` can tell.
+        let has_facility =
+            number.split_once('-').is_some_and(|(facility, rest)| [facility, rest].iter().all(|part| part.parse::<u64>().is_ok()));
+        (!has_facility || self.card_format.is_some_and(|format| format.reported.is_some())).then_some(number)
+    }
+
     /// The connections to which this site group writes, or has written.
     pub fn names(state: &State) -> BTreeSet<Arc<str>> {
         let site = state.group.site();

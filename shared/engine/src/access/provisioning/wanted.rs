@@ -11,7 +11,7 @@ use crate::access::blocks;
 use crate::access::rules::{self, policies};
 use crate::state::State;
 use crate::state::badge::IssuedNumber;
-use crate::state::ledger::{Content, Holder};
+use crate::state::ledger::{Content, Holder, OwnRecord};
 use crate::state::provenance::has_left;
 use sha2::{Digest, Sha256};
 use spalla_shared::connector::AccessCapabilities;
@@ -131,8 +131,7 @@ impl Planner {
             let is_valid = lookup::find(state, &id, now).is_some_and(is_own) && blocks::find(state, None, Some(&id)).is_none();
             let Some(card) = badge.card.filter(|_| is_valid && access.from.max(now) < ends_at) else { continue };
             has_card = true;
-            let number = system.card_format.map_or_else(|| Some(card.trim().to_owned()), |format| format.as_reported(&card));
-            match number.filter(|number| number.len() <= limits.card_length_max && cards.len() < limits.cards_max) {
+            match system.number_of(&card).filter(|number| number.len() <= limits.card_length_max && cards.len() < limits.cards_max) {
                 Some(number) => {
                     cards.insert(number);
                     access.until = access.until.min(ends_at);
@@ -235,6 +234,23 @@ impl Access {
     fn is_none(&self) -> bool {
         self.levels.is_empty() && self.obstacle.is_none()
     }
+}
+
+/// Whether a card has ended that was only in refused records. One of the system's own people may have it, so it may still open.
+pub fn has_ended_refused_card(state: &State, connection: &str, record: &OwnRecord, now: Timestamp) -> bool {
+    let Holder::Person(person) = &record.holder else { return false };
+    let has_ended = |id: &str| {
+        lookup::find(state, id, now).is_some_and(|claim| claim.standing != Standing::Active)
+            || blocks::find(state, None, Some(id)).is_some()
+    };
+    let warned_until = |card: &str| {
+        let number = System::find(state, connection)?.number_of(card)?;
+        record.refused_rights.get(&hash(["card", number.as_str()])).copied()
+    };
+    !record.refused_rights.is_empty()
+        && lookup::of_person(state, person)
+            .into_iter()
+            .any(|(id, badge)| has_ended(&id) && badge.card.is_some_and(|card| warned_until(&card) > Some(now)))
 }
 
 fn step_ms(limits: &AccessCapabilities) -> i64 {

@@ -58,6 +58,7 @@ pub(crate) fn record_decision(
 /// The holder of a pass has gone through a door at `at`. The car park is not in the building, and who leaves a room is still inside.
 pub(crate) fn record_passage(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool, at: Timestamp) {
     let Some((id, mut visit)) = owned_visit(context.state, credential) else { return };
+    let is_back = visit.is_back();
     let is_over = Hours::of(context.state, &visit).period(context.now).is_none();
     let Some(mut journey) = visit.journey.take().filter(|journey| journey.moved_at.is_none_or(|moved_at| moved_at <= at)) else { return };
     let Some(pass) = &journey.pass else { return };
@@ -70,8 +71,6 @@ pub(crate) fn record_passage(context: &mut ApplyContext, credential: &Credential
     let is_inner = context.state.devices.get(door).is_some_and(|door| door.device.inner);
     let is_after_end = |at: Timestamp| visit.left_at.is_some_and(|left_at| left_at < at);
     let is_by_system = is_after_end(at) && context.state.devices.get(door).is_some_and(|door| door.device.connection.is_some());
-    let last_move = journey.steps.iter().rfind(|step| matches!(step.kind, StepKind::Returned | StepKind::Left));
-    let is_back = last_move.is_some_and(|step| step.kind == StepKind::Returned && is_after_end(step.at));
     let kind = match visit.state {
         // Another system may still accept the pass. The visit stays over.
         VisitState::Gone if enters && is_by_system && !is_back && (is_entrance || is_room) => StepKind::Returned,

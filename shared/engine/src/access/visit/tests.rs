@@ -118,6 +118,20 @@ fn a_cancellation_that_arrives_after_the_visitor_is_refused_and_the_mesh_shows_t
 }
 
 #[test]
+fn a_leaver_with_visits_is_one_task_for_the_operators() {
+    let mut groups = groups();
+    let declare = |mesh: &mut Harness, id: &str, is_active: bool| {
+        let resources = read(&format!("kind: person\nid: {id}\nactive: {is_active}\n")).unwrap();
+        mesh.apply(crate::declare::validation::deploy(&mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
+        mesh.state.work_items.len()
+    };
+    assert_eq!(["ben", "anna"].map(|id| declare(&mut groups.mesh, id, true)), [0, 0]);
+    invite(&mut groups.mesh, "v", "Vera").unwrap();
+    invite(&mut groups.mesh, "m", "Mia").unwrap();
+    assert_eq!(["ben", "anna", "anna"].map(|id| declare(&mut groups.mesh, id, false)), [0, 1, 1]);
+}
+
+#[test]
 fn a_visitor_is_registered_once() {
     let mut groups = groups();
     invite(&mut groups.mesh, "invited", "Müller, Anna-Lena").unwrap();
@@ -258,6 +272,25 @@ fn a_pass_keeps_its_short_code_and_outlasts_a_failure_to_draw_one() {
     assert_eq!((found.is_some(), found), (true, visit(&groups.site, "v").0.credential.as_deref()));
     assert_eq!(visit(&groups.mesh, "v").1.pass.as_ref().unwrap().code_seed.as_deref(), Some("seed"));
     assert_eq!(trail(&groups.site, "v"), ["registered", "arrived", "admitted", "pass-issued", "no-short-code"]);
+}
+
+#[test]
+fn a_pass_gets_a_short_code_for_a_door_that_has_only_osdp_readers() {
+    const PROFILES: [&str; 3] = [
+        include_str!("../../../../../config/profiles/room-lock.yaml"),
+        include_str!("../../../../../config/profiles/qr-reader.yaml"),
+        include_str!("../../../../../config/profiles/osdp-reader.yaml"),
+    ];
+    const OSDP: &str = "{ kind: device, id: hq/cards, profile: osdp-reader, opens: hq/side, parameters: { port: /dev/ttyS1 } }";
+    const QR: &str = "{ kind: device, id: hq/codes, profile: qr-reader, opens: hq/side }";
+    for (readers, draws_code) in [(&[OSDP][..], true), (&[OSDP, QR], false), (&[QR], false)] {
+        let mut site = GroupPair::new(&[FLOW.replace("call: visit.pass", "call: visit.pass, with: { entrance: [ hq/side ] }")]).site;
+        let resources = read(&[&PROFILES[..], &["{ kind: device, id: hq/side, profile: room-lock }"], readers].concat().join("\n---\n"));
+        site.apply(crate::declare::validation::deploy(&site.state, resources.unwrap(), Actor::system()).unwrap()).reply.unwrap();
+        walk_in(&mut site, "v", "Vera").unwrap();
+        assert_eq!(visit(&site, "v").1.pass.as_ref().unwrap().entrances, [DeviceId::new("hq/side")]);
+        assert_eq!(!site.state.effects.is_empty(), draws_code, "{readers:?}");
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use super::{Deployable, Export, Kind, Permission, Placement, Stage};
 use crate::access::badges::{changes, checks};
 use crate::context::ApplyContext;
+use crate::people::draft;
 use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
@@ -42,8 +43,13 @@ impl Deployable for Badge {
         Ok(DOORS)
     }
 
-    fn declare(&self, context: &mut ApplyContext, _: &Actor) -> bool {
-        changes::declare(context.state, self)
+    fn declare(&self, context: &mut ApplyContext, by: &Actor) -> bool {
+        let is_changed = changes::declare(context.state, self);
+        // A site group copies what the mesh group has decided.
+        if context.state.group.site().is_none() {
+            draft::take_from_leavers(context, &self.id(), by);
+        }
+        is_changed
     }
 
     fn audit_detail(&self) -> Value {

@@ -11,7 +11,6 @@ use crate::people::feed;
 use crate::people::permission::{self, Place};
 use crate::state::State;
 use crate::state::effect::{Effect, Request};
-use crate::state::feed::feed_key;
 use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::flow::catalog::NAMESPACES;
 use spalla_shared::flow::plan::Plan;
@@ -63,18 +62,7 @@ impl Deployable for Connection {
     }
 
     fn declare(&self, context: &mut ApplyContext, by: &Actor) -> bool {
-        // The keys of one system mean other people in another.
-        if context.state.connections.get(&self.name).is_some_and(|known| {
-            (&known.connector, &known.parameters, &known.headers) != (&self.connector, &self.parameters, &self.headers)
-        }) {
-            let prefix = feed_key(&self.name, "");
-            context
-                .state
-                .feeds
-                .iter_mut()
-                .filter(|(key, _)| key.starts_with(&*prefix))
-                .for_each(|(_, feed)| feed.keys = Arc::new(feed.keys.only_renames()));
-        }
+        feed::drop_foreign_keys(context.state, self);
         let changed = replace(&mut context.state.connections, &self.name, Arc::new(self.clone()));
         if changed {
             feed::restart(context.state, &self.name);
@@ -149,8 +137,7 @@ impl Kind for Connection {
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
-        let prefix = feed_key(name, "");
-        context.state.feeds.retain(|key, _| !key.starts_with(&*prefix));
+        feed::retire(context.state, name);
         ledger::remove(context, name);
         context.state.connections.remove(name).is_some()
     }

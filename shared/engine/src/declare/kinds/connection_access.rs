@@ -78,7 +78,10 @@ fn check_access(after: &AfterDeploy, connection: &Connection, access: &Connectio
         let area = after.get::<Area>(place);
         for door in doors.values().filter(|door| door.id.as_str() == &**place || area.is_some_and(|area| area.doors.contains(&door.id))) {
             if let Some((_, own)) = door.system_door().filter(|(_, own)| *own != level) {
-                return Err(format!("in this system, a level is the number of one door; give `{}` the level {own}, not {level}", door.id));
+                return Err(format!(
+                    "in this system, a level is the number of one door; give `{}` the level {own}, not {level}. To renumber a door, empty its level first",
+                    door.id
+                ));
             }
         }
     }

@@ -6,10 +6,9 @@ use super::{AfterDeploy, Deployable, Export, Index, Kind, Mirror, Permission, Pl
 use crate::access::interlock;
 use crate::context::ApplyContext;
 use crate::declare::flow_text::{any_text, contains_word};
-use crate::declare::running;
+use crate::declare::{held_doors, running};
 use crate::people::permission::Place;
 use crate::state::effect::{Effect, Request};
-use crate::state::precedence::Mode;
 use crate::state::{DeviceState, State};
 use spalla_shared::device::convention::{Codec, CompiledConvention};
 use spalla_shared::device::{ClassError, Profile, check_messages};
@@ -169,21 +168,9 @@ impl Kind for Device {
     /// A door that is kept open or locked would stay so: its gateway ends the connection of a deleted device.
     fn running_users(state: &State, name: &Arc<str>) -> Vec<String> {
         let device = &DeviceId::new(name);
-        let holds = state.device_commands.holds.get(device).into_iter().flat_map(|holds| holds.values());
-        let holds = holds.map(|hold| {
-            let by = hold.flow.as_ref().map_or_else(|| hold.by.to_string(), |flow| format!("flow {flow}"));
-            let mode = if hold.mode == Mode::Open { "open" } else { "locked" };
-            format!("{by} keeps it {mode}; end that first, for example with the command `resume`")
-        });
-        let is_connected = state.devices.get(device).is_some_and(|known| known.attached.is_some());
-        let mode = state.door_modes.doors.get(device).filter(|status| is_connected && status.held.is_some());
-        let holds = holds.chain(mode.map(|_| "a lockdown, a fire release or an unlock schedule holds it; end that first".to_owned()));
         let commands = |effect: &Effect| matches!(&effect.request, Request::DeviceCommand { device: target, .. } if target == device);
         let commands = running::effects(state, commands, "sends it a command; wait until the command has ended");
-        let is_unlocked = state.door_control.is_unlocked(device, state.clock);
-        let unlocked = is_unlocked.then(|| "a schedule or a guard keeps it unlocked; remove `unlock`, or end the hold".to_owned());
-        holds
-            .chain(unlocked)
+        held_doors::holds(state, device)
             .chain(commands)
             .chain(running::grants(state, |grant| grant.area.is_none() && grant.doors.contains(device)))
             .collect()

@@ -120,12 +120,13 @@ impl Kind for Person {
         // A skipped record declares no one, and can be that of a successor.
         let has_record =
             |feed: &FeedState| !feed.skipped.contains_key(name) && feed.records.get(name).is_some_and(|record| !record.is_deleted);
-        let feeds = state.feeds.iter().filter(|(_, feed)| has_record(feed));
+        let feeds = state.feeds.iter().filter(|(key, feed)| has_record(feed) && !state.is_feed_retired(key));
         let feeds = feeds.map(|(key, _)| format!("the feed {key} would declare the person again; delete the person in that system first"));
         last.into_iter().chain(feeds).collect()
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, by: &Actor) -> bool {
+        crate::people::doubts::check_hosts(context, |host| host.id == *name && host.is_active());
         lifecycle::delete(context, name, by);
         context.state.people.remove(name).is_some()
     }

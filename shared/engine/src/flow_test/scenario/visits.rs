@@ -42,6 +42,7 @@ pub fn command(world: &World, step: &Value, number: u64) -> Result<Command, Stri
                 hash,
                 name: visit.visitor.name.clone(),
                 at: world.at,
+                is_on_paper: false,
             })
         }
         "change" => {

@@ -502,7 +502,7 @@ fn join_recent_command(context: &mut ApplyContext, owner: &Owner, device: &Devic
     // A flow that was started by a person or device since then is a new request. One that already waited, or a sub-flow, is not.
     let instance = owner.instance().and_then(|instance| context.state.instances.get(instance));
     let unknown_since = Timestamp(recent.until.millis() - effect_lifecycle::UNKNOWN_OPENING_TTL_MS as i64);
-    let is_new = instance.is_none_or(|new| !new.started_by.as_str().starts_with("flow:") && unknown_since <= new.started_at);
+    let is_new = instance.is_none_or(|new| !new.started_by.is_flow() && unknown_since <= new.started_at);
     let is_new_request = recent.unknown_to.is_some() && recent.unknown_to.as_ref() != owner.instance() && is_new;
     if recent.until <= now || is_new_request {
         return None;

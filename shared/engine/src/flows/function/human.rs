@@ -4,7 +4,7 @@ use super::CallOutcome;
 use super::arguments::{Arguments, invalid_argument};
 use crate::context::ApplyContext;
 use crate::flows::caller::Caller;
-use crate::flows::work_item;
+use crate::flows::{stand_in, work_item};
 use crate::people::lifecycle;
 use crate::state::effect::Owner;
 use crate::state::work_item::{WorkItem, WorkItemKind};
@@ -46,6 +46,14 @@ pub fn task(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
     create_work_item(context, owner, caller, with, WorkItemKind::Task { title, checklist, form })
 }
 
+/// Other approvals are decisions that only their role may make.
+fn stand_ins(context: &ApplyContext, caller: &Caller, kind: &WorkItemKind) -> Option<&'static [&'static str]> {
+    match kind {
+        WorkItemKind::Task { .. } => context.state.plans.get(&caller.flow)?.life_safety.then_some(stand_in::IN_EMERGENCY),
+        WorkItemKind::Approval { .. } => (context.state.flows.get(&caller.flow)?.form() == Some("alarm")).then_some(stand_in::FOR_ALARMS),
+    }
+}
+
 fn create_work_item(
     context: &mut ApplyContext,
     owner: Owner,
@@ -60,6 +68,9 @@ fn create_work_item(
     }
     if context.state.semantics >= GOVERNANCE && to.strip_prefix("user:").is_some_and(|person| lifecycle::has_left(context.state, person)) {
         to = STAND_IN.into();
+    }
+    if let Some(stand_ins) = stand_ins(context, caller, &kind) {
+        to = stand_in::recipient(context.state, to, context.state.building_of_instance(&caller.instance).as_ref(), stand_ins);
     }
     if context.state.work_items.len() >= work_item::WORK_ITEMS_MAX {
         return Err(Problem::spalla("limit", 429, format!("the limit of {} open work items is reached", work_item::WORK_ITEMS_MAX)));

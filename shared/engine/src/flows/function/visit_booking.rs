@@ -1,16 +1,16 @@
-//! The functions `visit.open`, `visit.invite` and `visit.change`: flows enter and change visits as people do.
+//! The functions `visit.open`, `visit.invite`, `visit.find` and `visit.change`: flows enter and change visits as people do.
 
 use super::CallOutcome;
 use super::arguments::{Arguments, invalid_argument};
 use super::journey::{output, own_visit};
 use super::visit::short_text;
-use crate::access::visit::{actions, entry, hours, recognition, register};
+use crate::access::visit::{actions, entry, hours, recognition, register, view};
 use crate::context::ApplyContext;
 use crate::flows::caller::Caller;
 use crate::flows::reach;
 use crate::state::effect::Owner;
 use crate::state::journey::{Car, KnownVisitor, Step, StepKind, Terms, VisitAction};
-use crate::state::visit::{Booking, Visitor};
+use crate::state::visit::{Booking, Visit, Visitor};
 use crate::{Rejection, local_time};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::problem::Problem;
@@ -67,7 +67,26 @@ pub fn invite(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     output(context, &id)
 }
 
-/// Moves a visit, or cancels it. Arguments that are absent leave their fields as they are.
+/// What the register has for a booking: its `own` open visit, an `other` open one with the same host, and whether a new one `needsDecision`.
+pub fn find(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+    let booking = booking(context, with.inside("visit"), short_text(with, "site")?, DEFAULT_FLOW.into())?;
+    let state = &*context.state;
+    let reach = state.instances.get(&caller.instance).map(|instance| &instance.lineage.reach);
+    let mut visits = recognition::visits_for(state, &booking);
+    visits.retain(|(_, visit)| visit.site.as_ref().zip(reach).is_none_or(|(site, reach)| reach.includes(site)));
+    let open = |selects: &dyn Fn(&Visit) -> bool| {
+        let found = visits.iter().find(|(_, visit)| !visit.state.has_ended() && selects(visit));
+        found.map_or(Value::Null, |(id, visit)| view::to_value(state, id, visit))
+    };
+    let own = open(&|visit| recognition::has_reference_of(visit, &booking));
+    let other = open(&|visit| !recognition::has_reference_of(visit, &booking) && visit.host == booking.host);
+    let ended = visits.iter().filter(|(_, visit)| visit.state.has_ended());
+    let newest = ended.map(|(_, visit)| (visit.created_at, !recognition::is_replaceable(visit))).max();
+    let needs_decision = Value::Bool(newest.is_some_and(|(_, is_decided)| is_decided));
+    Ok(CallOutcome::Done(Ok(Value::object([("own", own), ("other", other), ("needsDecision", needs_decision)]))))
+}
+
+/// Moves a visit, gives it another host, or cancels it. Arguments that are absent leave their fields as they are.
 pub fn change(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let id = InstanceId::new(with.text("visit")?);
     let found = context.state.visits.get(&id).and_then(|visit| Some((visit, visit.journey.as_deref()?)));
@@ -83,9 +102,16 @@ pub fn change(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
             ..terms
         })
     };
+    let host = short_text(with, "host")?.filter(|host| !with.flag("cancel") && visit.host.as_ref() != Some(host));
+    if host.as_deref().is_some_and(|host| !context.state.people.get(host).is_some_and(|person| person.is_active())) {
+        return Err(invalid_argument("host", "must be the id of an active person"));
+    }
+    let correction = host.map(|host| VisitAction::Correct { visitor: visit.visitor.clone(), host: Some(host) });
     let site = visit.site.clone().filter(|_| matches!(action, VisitAction::Change(_)));
     reach::require(context, &caller.instance, site, || "change a visit".into())?;
-    actions::act(context, std::slice::from_ref(&id), &action, &Actor::flow(&caller.instance))?;
+    for action in std::iter::once(action).chain(correction) {
+        actions::act(context, std::slice::from_ref(&id), &action, &Actor::flow(&caller.instance))?;
+    }
     output(context, &id)
 }
 

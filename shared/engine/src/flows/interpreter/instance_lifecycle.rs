@@ -322,7 +322,7 @@ fn check_building(state: &State, plan: &Plan, site: Option<&SiteId>) -> Result<(
 /// Whether a request has added `site` to the input of a flow that does not declare it. That must not choose whose guards are asked.
 fn has_stray_site(plan: &Plan, new: &NewInstance) -> bool {
     let is_declared = plan.input.schema.as_ref().is_some_and(|schema| schema.get("properties").and_then(|all| all.get("site")).is_some());
-    new.input.get("site").is_some() && !is_declared && !new.by.as_str().starts_with("flow:")
+    new.input.get("site").is_some() && !is_declared && !new.by.is_flow()
 }
 
 /// A site flow starts or ends the lockdown of the building in which it runs, whichever one its input names.

@@ -3,8 +3,10 @@
 use super::names::{self, Match, OTHER_NAME};
 use crate::command::FeedChange;
 use crate::context::ApplyContext;
+use crate::people::doubts::has_other_name;
 use crate::state::State;
 use crate::state::feed::FeedState;
+use crate::state::person_names::share_a_word;
 use crate::state::record_keys::KeyedRecord;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -17,7 +19,12 @@ pub(super) fn resolve(
     id: &Arc<str>,
     content: Option<(u64, &Value)>,
 ) -> Vec<FeedChange> {
+    if let Some((_, data)) = content {
+        resume(context.state, feed, key, data);
+    }
     let named = declared_person(context.state, feed, id, content.map(|(_, data)| data));
+    let owner = named.as_ref().zip(content).and_then(|(other, (_, data))| names::owner_despite_twin(context, feed, key, other, data));
+    let named = owner.or(named);
     let is_new = |person: &&Arc<str>| {
         let known = context.state.feeds.get(feed).and_then(|feed| feed.keys.get(key));
         known.is_none_or(|known| known.id != *id && known.person != **person)
@@ -27,11 +34,13 @@ pub(super) fn resolve(
     let Some(feed) = context.state.feeds.get_mut(feed) else { return Vec::new() };
     let known = feed.keys.get(key).cloned();
     let Some((digest, data)) = content else {
-        let person = named.unwrap_or_else(|| id.clone());
-        return Vec::from_iter(match known {
-            Some(_) => release(feed, key),
-            None => (!id.is_empty() && feed.keys.of(&person).is_empty()).then_some(FeedChange::Deleted { id: person }),
-        });
+        if known.is_some() {
+            return Vec::from_iter(release(feed, key));
+        }
+        let by_id = Some(named.unwrap_or_else(|| id.clone())).filter(|person| !id.is_empty() && feed.keys.of(person).is_empty());
+        let earlier = feed.keys.former(key).or_else(|| feed.keys.doubted(key).filter(|_| id.is_empty()));
+        let by_key = earlier.map(|record| record.person.clone()).filter(|person| Some(person) != by_id.as_ref());
+        return by_key.into_iter().chain(by_id).map(|id| FeedChange::Deleted { id }).collect();
     };
     let skipped = |problem: &str| FeedChange::Skipped { id: key.clone(), problem: problem.into() };
     let mut changes = Vec::new();
@@ -43,7 +52,10 @@ pub(super) fn resolve(
         }
         None if id.is_empty() => return vec![skipped("it has no id")],
         _ if was_given_up(feed, id) => return vec![skipped("its id is the former id of another person, who keeps it here")],
-        _ if is_successor => return vec![skipped(OTHER_NAME)],
+        _ if is_successor => {
+            Arc::make_mut(&mut feed.keys).doubt(key, named.as_ref().unwrap_or(id), feed.run);
+            return vec![skipped(OTHER_NAME)];
+        }
         _ => {
             changes.extend(release(feed, key));
             (named.unwrap_or_else(|| id.clone()), id.clone())
@@ -61,6 +73,16 @@ pub(super) fn resolve(
     changes
 }
 
+/// A key that comes back belongs to its earlier person, unless a wholly different name shows that the account was reused.
+fn resume(state: &mut State, feed: &str, key: &Arc<str>, data: &Value) {
+    let Some(feed) = state.feeds.get_mut(feed) else { return };
+    let Some(former) = feed.keys.former(key).cloned() else { return };
+    let name = data.get("name").and_then(Value::as_str).unwrap_or_default();
+    if state.people.get(&former.person).is_some_and(|person| !has_other_name(person, name) || share_a_word(&person.name, name)) {
+        Arc::make_mut(&mut feed.keys).insert(key, former);
+    }
+}
+
 /// Whom another source may have declared under another name. Records of one feed with different ids stay different people: a forgotten
 /// second account must not keep a leaver active.
 fn declared_person(state: &State, feed: &str, id: &Arc<str>, data: Option<&Value>) -> Option<Arc<str>> {
@@ -73,7 +95,7 @@ fn declared_person(state: &State, feed: &str, id: &Arc<str>, data: Option<&Value
         None => people.find(id),
     };
     let is_free = |person: &Arc<str>| {
-        feed.records.get(person).is_none_or(|record| record.is_deleted)
+        feed.records.get(person).is_none_or(|record| record.is_deleted || record.is_missing)
             || feed.keys.of(person).iter().filter_map(|key| feed.keys.get(key)).any(|record| record.id == *id)
     };
     found.filter(|person| is_free(&person.id)).or_else(|| people.find_id(id)).map(|person| person.id.clone())

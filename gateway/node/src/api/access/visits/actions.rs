@@ -16,7 +16,7 @@ use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::command::OperatorAction;
 use spalla_engine::people::permission::Place;
-use spalla_engine::state::journey::{Proof, StepKind, VisitAction};
+use spalla_engine::state::journey::{Proof, Signature, StepKind, VisitAction};
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::event::Event;
@@ -119,7 +119,7 @@ async fn check_id(app: App, principal: Principal, CheckVisitorId { id, body }: C
 async fn sign(app: App, principal: Principal, SignForVisitor { id, body }: SignForVisitor) -> Response {
     let id = InstanceId::new(id);
     let visit = rights::permitted(&app, &principal, &id, Rights::receives)?;
-    let action = guests::signature(&app, &visit, &body)?;
+    let action = VisitAction::Sign(Signature { is_on_paper: true, ..guests::signature(&app, &visit, &body)? });
     proposals::act(&app, &[(id, visit)], action, principal.actor).await
 }
 

@@ -36,5 +36,6 @@ async fn list(app: App, principal: Principal, ListVisitBuildings { query }: List
 }
 
 pub(super) fn with_gateway(mesh: &spalla_engine::State) -> BTreeSet<&SiteId> {
-    mesh.nodes.values().map(|node| &node.site).chain(mesh.roster.members.values().map(|member| &member.site)).collect()
+    let sites = mesh.nodes.values().map(|node| &node.site).chain(mesh.roster.members.values().map(|member| &member.site));
+    sites.filter(|site| !mesh.is_witness(site.as_str())).collect()
 }

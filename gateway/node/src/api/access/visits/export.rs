@@ -35,7 +35,14 @@ const COLUMNS: [Column; 20] = [
     ("Plate", |visit| visit.visitor.plate.clone()),
     ("Parking space", |visit| visit.journey.as_ref()?.space.clone()),
     ("ID checked by", |visit| Some(visit.journey.as_ref()?.id_check.as_ref().filter(|check| check.valid)?.by_name.clone())),
-    ("Agreement", |visit| visit.journey.as_ref()?.signature.as_ref().map(|one| format!("{} {} {}", one.title, one.version, one.hash))),
+    ("Agreement", |visit| {
+        visit
+            .journey
+            .as_ref()?
+            .signature
+            .as_ref()
+            .map(|one| format!("{} {} {}{}", one.title, one.version, one.hash, if one.on_paper { " (on paper)" } else { "" }))
+    }),
     ("Id", |visit| Some(visit.id.clone())),
 ];
 

@@ -6,11 +6,10 @@ use crate::api::access::systems;
 use crate::api::people::sessions;
 use crate::api::{App, Routes};
 use crate::auth::visit_link::{VisitLink, is_readdressed};
-use crate::visits::{Reception, guest_view};
+use crate::visits::{Reception, emergency_at, guest_view};
 use spalla_api::access::visits::guests::{GuestResponse, GuestView, NewVisitorSignature, ShowGuestVisit, SignAsGuest};
 use spalla_api::access::visits::rows::{PassView, VisitChanged};
 use spalla_api::{ApiError, Data};
-use spalla_engine::access::evacuation::evacuations;
 use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::state::journey::{Signature, VisitAction};
 use spalla_engine::state::visit::Visit;
@@ -37,7 +36,7 @@ async fn show(app: App, ShowGuestVisit { token }: ShowGuestVisit) -> Result<Gues
 
 async fn sign(app: App, SignAsGuest { token, body }: SignAsGuest) -> Result<Data<VisitChanged>, ApiError> {
     let (link, visit) = visit_of(&app, &token)?;
-    let action = signature(&app, &visit, &body)?;
+    let action = VisitAction::Sign(signature(&app, &visit, &body)?);
     let by = Actor::new(if link.until.is_some() { "visitor:tablet" } else { "visitor:link" });
     proposals::act(&app, &[(link.visit, visit)], action, by).await
 }
@@ -59,20 +58,21 @@ fn emergency(app: &App, visit: &Visit) -> Option<&'static str> {
         if !visit.state.is_present() && !Hours::of(&mesh, visit).is_on_day_of(now) {
             return None;
         }
-        if evacuations(&mesh).contains_key(site) {
-            return Some("evacuation");
-        }
     }
+    if let Some(emergency) = emergency_at(&app.group, &app.local_groups(), site) {
+        return Some(emergency);
+    }
+    // Before door modes, a lockdown is a running flow.
     sessions::lockdowns(app).iter().any(|lockdown| lockdown.site.as_ref().is_none_or(|locked| locked == site)).then_some("lockdown")
 }
 
-pub(super) fn signature(app: &App, visit: &Visit, request: &NewVisitorSignature) -> Result<VisitAction, ApiError> {
+pub(super) fn signature(app: &App, visit: &Visit, request: &NewVisitorSignature) -> Result<Signature, ApiError> {
     let name = input::name("name", &request.name)?;
     let agreement = Reception::of_visit(&app.group.state().read(), visit).and_then(|reception| reception.agreement());
     let read = agreement.filter(|agreement| request.hash.as_ref().is_none_or(|hash| *hash == agreement.hash));
     let read = read.ok_or_else(|| refusal("name", "agreement-changed", "the agreement has changed meanwhile; read it again"))?;
     let (title, version, hash) = (read.title.into(), read.version.into(), read.hash.into());
-    Ok(VisitAction::Sign(Signature { title, version, hash, name, at: app.group.now() }))
+    Ok(Signature { title, version, hash, name, at: app.group.now(), is_on_paper: false })
 }
 
 pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), ApiError> {

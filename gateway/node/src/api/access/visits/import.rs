@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use serde::Deserialize;
 use spalla_api::access::visits::booking::{NewVisit, RefusedField};
 use spalla_api::access::visits::import::{ListedVisit, ListedVisitProblem, PreviewVisitList, VisitListPreview};
-use spalla_api::lists::{Row, Sheet};
+use spalla_api::lists::{Row, Sheet, SheetRow};
 use spalla_api::{ApiError, Data};
 use spalla_engine::access::visit::recognition;
 use spalla_engine::state::visit::Booking;
@@ -40,7 +40,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
     };
     let (sheet, encoding) = (query.sheet.as_deref(), query.encoding.as_deref());
     let sheet = crate::lists::read(body.0, &COLUMNS, ListOptions { chosen: &[], without_header: &WITHOUT_HEADER, sheet, encoding });
-    let sheet = sheet.map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
+    let mut sheet = sheet.map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
     if sheet.rows.len() > ROWS_MAX || sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 1).sum::<usize>() > TEXT_LEN_MAX
     {
         return Err(ApiError::invalid(format!(
@@ -48,11 +48,14 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
             TEXT_LEN_MAX >> 10
         )));
     }
+    import_row::restore_typed_times(&mut sheet);
     let zone = TimeZone::get(&zone).unwrap_or(TimeZone::UTC);
     let today = jiff::Timestamp::from_millisecond(app.group.now().millis()).unwrap_or_default().to_zoned(zone.clone()).date();
     let reader = MomentReader { zone, today: Some(today), month_first: query.month_first };
     let (missing, mut rows, mut earlier) = (import_row::missing_columns(&sheet), Vec::new(), Vec::new());
-    let is_readable = missing.is_empty() && (query.read_marked.is_some() || sheet.rows.iter().all(|row| !row.is_marked));
+    let is_chosen =
+        |row: &SheetRow| if row.is_unclear { query.read_marked == Some(true) } else { !row.is_marked || query.read_marked.is_some() };
+    let is_readable = missing.is_empty() && sheet.rows.iter().all(is_chosen);
     for source in sheet.rows.iter().filter(|row| is_readable && (!row.is_marked || query.read_marked == Some(true))) {
         let Some(row) = sheet.row(source) else { continue };
         let name = import_row::visitor(&row).name;
@@ -70,7 +73,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
         rows.push(ListedVisit { problem: checked.err().map(|error| problem(&sheet, &row, error)), ..listed });
     }
     let headings = sheet.columns.iter().map(|column| column.heading.clone()).collect();
-    Ok(VisitListPreview { headings, missing, remarks: sheet.all_remarks(), rows })
+    Ok(VisitListPreview { headings, missing, remarks: sheet.all_remarks(), rows, other_sheets: sheet.other_sheets })
 }
 
 /// False if just this visit is registered. A list never changes a visit, so one that differs is refused.

@@ -84,7 +84,7 @@ fn period(row: &Row, reader: &MomentReader) -> Result<[DateTime; 2], ApiError> {
             Unreadable::Format => no_time(field),
         })
     };
-    let moment = |day_field: &'static str, field: &'static str, text| {
+    let moment = |day_field: &'static str, field: &'static str, text: Option<&str>| {
         let (day, own) = (read(day_field, row.cell(day_field))?, read(field, text)?);
         if day.date.is_none() && day.time.is_some() {
             return Err(no_time(day_field));
@@ -106,6 +106,26 @@ fn period(row: &Row, reader: &MomentReader) -> Result<[DateTime; 2], ApiError> {
         return Err(refusal("until", "import-long", "the visit would last more than two weeks; if that is right, enter it by itself"));
     }
     Ok([from, next_morning.unwrap_or(until)])
+}
+
+/// Changes the cells themselves, because the page sends them again as texts.
+pub fn restore_typed_times(sheet: &mut Sheet) {
+    for row in &mut sheet.rows {
+        for (at, (cell, column)) in row.cells.iter_mut().zip(&sheet.columns).enumerate() {
+            if matches!(column.field.as_deref(), Some("from" | "until"))
+                && row.numeric.contains(&at)
+                && let Some(time) = typed_time(cell)
+            {
+                *cell = time;
+            }
+        }
+    }
+}
+
+/// A workbook stores a typed 9.30 as the number 9.3. But 9.5 can be half past nine, and 0.3 is a part of a day.
+fn typed_time(number: &str) -> Option<String> {
+    let (hour, tens) = number.split_once('.')?;
+    (matches!(hour.parse::<u8>(), Ok(1..=23)) && matches!(tens, "1" | "2" | "3" | "4")).then(|| format!("{hour}:{tens}0"))
 }
 
 /// `9:00-11:00` in one cell. In `2-4 pm`, the start would be misread.
@@ -155,6 +175,18 @@ mod tests {
             let visit = read(format!("Visitors\n\nName;Host;{headings}\nVera;anna;{cells}\n"));
             let (Ok(found) | Err(found)) = visit.map(|visit| format!("{} {}", &visit.from.unwrap()[5..], &visit.until.unwrap()[5..]));
             assert_eq!(found, expected, "{cells}");
+        }
+    }
+
+    #[test]
+    fn a_time_that_a_workbook_stores_as_a_number_is_read_unless_it_has_two_meanings() {
+        let reader = MomentReader { zone: jiff::tz::TimeZone::UTC, today: None, month_first: None };
+        for (number, expected) in [("9.3", Some("09:30:00")), ("9.15", Some("09:15:00")), ("9.5", None)] {
+            let mut sheet = sheet(format!("Date;From;Until\n30. 12. 2026;{number};11"));
+            sheet.rows[0].numeric.push(1);
+            restore_typed_times(&mut sheet);
+            let row = sheet.row(&sheet.rows[0]).unwrap();
+            assert_eq!(period(&row, &reader).ok().map(|[from, _]| from.time().to_string()).as_deref(), expected);
         }
     }
 

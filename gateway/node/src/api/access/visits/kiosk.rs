@@ -7,15 +7,13 @@ use crate::api::access::credentials;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::visit_link::{VisitLink, is_readdressed};
-use crate::visits::{building_view, parse_code};
+use crate::visits::{building_view, emergency_at, parse_code};
 use spalla_api::access::visits::kiosk::{
     CheckInAtKiosk, CheckOutAtKiosk, Kiosk, KioskArrival, KioskDeparted, KioskHost, RegisterAtKiosk, ShowKiosk, SuggestKioskHosts,
 };
 use spalla_api::{ApiError, Data, ErrorCode};
-use spalla_engine::access::evacuation::evacuations;
 use spalla_engine::access::visit::recognition::{self, name_key};
 use spalla_engine::people::permission::{Place, Sites};
-use spalla_engine::state::door_mode::DoorMode;
 use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
 use spalla_engine::state::visit::{Booking, Visit, VisitState};
 use spalla_shared::id::{InstanceId, SiteId};
@@ -125,17 +123,9 @@ async fn check_out(app: App, principal: Principal, CheckOutAtKiosk { body }: Che
     Ok(Data { data: KioskDeparted { can_return } })
 }
 
-/// Why the tablet takes no visitors. A fire comes first: people must leave, also during a lockdown. No state may be locked.
+/// Why the tablet takes no visitors. No state may be locked.
 fn pause(app: &App, site: &SiteId) -> Option<&'static str> {
-    let (mut is_evacuated, mut is_locked_down) = (evacuations(&app.group.state().read()).contains_key(site), false);
-    for group in app.local_groups().iter().filter(|group| group.id().site().as_ref() == Some(site)) {
-        let state = group.state().read();
-        for order in state.door_modes.orders.iter().filter(|order| order.site == *site) {
-            is_evacuated |= order.mode == DoorMode::Released;
-            is_locked_down |= order.mode == DoorMode::LockedDown && order.area.is_none();
-        }
-    }
-    is_evacuated.then_some("evacuation").or(is_locked_down.then_some("lockdown"))
+    emergency_at(&app.group, &app.local_groups(), site)
 }
 
 /// The site, unless its tablet is paused. A check-out would take somebody off the roll call who is still at the entrance.

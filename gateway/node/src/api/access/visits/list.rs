@@ -25,6 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 const OVERSTAYED: &str = "overstayed";
+const BACK: &str = "back";
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show)
@@ -60,19 +61,25 @@ pub(super) fn select(app: &App, rights: &Rights, query: &VisitQuery) -> Result<S
             && (!query.mine || rights.is_host(visit))
             && filter.matches(visit)
             && newest.as_ref().is_none_or(|newest| newest.contains(id));
-        is_selected.then(|| (visit.from.unwrap_or(visit.created_at), id.clone(), visit.state, visit.is_overstayed(now)))
+        is_selected.then(|| (visit.from.unwrap_or(visit.created_at), id.clone(), visit.state, irregularity(visit, now)))
     });
     let mut totals: BTreeMap<&'static str, usize> = VisitState::ALL.map(VisitState::as_str).into_iter().map(|state| (state, 0)).collect();
     totals.insert(OVERSTAYED, 0);
     let mut keys = Vec::new();
-    for (at, id, state, is_overstayed) in found {
+    for (at, id, state, irregularity) in found {
         *totals.entry(state.as_str()).or_default() += 1;
-        *totals.entry(OVERSTAYED).or_default() += usize::from(is_overstayed);
-        if states.as_ref().is_none_or(|states| states.contains(state.as_str()) || is_overstayed && states.contains(OVERSTAYED)) {
+        if let Some(name) = irregularity {
+            *totals.entry(name).or_default() += 1;
+        }
+        if states.as_ref().is_none_or(|states| states.contains(state.as_str()) || irregularity.is_some_and(|name| states.contains(name))) {
             keys.push((TimeKey { at, id: id.to_string() }, id));
         }
     }
     Ok(Selection { keys, totals })
+}
+
+fn irregularity(visit: &Visit, now: Timestamp) -> Option<&'static str> {
+    if visit.is_back() { Some(BACK) } else { visit.is_overstayed(now).then_some(OVERSTAYED) }
 }
 
 /// Of each visitor with this in their name, the visit that was entered last.
@@ -136,7 +143,7 @@ impl<'a> Filter<'a> {
             let from = visit.from.unwrap_or(visit.created_at);
             let is_booked = from < *end && visit.until.unwrap_or(from) > *start;
             let has_come = visit.arrived_at.is_some_and(|at| (*start..*end).contains(&at));
-            is_booked || has_come || visit.state.is_present() && query.day.as_deref() == Some(input::TODAY)
+            is_booked || has_come || (visit.state.is_present() || visit.is_back()) && query.day.as_deref() == Some(input::TODAY)
         });
         query.site.as_deref().is_none_or(|site| visit.site.as_ref().is_some_and(|own| own.as_str() == site))
             && query.visitor.as_deref().is_none_or(|visitor| visitor_id == Some(visitor))
@@ -158,10 +165,10 @@ impl<'a> Filter<'a> {
 
 fn parse_states(text: &str) -> Result<BTreeSet<&str>, ApiError> {
     let states: BTreeSet<&str> = text.split(',').map(str::trim).filter(|state| !state.is_empty()).collect();
-    match states.iter().find(|state| **state != OVERSTAYED && VisitState::parse(state).is_none()) {
+    match states.iter().find(|state| **state != OVERSTAYED && **state != BACK && VisitState::parse(state).is_none()) {
         Some(unknown) => {
             let known = VisitState::ALL.map(VisitState::as_str).join(", ");
-            Err(ApiError::invalid(format!("invalid `state` `{unknown}`; use {known} or {OVERSTAYED}, separated by commas")))
+            Err(ApiError::invalid(format!("invalid `state` `{unknown}`; use {known}, {BACK} or {OVERSTAYED}, separated by commas")))
         }
         None => Ok(states),
     }

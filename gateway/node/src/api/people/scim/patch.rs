@@ -209,6 +209,12 @@ mod tests {
     }
 
     #[test]
+    fn a_name_with_a_comma_starts_with_the_family_name() {
+        let user = to_json(&to_person(&json!({ "userName": "ida", "displayName": "van der Berg, Ida" }), Person::default()).unwrap());
+        assert_eq!([&user["name"]["givenName"], &user["name"]["familyName"]], ["Ida", "van der Berg"]);
+    }
+
+    #[test]
     fn members_are_added_and_removed_in_every_form() {
         let members = |patch: &str| {
             let mut group = json!({ "displayName": "guard", "members": [{ "value": "anna" }, { "value": "ben" }] });

@@ -44,7 +44,8 @@ pub fn to_json(person: &Person) -> Value {
 
 /// In the order of [`NAME_PARTS`].
 fn usual_parts(name: &str) -> [String; 3] {
-    let (given, family) = name.rsplit_once(' ').unwrap_or((name, ""));
+    let family_first = name.split_once(", ").map(|(family, given)| (given, family));
+    let (given, family) = family_first.or_else(|| name.rsplit_once(' ')).unwrap_or((name, ""));
     [given, family, name].map(str::to_owned)
 }
 

@@ -26,7 +26,7 @@ pub struct Bench {
     pub connections: Connections,
     secrets: tempfile::TempDir,
     count: AtomicUsize,
-    _gateway: Gateway,
+    pub gateway: Gateway,
 }
 
 /// Dropping it removes the connection.
@@ -53,7 +53,7 @@ impl Bench {
         let folder = SecretFolder::new(Some(secrets.path().into()));
         let connections = connections(folder.clone());
         tokio::spawn(read_feeds(group.clone(), connections.clone()));
-        Self { _gateway: Gateway::start_with(&group, 1, folder, None), group, connections, secrets, count: AtomicUsize::new(0) }
+        Self { gateway: Gateway::start_with(&group, 1, folder, None), group, connections, secrets, count: AtomicUsize::new(0) }
     }
 
     /// Uses the recommended login.

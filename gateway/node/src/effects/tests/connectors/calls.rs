@@ -3,9 +3,13 @@
 use super::super::outcome_of;
 use super::bench::{Bench, System};
 use super::{FALSE_SUCCESSES, LIBRARY, example_call, is_directory, preparation, require, run_all, trouble};
+use crate::effects::channels::Channels;
+use crate::effects::test_support::STEP_TIMEOUT;
+use spalla_consensus::Group;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::{EffectClass, Outcome, Request};
 use spalla_shared::connector::{Answer, CompiledConnector, CompiledOperation};
+use spalla_shared::problem::SPALLA_TYPE_BASE;
 use spalla_shared::value::Value;
 
 const EXAMPLE_URL: &str = "https://system.example.com";
@@ -55,6 +59,10 @@ impl<'a> Trial<'a> {
         outcome_of(&self.bench.group, self.bench.group.open_effect(EffectClass::Neutral, 50_000, Request::Connection(request))).await
     }
 
+    async fn shows_problem(&self) -> bool {
+        self.bench.gateway.connections.activity().await[&self.system.name].problem().is_some()
+    }
+
     async fn outlasts(&self, count: usize, name: &str) -> Result<(), String> {
         let expected = &self.operation.operation.examples[0].output;
         match self.call(count, name, Repeat::Always).await {
@@ -67,6 +75,7 @@ impl<'a> Trial<'a> {
 async fn meets_all_troubles(bench: &Bench, compiled: &CompiledConnector, name: &str) -> Result<(), String> {
     let trial = Trial::start(bench, compiled, name).await;
     trial.outlasts(1, "busy").await?;
+    require(!trial.shows_problem().await, "a problem is shown after a success")?;
     if trial.system.issues_tokens {
         trial.outlasts(1, "refused").await?;
     }
@@ -79,6 +88,8 @@ async fn meets_all_troubles(bench: &Bench, compiled: &CompiledConnector, name: &
         let outcome = trial.call(usize::MAX, name, Repeat::Never).await;
         let is_usual = trouble(name).body == trial.operation.operation.examples[0].response;
         require(is_usual || !matches!(outcome, Outcome::Done { .. }), format!("{name}: {outcome:?}"))?;
+        let is_declared = matches!(&outcome, Outcome::Failed { problem } if problem.kind.starts_with(SPALLA_TYPE_BASE));
+        require(is_usual || is_declared || trial.shows_problem().await, format!("{name}: the connection shows no problem"))?;
     }
     match trial.call(usize::MAX, "refused", Repeat::Never).await {
         Outcome::Failed { problem } if &*problem.title == "authentication" => Ok(()),
@@ -92,6 +103,31 @@ async fn a_call_outlasts_a_rate_limit_and_an_expired_token_and_never_takes_an_er
     for compiled in LIBRARY.iter() {
         for name in compiled.operations.keys() {
             trials.push((format!("{}.{name}", compiled.connector.name), meets_all_troubles(&bench, compiled, name)));
+        }
+    }
+    run_all(trials).await;
+}
+
+#[tokio::test]
+async fn a_connection_shows_a_problem_from_any_message_that_fails_until_one_is_accepted() {
+    let (bench, mut trials) = (&Bench::start(), Vec::new());
+    let statuses = [302, 400, 403, 404, 429, 500, 503].map(|status| Answer { status, ..trouble("empty object") });
+    for compiled in LIBRARY.iter().filter(|compiled| compiled.connector.reaches.is_some()) {
+        for answer in statuses.iter().cloned().chain(FALSE_SUCCESSES.map(trouble)) {
+            trials.push((format!("{} {}", compiled.connector.name, answer.status), async move {
+                let trial = Trial::start(bench, compiled, "send").await;
+                // A message that meets a rate limit is sent three times.
+                trial.system.disturb(if answer.status == 429 { 3 } else { 1 }, answer);
+                let channels = Channels::of(&bench.gateway.connections, &bench.group.state().read()).named(&trial.system.name);
+                let mut shown = Vec::new();
+                for key in ["first", "second"] {
+                    channels
+                        .send(key, &channels.contact_with("+15558675310"), "Hello", tokio::time::Instant::now() + STEP_TIMEOUT * 4)
+                        .await;
+                    shown.push(trial.shows_problem().await);
+                }
+                require(shown == [true, false], format!("{shown:?}"))
+            }));
         }
     }
     run_all(trials).await;

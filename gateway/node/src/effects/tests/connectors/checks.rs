@@ -1,10 +1,10 @@
 //! `spalla connection check`, with each login.
 
 use super::bench::Bench;
-use super::{FALSE_SUCCESSES, LIBRARY, answer, described, require, run_all, trouble};
+use super::{FALSE_SUCCESSES, LIBRARY, answer, described, is_directory, require, run_all, trouble};
 use crate::effects::test_support::STEP_TIMEOUT;
 use spalla_consensus::GroupRef;
-use spalla_shared::connector::{Connector, Login};
+use spalla_shared::connector::{Answer, Connector, Login};
 use tokio::time::Instant;
 
 async fn passes_only_if_it_works(bench: &Bench, connector: &Connector, login: Login) -> Result<(), String> {
@@ -19,6 +19,25 @@ async fn passes_only_if_it_works(bench: &Bench, connector: &Connector, login: Lo
         require(check().await.is_err(), format!("it passes despite: {name}"))?;
     }
     Ok(())
+}
+
+async fn fails_with_its_feed(bench: &Bench, connector: &Connector, feed: &str) -> Result<(), String> {
+    let system = bench.connect(connector, &[], |_| Answer { status: 500, ..Answer::default() }).await;
+    let group: GroupRef = bench.group.clone();
+    let (connection, compiled) = bench.connections.find(&group.state().read(), &system.name, None).unwrap();
+    let problem = bench.connections.refusal_of_feed(&connection, &compiled, feed, Instant::now() + STEP_TIMEOUT).await;
+    require(problem.is_some(), "it passes despite status 500")
+}
+
+#[tokio::test]
+async fn a_check_fails_if_a_feed_gets_a_server_error() {
+    let bench = Bench::start();
+    // One after the other, because a check accepts a feed that is slow.
+    for connector in LIBRARY.iter().map(|compiled| &compiled.connector).filter(|connector| !is_directory(connector)) {
+        for feed in connector.feeds.keys() {
+            assert_eq!(fails_with_its_feed(&bench, connector, feed).await, Ok(()), "{}, {feed}", connector.name);
+        }
+    }
 }
 
 #[tokio::test]

@@ -1,12 +1,12 @@
 //! Each feed, against its model in `systems.yaml`. A feed without pages reads its first example.
 
 use super::bench::{Bench, System};
-use super::{FALSE_SUCCESSES, LIBRARY, described, model, require, run_all, trouble};
+use super::{FALSE_SUCCESSES, LIBRARY, described, model, parameters, require, run_all, trouble};
 use crate::effects::test_support::STEP_TIMEOUT;
 use spalla_consensus::Group;
 use spalla_engine::state::feed::{FeedState, feed_key};
 use spalla_engine::{Command, FeedCommand};
-use spalla_shared::connector::{Answer, Connector};
+use spalla_shared::connector::{Answer, Connector, PageContext};
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
@@ -109,4 +109,20 @@ async fn a_feed_that_meets_trouble_shows_it_and_deletes_nothing() {
         }
     }
     run_all(trials).await;
+}
+
+#[test]
+fn a_leaver_with_a_nickname_is_also_reported_by_the_formal_name() {
+    let entry =
+        r#"{"entries":[{"displayName":["Hans Baum"],"cn":["Johannes Baum"],"nsAccountLock":["true"],"userAccountControl":["514"]}]}"#;
+    let user = r#"{"totalResults":1,"startIndex":1,"Resources":[
+        {"userName":"hb","displayName":"Hans Baum","name":{"givenName":"Johannes","familyName":"Baum"},"active":false}]}"#;
+    let employee = r#"{"data":[{"employeeId":"1","firstName":"Johannes","lastName":"Baum","preferredName":"Hans","status":"Inactive"}]}"#;
+    for (name, body) in [("ldap", entry), ("active-directory", entry), ("scim", user), ("bamboohr", employee)] {
+        let compiled = LIBRARY.iter().find(|compiled| *compiled.connector.name == *name).unwrap();
+        let context = PageContext { parameters: parameters(&compiled.connector, "https://system.example.com"), ..PageContext::default() };
+        let answer = Answer { body: serde_json::from_str(body).unwrap(), ..trouble("empty object") };
+        let page = compiled.feeds["people"].read(&answer, &context).unwrap();
+        assert_eq!(Vec::from_iter(page.leavers.iter().map(|(_, name)| &**name)), ["Hans Baum", "Johannes Baum"], "{name}");
+    }
 }

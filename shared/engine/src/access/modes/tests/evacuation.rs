@@ -3,7 +3,8 @@
 use super::building::{Building, DOOR};
 use crate::access::modes::DoorMode::{LockedDown, Normal, Released};
 use crate::access::modes::{Doubt, evacuation};
-use crate::command::{Command, OperatorAction, WorkItemAction};
+use crate::command::{Command, MusterCommand, NewMark, OperatorAction, WorkItemAction};
+use crate::state::muster::MarkState;
 use crate::state::precedence::{Hold, Holds, Mode, Priority};
 use crate::tests::harness::Harness;
 use spalla_shared::id::{Actor, InstanceId};
@@ -160,4 +161,35 @@ fn no_guard_is_asked_to_lock_a_door_that_an_evacuation_of_the_last_release_keeps
     building.vote("all-clear");
     building.wait_s(120);
     assert_eq!((building.door(DOOR), building.task_titles().len()), ((LockedDown, Some(Doubt::Held)), 0));
+}
+
+#[test]
+fn a_fire_long_after_the_announcement_of_a_drill_is_no_drill() {
+    for (seconds, is_drill) in [(60, true), (16 * 60, false)] {
+        let mut building = Building::new("shelly-strike");
+        building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: Actor::user("anna") }));
+        let mark = NewMark { id: "1".into(), person: "ben".into(), name: None, state: Some(MarkState::Safe), at: building.group.at };
+        building.apply(Command::Muster(MusterCommand::Mark { marks: vec![mark], by: Actor::user("anna") }));
+        building.wait_s(seconds);
+        building.confirm_fire();
+        assert_eq!(building.group.state.roll_call.count(MarkState::Safe), usize::from(is_drill));
+        assert_eq!((building.group.state.roll_call.drill_since.is_some(), is_open(&building)), (is_drill, true));
+    }
+}
+
+#[test]
+fn without_guards_the_doors_of_a_fire_are_a_task_for_wardens_or_operators() {
+    for (role, for_alarms) in [("guard", "role:guard"), ("fire-warden", "role:operator"), ("operator", "role:operator")] {
+        let mut building =
+            Building::with_flows("shelly-strike", &["fire-release", "alarm"].map(|name| format!("config/site-flows/{name}.yaml")));
+        building
+            .declare(&format!("{{ kind: person, id: anna, roles: [ {role} ] }}\n---\n{{ kind: person, id: ben, roles: [ operator ] }}"));
+        building.disconnect(DOOR);
+        building.confirm_fire();
+        building.wait_s(60);
+        let state = &building.group.state;
+        let asked: Vec<String> = state.door_modes.tasks.values().map(|task| state.work_items[&task.item].to.to_string()).collect();
+        assert_eq!(asked, [format!("role:{role}")]);
+        assert_eq!(state.work_items.values().find(|item| item.data.get("alarm").is_some()).map(|item| &*item.to), Some(for_alarms));
+    }
 }

@@ -1,0 +1,51 @@
+//! Asks for a snapshot after a large deploy or import. Their few entries take seconds to apply, and each restart would repeat that while
+//! the doors wait.
+
+use parking_lot::Mutex;
+use std::time::{Duration, Instant};
+
+/// An entry with this many records is part of a bulk change. A card or a step of a flow has only a few.
+const ENTRY_RECORDS_MIN: usize = 100;
+/// Fewer records are not worth a snapshot.
+const TOTAL_RECORDS_MIN: usize = 2_000;
+/// After this time without such an entry, a bulk change has ended.
+const QUIET_TIME: Duration = Duration::from_secs(2);
+
+/// The records of bulk changes since the newest snapshot, and when the last of them was applied.
+#[derive(Default)]
+pub struct BulkChanges(Mutex<Option<(usize, Instant)>>);
+
+impl BulkChanges {
+    pub fn note_entry(&self, records: usize) {
+        if records >= ENTRY_RECORDS_MIN {
+            let mut changes = self.0.lock();
+            *changes = Some((changes.map_or(0, |(total, _)| total) + records, Instant::now()));
+        }
+    }
+
+    pub fn clear(&self) {
+        *self.0.lock() = None;
+    }
+
+    pub fn is_snapshot_due(&self, now: Instant) -> bool {
+        self.0.lock().is_some_and(|(total, last_at)| total >= TOTAL_RECORDS_MIN && now >= last_at + QUIET_TIME)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_snapshot_is_due_only_after_the_end_of_a_large_change() {
+        for (entries, records, is_due) in [(10_000, 5, false), (1, 500, false), (1, 20_000, true), (100, 200, true)] {
+            let (changes, began) = (BulkChanges::default(), Instant::now());
+            (0..entries).for_each(|_| changes.note_entry(records));
+            let later = Instant::now() + QUIET_TIME;
+            assert!(!changes.is_snapshot_due(began));
+            assert_eq!(changes.is_snapshot_due(later), is_due, "{entries} entries of {records} records");
+            changes.clear();
+            assert!(!changes.is_snapshot_due(later));
+        }
+    }
+}

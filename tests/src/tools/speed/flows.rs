@@ -1,0 +1,61 @@
+//! Flows in a second: `spalla demo --measure` against the script in `tests/restate`.
+
+use super::table::Table;
+use super::{output_of, repository};
+use anyhow::{Context, Result};
+use std::path::Path;
+use std::process::Command;
+
+/// The two alternate, so that other load on the machine slows both.
+const ROUNDS: usize = 3;
+const RATIO_GOAL: f64 = 5.0;
+
+pub fn measure(program: &str, table: &mut Table) -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    install_restate(folder.path())?;
+    let (mut spalla, mut restate) = (Vec::new(), Vec::new());
+    for _ in 0..ROUNDS {
+        spalla.push(rate_of(Command::new(program).args(["demo", "--measure", "cpu", "--timing", "lan"]))?);
+        restate.push(rate_of(Command::new("node").args(["measure.mjs", "--flows", "1000"]).current_dir(folder.path()))?);
+        eprintln!("flows/s: Spalla {spalla:?}, Restate {restate:?}");
+    }
+    let [spalla, restate] = [spalla, restate].map(|mut rates: Vec<f64>| {
+        rates.sort_by(f64::total_cmp);
+        rates[ROUNDS / 2]
+    });
+    let ratio = spalla / restate;
+    let measured = format!("{ratio:.2} times ({spalla:.0} against {restate:.0} flows/s)");
+    let goal = format!("at least {RATIO_GOAL} times");
+    table.add("flows of 10 device commands, 64 in flight, against Restate", &measured, &goal, ratio >= RATIO_GOAL);
+    Ok(())
+}
+
+fn install_restate(folder: &Path) -> Result<()> {
+    eprintln!("installing Restate");
+    for name in ["measure.mjs", "package.json", "package-lock.json"] {
+        let file = repository().join("tests/restate").join(name);
+        std::fs::copy(&file, folder.join(name)).with_context(|| format!("cannot copy {}", file.display()))?;
+    }
+    output_of(Command::new("npm").args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]).current_dir(folder)).map(drop)
+}
+
+fn rate_of(command: &mut Command) -> Result<f64> {
+    let output = output_of(command)?;
+    rate_in(&output).with_context(|| format!("{command:?} has printed no flows/s"))
+}
+
+fn rate_in(output: &str) -> Option<f64> {
+    output.split_once(" flows/s")?.0.rsplit(' ').next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rate_is_read_from_the_output_of_both_programs() {
+        assert_eq!(rate_in("flows of 10 device commands, 64 in flight  212.5 flows/s, 2125 commands/s (1000 flows)"), Some(212.5));
+        assert_eq!(rate_in("started\nRestate: flows of 10 steps, 64 in flight: 69.0 flows/s; CPU of all servers"), Some(69.0));
+        assert_eq!(rate_in("only 3 of 1000 flows finished"), None);
+    }
+}
