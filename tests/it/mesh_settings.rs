@@ -45,6 +45,7 @@ async fn a_gateway_that_joins_later_sends_mail() {
     assert_eq!(set_server(&mesh.nodes[0], server.port, Some(PASSWORD)).await.status, 200);
     let new = mesh.add_gateway(0, "annex", &[]).await;
     mesh.nodes[new].start();
+    mesh.nodes[new].wait_ready().await;
     wait_sources(&mesh.nodes[0], &["mesh"; 2]).await;
     assert_eq!(send_test(&mesh.nodes[new]).await["answer"], "250 2.0.0 queued as 4F2A");
     mesh.nodes.iter().for_each(|node| assert_no_password(&node.data, &node.log()));
