@@ -136,11 +136,17 @@ export class Demo {
     return this.api("/apply", yaml, "application/yaml");
   }
 
+  // Whether a building has its copy of all that was declared.
+  async isMirrored(site) {
+    const group = async (name, at) => (await this.api("/status", undefined, undefined, at)).data.groups.find(({ group }) => group === name);
+    return (await group("mesh")).declared_index <= (await group(`site:${site}`, [site])).mirrored_index;
+  }
+
   // A request to the first gateway that runs, for what the tests need besides the pages. Each one has a token of its own.
-  async api(path, body, type = "application/json") {
+  async api(path, body, type = "application/json", sites = ["hq", "plant", "depot"]) {
     const text = typeof body === "string" ? body : body && JSON.stringify(body);
     let problem;
-    for (const site of ["hq", "plant", "depot"]) {
+    for (const site of sites) {
       const token = readFileSync(join(this.folder, `demo/mesh/${site}/api.token`), "utf8").trim();
       const headers = { authorization: `Bearer ${token}`, "content-type": type };
       try {

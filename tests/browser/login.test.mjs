@@ -11,7 +11,8 @@ import { promisify } from "node:util";
 import { Demo, PROGRAM, until } from "./demo.mjs";
 import { startProvider } from "./provider.mjs";
 
-const PROVIDER_PORT = 39411;
+// Above the ports of the demo, and below those that the system gives to connections.
+const PROVIDER_PORT = 31411;
 
 const folder = mkdtempSync(join(tmpdir(), "spalla-login-"));
 

@@ -71,7 +71,8 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   await until("the front door opens", async () => office.openings["soho/front"] > openings["soho/front"]);
   assert.deepEqual(office.openings, { ...openings, "soho/front": openings["soho/front"] + 1 });
 
-  const end = async () => (await gwen.innerText("#lockdowns")).match(/until (\S+)/)[1];
+  // An end after midnight has its date in front.
+  const end = async () => (await gwen.innerText("#lockdowns")).match(/until (?:[\d-]+ )?(\d\d:\d\d)/)[1];
   const first = await end();
   await decide(gwen, "soho", "Extend by an hour", "The police are still here");
   await until("the end is later", async () => (await gwen.reload(), (await end()) !== first));

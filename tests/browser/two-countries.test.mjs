@@ -44,7 +44,9 @@ before(async () => {
 after(() => company?.stop());
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));
 
-const inDays = (days, time) => `${localTime(INDIA, days * DAY).slice(0, 10)}T${time}`;
+// Counted from one day, also if midnight passes during a test.
+const FIRST_DAY = Date.parse(localTime(INDIA).slice(0, 10));
+const inDays = (days, time) => `${new Date(FIRST_DAY + days * DAY * 60_000).toISOString().slice(0, 10)}T${time}`;
 const addressOf = (name) => `${name.split(" ")[0].toLowerCase()}@guest.example`;
 
 // Helen invites to Pune. Returns the invitation.

@@ -127,6 +127,15 @@ class Gateway:
         """Each is YAML or a dictionary."""
         return self.cli("apply", "-f", "-", stdin="\n---\n".join(one if isinstance(one, str) else json.dumps(one) for one in documents))
 
+    def await_mirror(self):
+        """The building gets its copy of what was applied a moment later."""
+
+        def is_mirrored():
+            groups = {one["group"]: one for one in self.api("GET", "/status")["groups"]}
+            return (groups.get("site:hq", {}).get("mirrored_index") or 0) >= groups["mesh"]["declared_index"]
+
+        until(is_mirrored, "the building has all declarations")
+
     def device(self, name):
         return self.api("GET", f"/devices/hq/{name}")
 

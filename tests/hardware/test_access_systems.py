@@ -167,6 +167,7 @@ class Systems(Case):
         self.connect("unifi", "unifi-access", {"url": f"http://127.0.0.1:{server.server_port}"}, "a" * 36, secrets={"token": "unifi"})
         settings = {"kind": "settings", "flow": "spalla/visitor", "site": "hq", "values": {"approval": "never", "entrances": ["hq/unifi"]}}
         gateway.apply({"kind": "person", "id": "zoe", "name": "Zoe"}, settings)
+        gateway.await_mirror()
         end = (datetime.now(timezone.utc) + timedelta(hours=1)).isoformat()
         visit = gateway.api("POST", "/visits", {"site": "hq", "visitor": {"name": "Vera"}, "host": "zoe", "until": end})["id"]
         token = gateway.api("POST", "/kiosk/check-in", {"code": gateway.api("POST", f"/visits/{visit}/pass")["code"]})["token"]

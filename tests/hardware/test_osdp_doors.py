@@ -27,9 +27,9 @@ class Doors(DoorCase):
         ]
         for count, (card_format, bits) in enumerate(formats, 1):
             self.declare("cards", bus, card_format=card_format)
+            self.gateway.await_mirror()
             flipped = bits[:20] + "10"[int(bits[20])] + bits[21:]
             expected = "unknown-badge" if card_format["encoding"] == "serial" else "wrong-parity"
-            # The building gets its copy of the format a moment later.
             until(lambda card=flipped, reason=expected: self.present("cards", bus, f"0 card {card}") == reason, card_format)
             self.assertEqual(self.present("cards", bus, f"0 card {bits}"), "granted", card_format)
             self.await_pulses(bus, count)

@@ -75,6 +75,7 @@ class Printing(Case):
         return port
 
     def admit(self, name):
+        self.gateway.await_mirror()
         end = (datetime.now(timezone.utc) + timedelta(hours=1)).isoformat()
         visit = {"site": "hq", "visitor": {"name": name, "company": "~JA^XA & Co."}, "host": "zoe", "until": end, "check_in": True}
         return self.gateway.api("POST", "/visits", visit)["id"]

@@ -253,9 +253,11 @@ export class Company {
   }
 
   async opens(door, token, reader = `${door}-reader`) {
+    await this.devices[door].readyFor(token);
     const expected = { ...this.openings, [door]: this.devices[door].openings + 1 };
     await this.devices[reader].show(token);
     await until(`${door} opens`, async () => this.devices[door].openings >= expected[door]);
+    this.devices[door].openedAt.set(token, Date.now());
     assert.deepEqual(this.openings, expected);
   }
 

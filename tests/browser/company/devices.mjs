@@ -1,6 +1,10 @@
 // Devices that speak the topics and payloads of their profiles. A door counts how often it has opened.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import mqtt from "mqtt";
+
+// The same card or pass causes no second opening in the first half of a strike's pulse of three seconds.
+const REPEAT_TIME = 1_600;
 
 // By profile: what a device subscribes to, what it says when it connects, and how it answers. `answer` returns whether it has opened.
 const PROFILES = {
@@ -43,6 +47,8 @@ function native({ id }, send) {
 
 export class Device {
   openings = 0;
+  // By card or pass.
+  openedAt = new Map();
 
   static async connect({ id, profile, password, port }) {
     const device = Object.assign(new Device(), { id, name: id.split("/")[1] });
@@ -63,6 +69,12 @@ export class Device {
   // For a reader. The gateway acknowledges after it has decided.
   show(token) {
     return this.event("presented", { token });
+  }
+
+  // For a door. Returns when this card or pass can open it again.
+  async readyFor(medium) {
+    const left = (this.openedAt.get(medium) ?? 0) + REPEAT_TIME - Date.now();
+    if (left > 0) await sleep(left);
   }
 
   stop() {

@@ -110,8 +110,11 @@ export class Staff {
   }
 
   async opens(door, card, name, guard) {
-    const before = this.company.devices[door].openings;
+    const lock = this.company.devices[door];
+    await lock.readyFor(card);
+    const before = lock.openings;
     await this.show(door, card, new RegExp(`Admitted: ${name}`), guard);
-    await until(`${door} opens`, async () => this.company.devices[door].openings > before);
+    await until(`${door} opens`, async () => lock.openings > before);
+    lock.openedAt.set(card, Date.now());
   }
 }
