@@ -86,6 +86,7 @@ async fn anti_passback_during_and_after_a_partition() {
         .await;
     apply(hq, "kind: area\nname: gates\ndoors: [hq/gate, plant/gate]\n").await;
     let token = issue_credential(hq).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
     wait_mirrored(&mesh, "plant", &[1]).await;
     for (node, entrance) in [(hq, &at_hq), (plant, &at_plant)] {
         for group in ["mesh".to_owned(), format!("site:{}", entrance.site)] {

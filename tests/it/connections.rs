@@ -69,7 +69,10 @@ async fn a_killed_leader_neither_doubles_a_ticket_nor_keeps_a_leaver() {
     .await;
     assert_eq!(json!(desk.lock().expect("unpoisoned").tickets), json!([{ "reference": output }]));
 
-    let active = async |person: &str| Some(api.try_get(&format!("/resources/person/{person}")).await?.data()["active"].clone());
+    let active = async |person: &str| {
+        let found = api.try_get(&format!("/resources/person/{person}")).await?;
+        (found.status == 200).then(|| found.data()["active"].clone())
+    };
     until("the people are known", async || (active("vera").await? == json!(null)).then_some(())).await;
     desk.lock().expect("unpoisoned").gone.push("vera");
     assert_eq!(api.post_with_retry("/connections/tickets/feeds/people/run", &json!({})).await.status, 200);

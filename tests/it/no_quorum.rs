@@ -1,5 +1,6 @@
 //! A gateway without a quorum acknowledges no write, refuses writes within a bounded time, and still serves reads.
 
+use crate::pages::wait_for_default_flows;
 use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::json;
 use spalla_broker::client::Version;
@@ -20,6 +21,8 @@ do:
 #[tokio::test]
 async fn without_a_quorum_writes_are_refused_and_reads_continue() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    wait_for_default_flows(&mesh.nodes[0].api).await;
+    let default_flows = mesh.nodes[0].api.get("/flows").await.data().as_array().expect("a list").len();
     let profile = spalla_tests::mesh::profile("qr-reader");
     for text in [&profile, NOTE_FLOW, BADGE_FLOW] {
         let response = mesh.nodes[1].api.apply(text).await;
@@ -68,7 +71,7 @@ async fn without_a_quorum_writes_are_refused_and_reads_continue() {
     let output = String::from_utf8_lossy(&node.cli(&["mesh", "status"]).stdout).into_owned();
     assert!(output.contains("group mesh: no known leader") && output.contains("  as of "), "{output}");
     // Reads still work; stale data is indicated to load balancers and on the command line.
-    assert_eq!(api.get("/flows").await.data().as_array().map(Vec::len), Some(2));
+    assert_eq!(api.get("/flows").await.data().as_array().map(Vec::len), Some(default_flows + 2));
     let ready = api.send(api.anonymous("GET", "/readyz")).await.expect("a response");
     assert_eq!((ready.status, ready.code()), (503, "no-quorum"));
     let read = mesh.nodes[0].cli(&["flow", "list"]);

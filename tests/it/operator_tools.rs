@@ -44,7 +44,7 @@ async fn flow_versions_traces_diagrams_and_bulk_operations() {
 
 async fn flow_versions(node: &Node) {
     let states = async || {
-        let list = node.api.get("/flows").await;
+        let list = node.api.get("/flows?flow=it/ask").await;
         let one = |flow: &Value| format!("{} {}", flow["version"].as_str().unwrap_or_default(), flow["current"]);
         list.data().as_array().expect("flows").iter().map(one).collect::<Vec<_>>()
     };

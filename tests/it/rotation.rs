@@ -1,6 +1,6 @@
 //! Secrets, certificates and the authority of the mesh are replaced while the doors keep opening.
 
-use crate::isolated_site::{add_entrance, apply, apply_profiles, gate_decisions, issue_credential};
+use crate::isolated_site::{add_entrance, apply, apply_profiles, gate_decisions, issue_credential, wait_device_online, wait_mirrored};
 use crate::{ADMIT_FLOW, PROGRAM, SITES};
 use bytes::Bytes;
 use serde_json::json;
@@ -24,11 +24,14 @@ async fn run_gate(login: Login) {
 }
 
 /// An entrance at hq, and the QR code of a visitor.
-async fn open_entrance(node: &Node) -> (Device, String) {
+async fn open_entrance(mesh: &Mesh) -> (Device, String) {
+    let node = &mesh.nodes[0];
     apply_profiles(node).await;
     apply(node, ADMIT_FLOW).await;
     let (reader, gate) = add_entrance(node).await;
-    tokio::spawn(run_gate(gate));
+    wait_mirrored(mesh, "hq", &[0]).await;
+    tokio::spawn(run_gate(gate.clone()));
+    wait_device_online(node, "site:hq", &gate).await;
     node.wait_device_connected("hq/gate").await;
     (Device::connect(&reader, Version::V5).await, issue_credential(node).await)
 }
@@ -53,7 +56,7 @@ fn folder(node: &Node) -> &Path {
 async fn secrets_of_a_gateway_are_replaced_while_it_runs() {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let hq = &mesh.nodes[0];
-    let (reader, token) = open_entrance(hq).await;
+    let (reader, token) = open_entrance(&mesh).await;
     assert_eq!(present(hq, &reader, &token, 1).await, "granted");
     let old = read_tls(folder(hq));
 
@@ -91,7 +94,7 @@ async fn secrets_of_a_gateway_are_replaced_while_it_runs() {
 #[tokio::test]
 async fn mesh_authority_is_replaced_while_doors_open() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
-    let (reader, token) = open_entrance(&mesh.nodes[0]).await;
+    let (reader, token) = open_entrance(&mesh).await;
     mesh.wait_converged().await;
     let stolen = read_tls(folder(&mesh.nodes[2]));
     let ca = mesh.ca_folder().display().to_string();

@@ -120,6 +120,7 @@ async fn a_visit_is_followed_live_and_its_host_answers_by_a_link() {
         let api = &mesh.nodes[node].api;
         api.send(api.anonymous("GET", &path)).await.expect("a response")
     };
+    until("the third gateway has the work item", async || (open(2).await.status == 200).then_some(())).await;
     for node in [0, 1, 2, 1] {
         let shown = open(node).await;
         assert_eq!((&shown.data()["state"], &shown.data()["visit"]["visitor"]["name"]), (&json!("open"), &json!("Vera")), "{}", shown.text);

@@ -2,6 +2,8 @@
 
 use super::door_modes::wait_unconfirmed;
 use super::*;
+use crate::isolated_site::wait_mirrored;
+use crate::pages::wait_for_default_flows;
 use jiff::{SignedDuration, Timestamp};
 use spalla_demo::hikvision::{Fault, Hikvision, PASSWORD, USER};
 use std::time::Duration;
@@ -107,6 +109,7 @@ do:
     let mesh = start(&controller).await;
     let node = &mesh.nodes[0];
     node.api.declare(&GRANTING.replace("URL", &controller.url())).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
     let outcome = wait_outcome(node, &node.api.start_flow("it/granting", &json!({})).await).await;
     assert_eq!(outcome["unconfirmed"], json!(["hq/side"]), "it has no level: {outcome}");
 }
@@ -116,6 +119,8 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
     let controller = Hikvision::start(0, 0).await.expect("a port");
     let mesh = start(&controller).await;
     let node = &mesh.nodes[0];
+    wait_for_default_flows(&node.api).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
     let late = Fault::DelayChallenge(Duration::from_millis(3_100));
     // One door each, because equal commands in quick succession are sent as one.
     for (door, fault, expected) in [
