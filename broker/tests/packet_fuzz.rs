@@ -1,5 +1,5 @@
 //! Runs the fuzz target `packet` on the stable toolchain: with its seeds, and with inputs mutated from a fixed random seed.
-//! `FUZZ_ROUNDS=100000 cargo test --release -p spalla-broker --test packet_fuzz` runs more rounds.
+//! `FUZZ_ROUNDS=100000 cargo test --profile profiling -p spalla-broker --test packet_fuzz` runs more rounds.
 
 #[path = "../../tests/fuzz/bodies/packet.rs"]
 mod packet;

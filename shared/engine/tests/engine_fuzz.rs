@@ -1,5 +1,5 @@
 //! Runs the fuzz targets `document` and `apply` on the stable toolchain: with their seeds, and with mutations from a fixed random seed.
-//! For more rounds: `FUZZ_ROUNDS=100000 cargo test --release -p spalla-engine --test engine_fuzz`.
+//! For more rounds: `FUZZ_ROUNDS=100000 cargo test --profile profiling -p spalla-engine --test engine_fuzz`.
 
 #[path = "../../../tests/fuzz/bodies/apply.rs"]
 mod apply;
