@@ -29,8 +29,9 @@ const BATCHES_MAX: usize = 16;
 const GATHER_TIME_MAX: Duration = Duration::from_millis(10);
 /// Part of a forwarded batch's time that is reserved for the response.
 const RESPONSE_TIME: Duration = Duration::from_millis(200);
-/// Time to wait for a connection to a leader that may be down. After that, the leader is determined again.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(250);
+/// Time to wait for a connection to a leader that may be down. After that, the leader is determined again, while the attempt to connect goes
+/// on. Short, because it adds to the time of a failover.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(5);
 /// Interval for checking which gateway is the leader.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
