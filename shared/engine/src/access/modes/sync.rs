@@ -206,7 +206,8 @@ pub(crate) fn command_ended(context: &mut ApplyContext, effect: &Effect, result:
             if spec.is_some_and(|spec| disturbs(context.state, id, status.mode, command, &spec)) {
                 start_over(context, id, status);
                 // A flow that resumes its doors is about to end its lockdown.
-                status.next_send_at = context.now.plus(if status.mode.holds_open() { 0 } else { RESEND_DELAY_MS });
+                let may_end = context.state.door_modes.orders_for(id, DoorMode::LockedDown).all(|order| order.is_implied);
+                status.next_send_at = context.now.plus(if may_end && !status.mode.holds_open() { RESEND_DELAY_MS } else { 0 });
             }
             return;
         };

@@ -72,8 +72,7 @@ fn a_lockdown_does_not_lock_an_evacuation_and_returns_after_it() {
     building.wait_s(60);
     assert_eq!(building.door(DOOR), (LockedDown, Some(Doubt::Held)));
     assert_eq!(send(&mut building, "resume"), "done");
-    building.wait_s(2);
-    assert_eq!(building.take_commands(), ["lockdown", "release", "resume", "lockdown"]);
+    assert_eq!(building.take_commands(), ["lockdown", "release", "resume", "lockdown"], "without a pause");
     assert_eq!(building.door(DOOR), (LockedDown, None));
 
     let hold = Hold { mode: Mode::Open, by: Actor::system(), flow: None, since: building.group.at, ended_by: None };
