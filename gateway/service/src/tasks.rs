@@ -6,6 +6,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use spalla_broker::essential::describe_panic;
 use std::panic::AssertUnwindSafe;
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -25,6 +26,11 @@ impl Tasks {
     /// Starts a task that must run until the shutdown.
     pub fn spawn<F: Future<Output = ()> + Send + 'static>(&mut self, name: impl Into<String>, task: F) {
         self.running.spawn(self.supervise(name, task));
+    }
+
+    /// As [`Self::spawn`], on another runtime.
+    pub fn spawn_on<F: Future<Output = ()> + Send + 'static>(&mut self, runtime: &Handle, name: impl Into<String>, task: F) {
+        self.running.spawn_on(self.supervise(name, task), runtime);
     }
 
     /// Starts a task that ends when its work is done. Only a panic is a failure.

@@ -52,6 +52,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::runtime::{Builder, Handle};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 
@@ -94,13 +95,26 @@ pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Re
     let config = Config::load(path)?;
     let open_files = open_file_limit::raise_limit();
     spalla_compat::data::convert_folder(&config.data, config.node)?;
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_stack_size(STACK_SIZE).enable_all().build()?;
-    let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface));
-    runtime.shutdown_timeout(Duration::from_secs(2));
+    let start =
+        |name: &str| Builder::new_multi_thread().worker_threads(2).thread_name(name).thread_stack_size(STACK_SIZE).enable_all().build();
+    // A large page or list occupies its thread for many milliseconds, which a card must not wait for.
+    let (runtime, requests) = (start("gateway")?, start("requests")?);
+    let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface, requests.handle()));
+    let deadline = Instant::now() + Duration::from_secs(2);
+    for runtime in [requests, runtime] {
+        runtime.shutdown_timeout(deadline.saturating_duration_since(Instant::now()));
+    }
     outcome
 }
 
-async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
+/// `requests`: the runtime for the API and the pages.
+async fn serve(
+    config: Arc<Config>,
+    open_files: u64,
+    confirmed: Confirmations,
+    interface: WebInterface,
+    requests: &Handle,
+) -> Result<ExitCode> {
     std::fs::create_dir_all(&config.data).with_context(|| format!("cannot create the data folder {}", config.data.display()))?;
     if let Some(secrets) = &config.secrets.folder {
         std::fs::create_dir_all(secrets).with_context(|| format!("cannot create secrets.folder {}", secrets.display()))?;
@@ -342,9 +356,12 @@ async fn serve(config: Arc<Config>, open_files: u64, confirmed: Confirmations, i
     };
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn("pictures of alarms", api::devices::alarms::take_pictures(app.clone()));
-    tasks.spawn("requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
+    tasks.spawn_on(requests, "requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
     let proxies = spalla_service::proxy::Proxies::new(&config.api.trusted_proxies, config.api.url.as_deref());
-    let server = spalla_service::server::serve_routes(config.api.listen, config.api.tls.as_ref(), proxies, routes, &tasks).await?;
+    let (settings, owner) = (config.clone(), tasks.child());
+    let listen =
+        async move { spalla_service::server::serve_routes(settings.api.listen, settings.api.tls.as_ref(), proxies, routes, &owner).await };
+    let server = requests.spawn(listen).await??;
     tracing::info!(node = %config.node, site = %config.site, boot = mesh.boot(), devices = %format_addresses(broker.addresses()), mesh = %mesh.address(), api = %server.address, "gateway started");
     let watched = group.clone();
     tasks.spawn_finite("watchdog", systemd::report(move || drop(watched.state().read())));

@@ -329,7 +329,8 @@ async fn check_secrets(app: &App, plans: &[Plan]) -> Result<BTreeSet<String>, Ap
 
 async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<DeclaredResources>, ApiError> {
     let data = {
-        let state = app.group.state().read();
+        // A copy: while a waiting entry needs the lock, so does each card.
+        let state = copy_of_state(&app.group);
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
         let viewed = principal.sites(&state, Verb::View);
         let profiles = state.profiles.values().map(|profile| DeclaredProfile {
