@@ -11,6 +11,7 @@ use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
 use spalla_engine::command::{SkippedEntry, StagedCommand};
 use spalla_engine::mesh::skipped_entry::find_suspect;
+use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;
 use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_engine::{ApplyOutput, Command, Entry, Record, State};
@@ -297,7 +298,7 @@ impl Applier {
         position.last_log_id = Some(log_id);
         drop(position);
         self.view.log_len.fetch_add(len, Ordering::Relaxed);
-        self.view.bulk_changes.note_entry(records.len());
+        self.view.bulk_changes.note_entry(records.iter().filter(|record| matches!(record.body, RecordBody::Audit(_))).count());
         // Also without records: the history keeps track of the newest index. Whoever sees that index can read the records.
         self.sink.append(&self.group, index, records);
         self.view.applied.send_if_modified(|applied| {

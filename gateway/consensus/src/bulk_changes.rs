@@ -4,8 +4,8 @@
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 
-/// An entry with this many records is part of a bulk change. A card or a step of a flow has only a few.
-const ENTRY_RECORDS_MIN: usize = 100;
+/// An entry with this many audit records is part of a bulk change. A card or a step of a flow has only a few.
+pub const BULK_RECORDS_MIN: usize = 50;
 /// Fewer records are not worth a snapshot.
 const TOTAL_RECORDS_MIN: usize = 2_000;
 /// After this time without such an entry, a bulk change has ended.
@@ -17,7 +17,7 @@ pub struct BulkChanges(Mutex<Option<(usize, Instant)>>);
 
 impl BulkChanges {
     pub fn note_entry(&self, records: usize) {
-        if records >= ENTRY_RECORDS_MIN {
+        if records >= BULK_RECORDS_MIN {
             let mut changes = self.0.lock();
             *changes = Some((changes.map_or(0, |(total, _)| total) + records, Instant::now()));
         }

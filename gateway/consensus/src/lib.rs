@@ -48,6 +48,7 @@ mod wiped_disk_check;
 mod wire;
 
 pub use applier::{Engine, NullSink, RecordSink};
+pub use bulk_changes::BULK_RECORDS_MIN;
 pub use error::{GroupError, StartError};
 pub use group::{Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 pub use group_snapshot::GroupSnapshot;

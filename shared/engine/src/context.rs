@@ -133,6 +133,11 @@ impl<'a> ApplyContext<'a> {
         self.record(RecordBody::Audit(record));
     }
 
+    /// This entry has changed a declaration other than a person. The groups of the sites get a copy, and cards wait for it.
+    pub fn configuration_changed(&mut self) {
+        (self.state.declared_index, self.state.configured_index) = (self.index, self.index);
+    }
+
     /// Records a change of a resource. A site has the rules and badges of all buildings, but its trail is read by people who may not see
     /// them, so only the trail of the mesh names them.
     pub fn audit_resource(&mut self, actor: Actor, action: &str, (kind, name): (&str, &str), data: Value) {

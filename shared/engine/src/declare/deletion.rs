@@ -73,7 +73,7 @@ pub(crate) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
     let is_deleted = with_kind!(resource.kind, K => K::remove(context, &resource.name, by));
     if is_deleted {
         context.audit_resource(by.clone(), "resource.deleted", (resource.kind.as_str(), &resource.name), Value::empty_object());
-        context.state.declared_index = context.index;
+        context.configuration_changed();
         unused_secrets::remove(context, by);
         visit::register::renew_removals(context, kept_days);
     }

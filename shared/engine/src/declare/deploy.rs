@@ -47,7 +47,10 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
             let (kind, name) = resource.kind_and_name();
             context.audit_resource(by.clone(), "resource.deployed", (kind, &name), deployable(resource).audit_detail());
             changed.push(Arc::from(format!("{kind} {name}")));
-            context.state.declared_index = context.index;
+            match resource {
+                Resource::Person(_) => context.state.declared_index = context.index,
+                _ => context.configuration_changed(),
+            }
         }
     }
     if !changed.is_empty() {

@@ -42,7 +42,7 @@ pub(crate) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
         }
     };
     schedule::refresh(context);
-    context.state.declared_index = context.index;
+    context.configuration_changed();
     context.audit(by.clone(), audit_action, flow.to_string(), Value::object([("current", current_of(context.state, flow))]));
     Ok(Accepted::Flow { key: flow.clone() })
 }

@@ -4,6 +4,7 @@ pub mod client_audit;
 pub mod connection_alarms;
 pub mod connectivity;
 pub mod incarnation;
+pub mod mirror_lag;
 pub mod relay;
 pub mod roster;
 pub mod semantics;

@@ -191,7 +191,7 @@ impl Draft {
         if self.before.as_ref().is_some_and(|before| !before.is_active() || !self.person.is_active()) {
             for id in passed_cards::declared_for(context.state, &self.person.id) {
                 badges::remove(context.state, &id);
-                context.state.declared_index = context.index;
+                context.configuration_changed();
             }
         }
     }

@@ -67,7 +67,7 @@ pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     context.audit(by.clone(), ERASED, &erasure.pseudonym, Value::empty_object());
     [Topic::Resources, Topic::Visits, Topic::WorkItems, Topic::Areas].into_iter().for_each(|topic| context.changed(topic));
     // Copies the erasure to the groups of the sites.
-    context.state.declared_index = context.index;
+    context.configuration_changed();
 }
 
 /// Erases the person from the events up to `until` that wait for the control plane, from those that it has, and from the log.

@@ -305,6 +305,9 @@ pub struct State {
 
     /// Index of the newest entry that changed the declared resources or which flows are enabled.
     pub declared_index: u64,
+    /// As `declared_index`, without changes of people alone. Not stored, so it can be higher after a restart; `apply` never reads it.
+    #[serde(skip)]
+    pub(crate) configured_index: u64,
     /// Items relayed between this group and others.
     #[serde(default, skip_serializing_if = "RelayState::is_empty")]
     pub relay: RelayState,
@@ -465,6 +468,7 @@ impl State {
             current_work: CurrentWork::default(),
             skipped_entries: BTreeSet::new(),
             declared_index: 0,
+            configured_index: 0,
             relay: RelayState::default(),
             mesh_mirror: None,
             remote_flows: Arc::default(),
@@ -478,6 +482,7 @@ impl State {
         self.check_supported(supported)?;
         self.index = Index::build(self);
         self.changes = Changes::all_at(self.applied);
+        self.configured_index = self.declared_index;
         self.refresh_flows();
         Ok(())
     }

@@ -3,6 +3,7 @@
 
 use spalla_consensus::GroupRef;
 use spalla_engine::access::control::PRESENTED_EVENT;
+use spalla_engine::mesh::mirror_lag::HolderView;
 use spalla_engine::mesh::site_group;
 use spalla_engine::{Command, State};
 use spalla_shared::device::EXIT_REQUESTED;
@@ -11,7 +12,7 @@ use spalla_shared::id::DeviceId;
 use spalla_shared::value::Value;
 use std::time::Duration;
 
-/// Wait of a presentation for any declaration that this gateway has and its site group has not.
+/// Wait of a presentation for a declaration that this gateway has and its site group has not.
 const DECLARATION_WAIT_MAX: Duration = Duration::from_millis(100);
 /// Wait for a new reader or door, without which the site group can decide nothing.
 const DEVICE_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -37,7 +38,8 @@ pub(super) async fn await_start(site: &GroupRef, boot: u64, device: &DeviceId, e
     drop(tokio::time::timeout(Duration::from_millis(START_WAIT_MAX_MS), started).await);
 }
 
-/// Waits until the site group has the declarations of this gateway's replica of the mesh group. Needs no other site.
+/// Waits until the site group has the declarations of this gateway's replica of the mesh group, or at least those that can change its
+/// decision. Needs no other site.
 pub(super) async fn await_mirror(mesh: &GroupRef, site: &GroupRef, device: &DeviceId, event: &Event) {
     let door_of = |state: &State| state.devices.get(device).map(|known| known.device.opens.clone());
     let (declared_index, door) = {
@@ -50,7 +52,13 @@ pub(super) async fn await_mirror(mesh: &GroupRef, site: &GroupRef, device: &Devi
     }
     let is_mirrored = || site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| declared_index <= mirror.mirrored_index);
     let mut applied = site.applied();
-    let mirrored = async { while !is_mirrored() && applied.changed().await.is_ok() {} };
+    if is_mirrored() {
+        return;
+    }
+    let now = site.now();
+    let holder = HolderView::of(&mesh.state().read(), event, now);
+    let knows_holder = || holder.as_ref().is_some_and(|holder| holder.is_shared_by(&site.state().read(), event, now));
+    let mirrored = async { while !is_mirrored() && !knows_holder() && applied.changed().await.is_ok() {} };
     // Afterwards the site group decides with what it has.
     drop(tokio::time::timeout(if is_new_device { DEVICE_WAIT_MAX } else { DECLARATION_WAIT_MAX }, mirrored).await);
 }

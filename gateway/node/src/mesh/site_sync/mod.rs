@@ -19,10 +19,13 @@
 
 mod delivery;
 mod mirror;
+mod pace;
 mod revocations;
 mod staged_mirror;
 
+use crate::declare::deploy::{copy_of_state, in_background};
 use delivery::deliver_pending_items;
+use pace::Pace;
 use revocations::RevocationSync;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::access::modes::mesh_copy;
@@ -165,19 +168,23 @@ impl SiteSync {
         if *mirrored_at == Some((declared_index, semantics)) || self.site.state().read().semantics < semantics {
             return Ok(());
         }
-        // Copy the smaller state, so that both locks are never held at once.
-        let mut site = self.site.state().read().snapshot();
-        let erasures = mirror::erasure_commands(&self.mesh.state().read(), &site);
+        // A copy, so that both locks are never held at once.
+        let erased = self.site.state().read().erasures.keys().cloned().collect();
+        let erasures = mirror::erasure_commands(&self.mesh.state().read(), &erased);
         for command in erasures {
             if let Err(rejection) = staged_mirror::propose(&self.site, command, Vec::new()).await?.reply {
                 tracing::warn!(group = %self.site.id(), code = %rejection.code, reason = %rejection.message, "the site group rejected erasures");
             }
-            site = self.site.state().read().snapshot();
         }
-        let (commands, mirrored) = {
+        // Comparing all people takes long, and each card needs this thread and both locks.
+        let (mesh, site) = (self.mesh.clone(), self.site.clone());
+        let (pace, commands, mirrored) = in_background(move || {
+            let (site, mesh) = (copy_of_state(&site), copy_of_state(&mesh));
             let mirrored = site.mesh_mirror.as_ref().map_or(0, |mirror| mirror.mirrored_index);
-            (mirror::mirror_commands(&self.mesh.state().read(), &site), mirrored)
-        };
+            let commands = mirror::mirror_commands(&mesh, &site);
+            (Pace::of(&mesh, &site, &commands), commands, mirrored)
+        })
+        .await;
         // This gateway's replica of the mesh may be older than that of the previous leader: what is missing here must not be
         // removed from the site.
         if applied < mirrored {
@@ -188,11 +195,16 @@ impl SiteSync {
         let mut commands = commands.into_iter().peekable();
         while let Some(command) = commands.next() {
             let parts = if commands.peek().is_none() { std::mem::take(&mut parts) } else { Vec::new() };
+            let began = Instant::now();
             let receipt = staged_mirror::propose(&self.site, command, parts).await?;
             if let Err(rejection) = receipt.reply {
                 // Retried with the next declaration; the same one would be rejected again.
                 tracing::warn!(group = %self.site.id(), code = %rejection.code, reason = %rejection.message, "the site group rejected mirrored resources");
                 break;
+            }
+            let pause = commands.peek().and(pace.as_ref()).and_then(|pace| pace.pause(&self.mesh.state().read(), began.elapsed()));
+            if let Some(pause) = pause {
+                tokio::time::sleep(pause).await;
             }
         }
         *mirrored_at = Some((declared_index, semantics));

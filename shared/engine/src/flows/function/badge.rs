@@ -59,7 +59,7 @@ pub fn end(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arg
             );
             context.changed(Topic::Resources);
             // Copies the change to the groups of the sites.
-            context.state.declared_index = context.index;
+            context.configuration_changed();
         }
     }
     let ids = badges.into_iter().map(|(id, _)| Value::String(id)).collect();

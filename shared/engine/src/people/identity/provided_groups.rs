@@ -31,7 +31,7 @@ pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&P
         && group.name != old_name
     {
         declared.title = group.name.clone();
-        context.state.declared_index = context.index;
+        context.configuration_changed();
         context.changed(Topic::Resources);
     }
     let name = group.map_or(Value::Null, |group| Value::String(group.name.clone()));
