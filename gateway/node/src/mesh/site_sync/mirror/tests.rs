@@ -283,11 +283,13 @@ fn a_leaver_overtakes_the_rest_of_an_import() {
 fn an_import_pauses_only_while_no_access_ends_and_nothing_waits_for_it() {
     let (mut mesh, site) = with_zoe();
     declare(&mut mesh, "{ kind: person, id: new }\n---\n{ kind: person, id: zoe, cards: [ '4711' ], name: Zoe Berg }");
+    mesh.revocations.reported.insert("hq".into(), mesh.revocations.newest);
     let pace_of = |mesh: &State| Pace::of(mesh, &site, &mirror_commands(mesh, &site));
     let (pace, time) = (pace_of(&mesh).unwrap(), Duration::from_millis(2));
     assert_eq!(pace.pause(&mesh, time), Some(3 * time));
 
-    let changes: [fn(&mut State); 3] = [
+    let changes: [fn(&mut State); 4] = [
+        |mesh| mesh.revocations.newest += 1,
         |mesh| declare(mesh, "{ kind: person, id: later }"),
         |mesh| mesh.blocks.changed_index += 1,
         |mesh| mesh.relay.outboxes.entry(GroupId::of_site(&"hq".into())).or_default().newest_seq += 1,
