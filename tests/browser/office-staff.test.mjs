@@ -79,6 +79,8 @@ test("the front door is unlocked once the first key holder is in, and is locked 
   assert.ok(!isUnlocked, "Omar holds no key");
   await staff.show(FRONT, "4101", /Admitted: Nina Park/, gus);
   await until("the door is unlocked", async () => isUnlocked);
+  // Until the door has confirmed it, a card still gets an opening of its own.
+  await page.shows("Unlocked for everybody");
   await staff.show(FRONT, "4102", /Admitted: Omar Haddad/, gus);
   await page.shows("To stay unlocked until");
   await page.save("door");
