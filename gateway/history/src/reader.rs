@@ -273,7 +273,10 @@ impl Reader {
             let result = connection.unchecked_transaction().and_then(|transaction| query(&transaction));
             let rows = result.map_err(|error| HistoryError::File { path: inner.path.clone(), error })?;
             running.finish();
-            inner.idle.lock().push(connection);
+            // A cancellation can interrupt the end of the transaction. The next query could then not begin its own.
+            if connection.is_autocommit() {
+                inner.idle.lock().push(connection);
+            }
             Ok(rows)
         });
         task.await.map_err(|error| HistoryError::Stopped(error.to_string()))?
