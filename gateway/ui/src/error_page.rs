@@ -21,7 +21,12 @@ pub async fn show(client: Client, request: Request, next: Next) -> Response {
         Some(PageError::Api(refusal)) if refusal.status == 401 => {
             return Redirect::to(&format!("/login?next={}", segment(&client.address))).into_response();
         }
-        Some(PageError::Api(refusal)) => (refusal.code, refusal.message.clone()),
+        Some(PageError::Api(refusal)) => {
+            if refusal.status == 500 {
+                tracing::error!(error = refusal.message, "cannot show a page");
+            }
+            (refusal.code, refusal.message.clone())
+        }
         Some(PageError::Internal(message)) => {
             tracing::error!(address = client.address, error = message, "cannot show a page");
             (ErrorCode::Internal, String::new())

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -102,6 +102,12 @@ export class Company {
     await this.ready(site);
   }
 
+  // Why pages have failed, from the logs of the gateways.
+  pageErrors() {
+    const logs = Object.keys(this.sites).map((site) => join(this.folder, `${site}.log`));
+    return logs.filter(existsSync).flatMap((log) => readFileSync(log, "utf8").match(/cannot show .*/g) ?? []).join("\n");
+  }
+
   async stop() {
     await this.browser?.close();
     await Promise.all(Object.values(this.devices).map((device) => device.stop()));
@@ -117,7 +123,7 @@ export class Company {
     const page = await context.newPage();
     page.on("pageerror", (error) => this.problems.push(error.message));
     page.on("console", (message) => message.text().includes("Content Security Policy") && this.problems.push(message.text()));
-    page.on("response", (response) => response.status() === 500 && this.problems.push(`500: ${response.url()}`));
+    page.on("response", (response) => response.status() === 500 && this.problems.push(`500: ${response.url()}\n${this.pageErrors()}`));
     page.open = (path) => page.goto(this.sites[site].url + path);
     page.press = (name, within = page) => within.getByRole("button", { name }).first().click();
     page.follow = (name, within = page) => within.getByRole("link", { name }).first().click();
