@@ -329,7 +329,7 @@ async fn check_secrets(app: &App, plans: &[Plan]) -> Result<BTreeSet<String>, Ap
 
 async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<DeclaredResources>, ApiError> {
     let data = {
-        // A copy: while a waiting entry needs the lock, so does each card.
+        // Listing all people under the lock would delay log entries and cards.
         let state = copy_of_state(&app.group);
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
         let viewed = principal.sites(&state, Verb::View);
