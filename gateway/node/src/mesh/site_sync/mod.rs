@@ -168,18 +168,19 @@ impl SiteSync {
         if *mirrored_at == Some((declared_index, semantics)) || self.site.state().read().semantics < semantics {
             return Ok(());
         }
-        // A copy, so that both locks are never held at once.
+        // One copy for the erasures and the comparison, which would take a later erasure for a deletion.
+        let mesh = self.mesh.clone();
+        let mesh = in_background(move || copy_of_state(&mesh)).await;
         let erased = self.site.state().read().erasures.keys().cloned().collect();
-        let erasures = mirror::erasure_commands(&self.mesh.state().read(), &erased);
-        for command in erasures {
+        for command in mirror::erasure_commands(&mesh, &erased) {
             if let Err(rejection) = staged_mirror::propose(&self.site, command, Vec::new()).await?.reply {
                 tracing::warn!(group = %self.site.id(), code = %rejection.code, reason = %rejection.message, "the site group rejected erasures");
             }
         }
         // Comparing all people takes long, and each card needs this thread and both locks.
-        let (mesh, site) = (self.mesh.clone(), self.site.clone());
+        let site = self.site.clone();
         let (pace, commands, mirrored) = in_background(move || {
-            let (site, mesh) = (copy_of_state(&site), copy_of_state(&mesh));
+            let site = copy_of_state(&site);
             let mirrored = site.mesh_mirror.as_ref().map_or(0, |mirror| mirror.mirrored_index);
             let commands = mirror::mirror_commands(&mesh, &site);
             (Pace::of(&mesh, &site, &commands), commands, mirrored)
