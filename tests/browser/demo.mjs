@@ -106,20 +106,30 @@ export class Demo {
       if (site === spared) await this.api("/mesh/transfer", {});
       return site !== spared && site;
     });
+    this.killed = { site, devices: await this.connectedDevices(site) };
     await this.cause("kill");
-    this.isRepaired = false;
     return site;
   }
 
-  // Starts a killed gateway, and returns when all three can replace each other again.
+  async connectedDevices(site) {
+    return (await this.api(`/devices?site=${site}&online=true`, undefined, undefined, [site])).data;
+  }
+
+  // Starts a killed gateway, and returns when all three can replace each other again and its devices are back.
   async repair() {
-    if (this.isRepaired !== false) return;
+    if (!this.killed) return;
     await this.cause("restore");
     await until("all gateways have caught up", async () => {
       const { groups, members } = (await this.api("/mesh/status")).data;
       return groups[0].leader && members.length === 3 && members.every((member) => member.node_status && (member.lag ?? 0) < 100);
     }, START_TIME_MAX);
-    this.isRepaired = true;
+    const { site, devices } = this.killed;
+    // The connections to the killed process are listed until the new one has registered.
+    await until(`the devices of ${site} have connected again`, async () => {
+      const connected = await this.connectedDevices(site);
+      return devices.every((old) => connected.some(({ id, since }) => id === old.id && since !== old.since));
+    }, START_TIME_MAX);
+    this.killed = null;
   }
 
   // Returns when the guards have the alarm.

@@ -203,6 +203,8 @@ test("a guard acknowledges an alarm on the floor plan, with a note", async () =>
     await page.open("/alarms?site=plant");
     return (await page.locator("tr", { hasText: "A delivery in a hurry" }).filter({ hasText: "Gus Guard" }).count()) === 1;
   });
+  // The killed leader may have been the gateway of hq.
+  await demo.repair();
   await page.open("/doors?site=hq");
   await until("no name on the plan covers another", () => page.locator(".plan text:not(.is-crowded)").evaluateAll((labels) => {
     const boxes = labels.map((label) => label.getBoundingClientRect());
@@ -211,7 +213,7 @@ test("a guard acknowledges an alarm on the floor plan, with a note", async () =>
   }));
   await page.locator(".plan a", { hasText: "Meeting room Orion" }).click();
   await page.locator("side-panel h1", { hasText: "Meeting room Orion" }).waitFor();
-  assert.ok(await page.locator("side-panel #open-form button").first().isEnabled());
+  await page.locator("side-panel #open-form button:enabled").first().waitFor();
 });
 
 test("a site engineer draws a floor plan", async () => {
