@@ -109,8 +109,7 @@ pub struct Client {
     _close: Arc<CloseOnDrop>,
 }
 
-/// Events of a client, in order. The owner must receive them: messages wait for a short time, then they are dropped and
-/// counted.
+/// Events of a client, in order. The owner must receive them: messages wait for a short time, then they are dropped with a warning.
 pub type Events = mpsc::Receiver<ClientEvent>;
 
 impl Client {
@@ -159,11 +158,6 @@ impl Client {
 
     pub fn is_connected(&self) -> bool {
         self.shared.is_connected()
-    }
-
-    /// Number of received messages that were dropped because the event queue was full.
-    pub fn dropped_messages(&self) -> u64 {
-        self.shared.dropped_messages.load(std::sync::atomic::Ordering::Relaxed)
     }
 
     /// Disconnects from the server without publishing the will, and closes the client. Pending calls return `Closed`.

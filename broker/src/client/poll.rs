@@ -5,7 +5,6 @@ use crate::client::driver::{Driver, DriverEvent};
 use crate::client::shared::Shared;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -30,13 +29,13 @@ pub(super) async fn run(shared: Arc<Shared>, mut driver: Driver, events: mpsc::S
             Ok(DriverEvent::Connected { session_present }) => {
                 delay = RECONNECT_DELAY_MIN;
                 shared.connected(session_present);
-                send_event(&shared, &events, ClientEvent::Connected { session_present }).await;
+                send_event(&events, ClientEvent::Connected { session_present }).await;
             }
             Ok(DriverEvent::Published(packet_id)) => shared.publish_sent(packet_id),
             Ok(DriverEvent::Subscribed(packet_id)) => shared.subscribe_sent(packet_id),
             Ok(DriverEvent::Acknowledged { packet_id, rejection }) => shared.acknowledged(packet_id, rejection),
             Ok(DriverEvent::SubAck { packet_id, rejection }) => shared.suback(packet_id, rejection),
-            Ok(DriverEvent::Message(message)) => send_event(&shared, &events, ClientEvent::Message(message)).await,
+            Ok(DriverEvent::Message(message)) => send_event(&events, ClientEvent::Message(message)).await,
             Ok(DriverEvent::ServerDisconnect(reason)) => disconnect_reason = Some(reason),
             Ok(DriverEvent::Other) => {}
             Err(error) => {
@@ -74,13 +73,9 @@ async fn wait_true(flag: &mut watch::Receiver<bool>) {
     flag.wait_for(|set| *set).await.ok();
 }
 
-async fn send_event(shared: &Shared, events: &mpsc::Sender<ClientEvent>, event: ClientEvent) {
-    match tokio::time::timeout(EVENT_SEND_TIMEOUT, events.send(event)).await {
-        Ok(_) => {}
-        Err(_) => {
-            shared.dropped_messages.fetch_add(1, Ordering::Relaxed);
-            tracing::warn!("MQTT client dropped an event: the event queue is full");
-        }
+async fn send_event(events: &mpsc::Sender<ClientEvent>, event: ClientEvent) {
+    if tokio::time::timeout(EVENT_SEND_TIMEOUT, events.send(event)).await.is_err() {
+        tracing::warn!("MQTT client dropped an event: the event queue is full");
     }
 }
 

@@ -9,7 +9,6 @@ use crate::client::{ClientError, OUTSTANDING_MAX};
 use crate::message::{Message, Qos};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 use tokio::sync::{Notify, Semaphore, oneshot, watch};
 
@@ -17,7 +16,6 @@ type ResultSender = oneshot::Sender<Result<(), ClientError>>;
 
 pub(super) struct Shared {
     pub publish_slots: Semaphore,
-    pub dropped_messages: AtomicU64,
     pub close: watch::Sender<bool>,
     pub closed: watch::Sender<bool>,
     pub connection_dropped: Notify,
@@ -60,7 +58,6 @@ impl Shared {
     pub fn new(requests: RequestSender, close: watch::Sender<bool>, reconnect_delay_max: Duration) -> Self {
         Self {
             publish_slots: Semaphore::new(OUTSTANDING_MAX),
-            dropped_messages: AtomicU64::new(0),
             close,
             closed: watch::Sender::new(false),
             connection_dropped: Notify::new(),

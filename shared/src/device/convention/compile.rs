@@ -204,10 +204,6 @@ impl CompiledConvention {
             home_assistant: convention.home_assistant.clone(),
         }))
     }
-
-    pub fn is_bridge(&self) -> bool {
-        self.bridge
-    }
 }
 
 /// Parses the parts of a convention and collects the errors.

@@ -12,7 +12,6 @@ pub mod exits;
 pub mod openings;
 pub mod unlocking;
 
-pub use unlocking::is_unlocked;
 pub(crate) use unlocking::record_admission;
 
 use crate::context::ApplyContext;

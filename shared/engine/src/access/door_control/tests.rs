@@ -1,7 +1,7 @@
 //! A building with the door `hq/door-1`, driven by log entries. The time starts on a Monday at 08:00 UTC.
 
 use super::alarms::known_contacts;
-use super::{is_unlocked, needs_event, record_admission, refresh};
+use super::{needs_event, record_admission, refresh};
 use crate::access::modes::observation::Readings;
 use crate::command::{Command, Entry, HoldCommand, Reply, SiteCommand};
 use crate::context::ApplyContext;
@@ -132,7 +132,7 @@ impl Building {
     }
 
     fn is_unlocked(&self) -> bool {
-        is_unlocked(&self.state, &DOOR.into(), self.now)
+        self.state.door_control.is_unlocked(&DOOR.into(), self.now)
     }
 
     fn alarms(&self) -> Vec<&str> {

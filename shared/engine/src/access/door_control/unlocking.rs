@@ -48,11 +48,6 @@ impl Obstacle {
     }
 }
 
-/// Whether a schedule or a guard wants the door unlocked. False in the mesh group.
-pub fn is_unlocked(state: &State, door: &DeviceId, now: Timestamp) -> bool {
-    state.door_control.is_unlocked(door, now)
-}
-
 pub fn obstacle(state: &State, door: &DeviceId) -> Option<Obstacle> {
     let device = state.devices.get(door).map(|declared| &declared.device);
     let Some((device, profile)) = device.and_then(|device| Some((device, state.profiles.get(&device.profile)?))) else {
