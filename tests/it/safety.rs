@@ -22,7 +22,7 @@
 //! | ten concurrent commands open ten times | [`concurrent_openings_are_executed_once`], `conventions::locks` (Shelly) |
 //! | an upgrade moves a door | [`crate::rolling_upgrade`] |
 
-use crate::isolated_site::wait_mirrored;
+use crate::isolated_site::{declare_device, wait_mirrored};
 use crate::{ADMIT_FLOW, PROGRAM};
 use futures::future::join_all;
 use serde_json::{Value, json};
@@ -320,13 +320,6 @@ pub async fn declare_gate(node: &Node, name: &str) -> Login {
 pub async fn add_reader(node: &Node, door: &str) -> Login {
     ensure_gate(node, door).await;
     declare_device(node, json!({ "id": "hq/reader", "profile": "qr-reader", "opens": format!("hq/{door}") })).await
-}
-
-async fn declare_device(node: &Node, body: Value) -> Login {
-    let added = node.api.post_with_retry("/devices", &body).await;
-    assert_eq!(added.status, 200, "{}", added.text);
-    let text = |key: &str| added.data()[key].as_str().expect("text").to_owned();
-    Login { id: text("id"), password: text("password"), port: node.devices_port }
 }
 
 /// Assigns the reader to another door; its login does not change.

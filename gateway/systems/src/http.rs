@@ -414,8 +414,8 @@ fn refused_address(error: &reqwest::Error) -> Option<&LocalAddressRefused> {
 }
 
 /// The innermost cause is the one that an operator can act on ("connection refused", "unknown issuer").
-fn root_cause(error: &reqwest::Error) -> String {
-    let mut cause: &dyn std::error::Error = error;
+pub(crate) fn root_cause(error: &dyn std::error::Error) -> String {
+    let mut cause = error;
     while let Some(inner) = cause.source() {
         cause = inner;
     }

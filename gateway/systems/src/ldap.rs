@@ -10,7 +10,7 @@
 mod groups;
 mod search;
 
-use crate::http::{Exchange, ExchangeError, HttpClient};
+use crate::http::{Exchange, ExchangeError, HttpClient, root_cause};
 use crate::secrets::SecretFolder;
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapError, StdStream};
 use parking_lot::Mutex;
@@ -243,14 +243,6 @@ fn response(status: u16, text: &str, body: Value) -> Exchange {
 /// A search changes nothing, so it can be repeated whatever has happened.
 fn unreachable(reason: &str) -> ExchangeError {
     ExchangeError::Unreachable(Problem::standard("communication", 503, format!("the directory cannot be searched: {reason}")))
-}
-
-fn root_cause(error: &LdapError) -> String {
-    let mut cause: &dyn std::error::Error = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
-    cause.to_string().chars().take(200).collect()
 }
 
 /// For fuzzing: reads the text as a distinguished name.

@@ -23,6 +23,7 @@ use std::sync::Arc;
 pub use machine_login::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
 pub use passkey::{PASSKEYS_PER_PERSON_MAX, find_passkey};
 pub use provider_login::linked_account;
+pub(crate) use standing::is_active;
 pub use standing::{has_standing, humans_behind, is_backed, may_log_in, share_a_login};
 
 /// Keys per gateway: the current one and earlier ones, which still verify credentials. The oldest is dropped.

@@ -1,6 +1,7 @@
 //! Who holds a badge, and which credential a number stands for. Every lookup uses an index, and works on the state of the mesh and of a site.
 
 use crate::access::visit::recognition::name_key;
+use crate::people::identity::is_active;
 use crate::state::State;
 use crate::state::credential::Credential;
 use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
@@ -211,8 +212,4 @@ pub fn unfit_readers<'a>(state: &'a State, card: &'a str) -> impl Iterator<Item 
 fn format_of(state: &State, reader: &DeviceId) -> Option<CardFormat> {
     let own = state.devices.get(reader).and_then(|known| known.device.card_format);
     own.or_else(|| state.sites.get(reader.site().as_str())?.card_format)
-}
-
-fn is_active(state: &State, person: &str) -> bool {
-    state.people.get(person).is_some_and(Person::is_active)
 }

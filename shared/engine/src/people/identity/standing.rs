@@ -79,7 +79,7 @@ pub fn may_log_in(state: &State, person: &str) -> bool {
     is_active(state, person) && state.identity.accounts.get(person).is_none_or(|account| !account.is_blocked)
 }
 
-pub(super) fn is_active(state: &State, person: &str) -> bool {
+pub(crate) fn is_active(state: &State, person: &str) -> bool {
     state.people.get(person).is_some_and(Person::is_active)
 }
 
