@@ -3,6 +3,7 @@
 //! An erased audit record keeps its hash and its place in the chain. Its data becomes `{"erased": PSEUDONYM, "data": …}`: the verification accepts
 //! it because the audit trail also records that this person was erased.
 
+use super::erasure::progress::Progress;
 use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
 use super::schema::signed;
 use super::trace_lines;
@@ -10,7 +11,7 @@ use rusqlite::{Connection, Transaction, params};
 use spalla_engine::people::erasure::ERASED;
 use spalla_engine::people::retention::EXPIRED;
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 
 /// Key of the pseudonym in the data of an erased audit record.
@@ -26,31 +27,42 @@ pub enum NamingRow {
     Instance(Box<InstanceRow>),
 }
 
-/// New contents of rows.
-pub struct ErasedRows {
-    pub pseudonym: String,
-    pub rows: Vec<NamingRow>,
-    /// After the last page: name of the search, group and newest log entry that was searched.
-    pub searched: Option<(String, String, u64)>,
+/// What a search hands to the writer.
+pub enum ErasedRows {
+    /// New contents of rows.
+    Changed { pseudonym: String, rows: Vec<NamingRow> },
+    /// After the last page.
+    Searched(Progress),
 }
 
 impl NamingRow {
+    /// All that can name a person.
+    pub(crate) fn content(&self) -> Value {
+        match self {
+            Self::Audit(row) => Value::array(vec![row.actor.as_str().into(), row.subject.as_str().into(), row.data.clone()]),
+            Self::Task { row, .. } => row.line.data.clone(),
+            Self::Instance(row) => {
+                let parts = [row.business_key.as_deref().map(Value::from), Some(row.started_by.as_str().into()), Some(row.input.clone())];
+                Value::array(parts.into_iter().chain([row.output.clone(), row.problem.clone()]).map(Option::unwrap_or_default).collect())
+            }
+        }
+    }
+
     /// The row without the person; `None` if it does not name them.
     pub fn erase(&self, erasure: &Erasure) -> Option<Self> {
+        let erased = erasure.erase_value(&self.content())?;
         match self {
-            Self::Audit(row) => erase_audit(row, erasure).map(|row| Self::Audit(Box::new(row))),
+            Self::Audit(row) => erase_audit(row, &erased, erasure).map(|row| Self::Audit(Box::new(row))),
             Self::Task { group, row } => {
-                let data = erasure.erase_value(&row.line.data)?;
-                let row = GapRow { instance: row.instance.clone(), line: TaskRow { data, ..row.line.clone() } };
+                let row = GapRow { instance: row.instance.clone(), line: TaskRow { data: erased, ..row.line.clone() } };
                 Some(Self::Task { group: group.clone(), row: Box::new(row) })
             }
-            Self::Instance(row) => erase_instance(row, erasure).map(|row| Self::Instance(Box::new(row))),
+            Self::Instance(row) => erase_instance(row, &erased).map(|row| Self::Instance(Box::new(row))),
         }
     }
 }
 
-fn erase_audit(row: &AuditRow, erasure: &Erasure) -> Option<AuditRow> {
-    let erased = erasure.erase_value(&Value::array(vec![row.actor.as_str().into(), row.subject.as_str().into(), row.data.clone()]))?;
+fn erase_audit(row: &AuditRow, erased: &Value, erasure: &Erasure) -> Option<AuditRow> {
     let [actor, subject, data] = erased.as_array()? else { return None };
     // A record can name several people: the first pseudonym is enough for the verification.
     let data = match erased_by(data) {
@@ -60,10 +72,7 @@ fn erase_audit(row: &AuditRow, erasure: &Erasure) -> Option<AuditRow> {
     Some(AuditRow { actor: Actor::new(actor.as_str()?), subject: subject.as_str()?.into(), data, ..row.clone() })
 }
 
-fn erase_instance(row: &InstanceRow, erasure: &Erasure) -> Option<InstanceRow> {
-    let parts = [row.business_key.as_deref().map(Value::from), Some(row.started_by.as_str().into()), Some(row.input.clone())];
-    let parts = parts.into_iter().chain([row.output.clone(), row.problem.clone()]).map(Option::unwrap_or_default);
-    let erased = erasure.erase_value(&Value::array(parts.collect()))?;
+fn erase_instance(row: &InstanceRow, erased: &Value) -> Option<InstanceRow> {
     let [business_key, started_by, input, output, problem] = erased.as_array()? else { return None };
     Some(InstanceRow {
         business_key: business_key.as_str().map(Into::into),
@@ -85,17 +94,16 @@ pub fn is_recorded(connection: &Connection, pseudonym: &str) -> rusqlite::Result
     connection.prepare_cached("SELECT 1 FROM audit WHERE subject = ?1 AND action IN (?2, ?3) LIMIT 1")?.exists([pseudonym, ERASED, EXPIRED])
 }
 
-/// Rows that were fetched from another gateway are searched again.
-pub fn search_again(transaction: &Transaction<'_>, group: &GroupId) -> rusqlite::Result<()> {
-    transaction.execute("DELETE FROM erasures WHERE grp = ?1", [group.as_str()]).map(drop)
-}
-
 /// Called by the writer. Returns the number of changed rows.
 pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Result<usize> {
+    let (pseudonym, rows) = match erased {
+        ErasedRows::Changed { pseudonym, rows } => (pseudonym, rows),
+        ErasedRows::Searched(progress) => return progress.store(transaction).map(|()| 0),
+    };
     // Overwrites the old content in the file.
     transaction.execute_batch("PRAGMA secure_delete = ON")?;
     let mut changed = 0;
-    for row in &erased.rows {
+    for row in rows {
         changed += match row {
             NamingRow::Audit(row) => transaction
                 .prepare_cached("UPDATE audit SET actor = ?3, subject = ?4, data = ?5 WHERE grp = ?1 AND seq = ?2")?
@@ -105,12 +113,7 @@ pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Re
         };
     }
     if changed > 0 {
-        transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2", [erased.pseudonym.as_str(), UNUSED_SPACE])?;
-    }
-    if let Some((pseudonym, group, index)) = &erased.searched {
-        transaction
-            .prepare_cached("INSERT INTO erasures VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET log_index = ?3")?
-            .execute(params![pseudonym, group, signed(*index)])?;
+        transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2", [pseudonym.as_str(), UNUSED_SPACE])?;
     }
     transaction.execute_batch("PRAGMA secure_delete = FAST")?;
     Ok(changed)

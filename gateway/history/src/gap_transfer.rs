@@ -2,6 +2,7 @@
 //! if it ends with the record whose hash the snapshot, or the range after it, names. Instances and traces have no such proof; the other
 //! gateway is trusted.
 
+use super::erasure::progress;
 use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, TaskRow, find_instance, instance_row};
 use super::schema::{signed, unsigned};
 use super::sizes::AddedSizes;
@@ -38,7 +39,7 @@ pub fn import_audit_records(
         .query_row(params![group.as_str(), signed(last.seq), last.hash], |row| row.get(0))
         .optional()?;
     let Some(to_index) = gap else { return Ok(Err(format!("audit record {} is not the one that is missing here", last.seq))) };
-    erased_rows::search_again(transaction, group)?;
+    progress::reopen(transaction, group.as_str(), first.index)?;
     let (mut new, mut added) = (0, AddedSizes::default());
     for record in records {
         // Existing records were verified when they were added; the chain proves that they are equal.
@@ -218,9 +219,14 @@ fn trim_large_values(instance: &mut InstanceRow) -> usize {
     total
 }
 
+/// The first log entry under which a search finds a row of the page. An instance is found under its end.
+pub fn first_entry(page: &GapPage) -> u64 {
+    page.instances.iter().filter_map(|instance| instance.ended_index).fold(page.from, u64::min)
+}
+
 /// Imports a page. Existing rows are kept; existing instances are only completed.
 pub fn import_rows(transaction: &Transaction<'_>, group: &GroupId, page: &GapPage) -> rusqlite::Result<usize> {
-    erased_rows::search_again(transaction, group)?;
+    progress::reopen(transaction, group.as_str(), first_entry(page))?;
     let (mut new, mut added) = (0, AddedSizes::default());
     for GapRow { instance, line } in &page.rows {
         let TaskRow { index, ordinal, at, reference, name, what, data } = line;

@@ -44,6 +44,7 @@ pub use checks::{CheckStatus, Checks};
 pub use coverage::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
 pub use deleted::{Checkpoint, Deleted, Position, Signer, checkpoint_text, export_text};
 pub use erased_rows::{NamingRow, UNUSED_SPACE};
+pub use erasure::ScopedErasure;
 pub use export_file::{ExportedTrail, verify_export};
 pub use gap::Gap;
 pub use passage_counts::{PassageCount, QUARTER_MS};
@@ -117,6 +118,8 @@ struct Inner {
     thread: Mutex<Option<std::thread::JoinHandle<()>>>,
     /// Two erasures at once would each write back the name that the other has removed from a row.
     erasing: Mutex<()>,
+    /// By group: the first log entry of which rows were imported since the last search for erased people began.
+    fetched_from: Mutex<std::collections::BTreeMap<String, u64>>,
 }
 
 impl History {
@@ -147,7 +150,9 @@ impl History {
             .spawn(move || writer.run())
             .map_err(|error| HistoryError::Stopped(format!("cannot start the history thread: {error}")))?;
         let (thread, erasing) = (Mutex::new(Some(thread)), Mutex::new(()));
-        Ok(Self { inner: Arc::new(Inner { path, job_tx, gaps_recorded, written, failure, thread, erasing }) })
+        Ok(Self {
+            inner: Arc::new(Inner { path, job_tx, gaps_recorded, written, failure, thread, erasing, fetched_from: Mutex::default() }),
+        })
     }
 
     pub fn path(&self) -> &Path {
@@ -158,12 +163,13 @@ impl History {
     /// last missing one. They are accepted only if the hash chain matches, so another gateway cannot introduce false records. Blocks until
     /// they are written; returns the number of new ones. Do not call it on async threads.
     pub fn import_audit_records(&self, group: &GroupId, records: Vec<AuditRow>) -> Result<usize, HistoryError> {
-        self.import(|reply_tx| Job::ImportAuditRecords { group: group.clone(), records, reply_tx })
+        let Some(from) = records.first().map(|first| first.index) else { return Ok(0) };
+        self.import_fetched(group, from, |reply_tx| Job::ImportAuditRecords { group: group.clone(), records, reply_tx })
     }
 
     /// Imports traces and instances of a gap. A page without `next` completes its entries. Blocks.
     pub fn import_rows(&self, group: &GroupId, page: GapPage) -> Result<usize, HistoryError> {
-        self.import(|reply_tx| Job::ImportRows { group: group.clone(), page, reply_tx })
+        self.import_fetched(group, gap_transfer::first_entry(&page), |reply_tx| Job::ImportRows { group: group.clone(), page, reply_tx })
     }
 
     /// Closes gaps whose history has expired at the other gateways. Returns their number. Blocks.

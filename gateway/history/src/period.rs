@@ -32,7 +32,8 @@ impl PeriodMark {
              SELECT (SELECT min(grp) FROM audit WHERE grp > name) FROM trails WHERE name IS NOT NULL) \
              SELECT name, (SELECT max(seq) FROM audit WHERE grp = name) FROM trails WHERE name IS NOT NULL";
         const REVISION: &str = "SELECT (SELECT total(audit_to) FROM deleted WHERE audit_at >= ?1) || ' ' || \
-             (SELECT count(*) FROM erasures) || ' ' || (SELECT count(*) || ' ' || total(seq) FROM gaps)";
+             (SELECT count(*) || ' ' || total(grp LIKE '% reopened') FROM erasures) || ' ' ||
+             (SELECT count(*) || ' ' || total(seq) FROM gaps)";
         let mut statement = connection.prepare_cached(NEWEST)?;
         let rows = statement.query_map([], |row| Ok((row.get::<_, String>(0)?, row.get::<_, i64>(1)?)))?;
         let newest = rows.collect::<rusqlite::Result<BTreeMap<String, i64>>>()?;

@@ -12,7 +12,7 @@ use spalla_consensus::{Engine, RecordSink};
 use spalla_engine::Command;
 use spalla_engine::command::{CallsCommand, MemberCommand};
 use spalla_engine::people::erasure::erase_before_restore;
-use spalla_history::{FILE_NAME, History, Verification, archive_groups, archive_suffix, verify_audit};
+use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, verify_audit};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -179,9 +179,7 @@ async fn recover_mesh(
     let group = GroupId::mesh();
     let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), sink).await?;
     // Before the gateway answers its first request.
-    for erasure in &erasures {
-        history.erase(erasure, wall_now())?;
-    }
+    history.erase_all(&erasures.iter().map(|erasure| ScopedErasure { erasure, site: None }).collect::<Vec<_>>(), wall_now())?;
     if erased > 0
         && let Err(error) = history.rewrite(u64::MAX)
     {

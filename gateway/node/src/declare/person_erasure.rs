@@ -12,7 +12,7 @@ use spalla_broker::server::Broker;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::Command;
 use spalla_engine::people::retention;
-use spalla_history::{History, HistoryError, UNUSED_SPACE};
+use spalla_history::{History, HistoryError, ScopedErasure, UNUSED_SPACE};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -75,16 +75,9 @@ impl Erasures {
 
     /// Returns the number of changed rows. Blocks.
     pub fn erase_from(&self, history: &History) -> Result<usize, HistoryError> {
-        let mut total = 0;
-        let everywhere = self.people.iter().chain(&self.expiries).map(|erasure| (erasure, history.erase(erasure, self.now)));
-        for (erasure, rows) in everywhere.chain(self.at_sites.iter().map(|(site, own)| (own, history.erase_at_site(own, site, self.now)))) {
-            let rows = rows?;
-            if rows > 0 {
-                tracing::info!(pseudonym = %erasure.pseudonym, rows, "a person was erased from the history");
-            }
-            total += rows;
-        }
-        Ok(total)
+        let everywhere = self.people.iter().chain(&self.expiries).map(|erasure| ScopedErasure { erasure, site: None });
+        let at_sites = self.at_sites.iter().map(|(site, erasure)| ScopedErasure { erasure, site: Some(site) });
+        history.erase_all(&everywhere.chain(at_sites).collect::<Vec<_>>(), self.now)
     }
 }
 

@@ -1,0 +1,52 @@
+//! How far each place was searched for each person: the table `erasures`. A place is a group, or something else such as the workbooks.
+//!
+//! When rows of a group are fetched from another gateway, its place is renamed to `GROUP reopened`, with the last entry before those rows.
+
+use crate::schema::{signed, unsigned};
+use rusqlite::{Connection, OptionalExtension, Transaction, params};
+
+/// Searches that have ended together.
+pub struct Progress {
+    pub names: Vec<String>,
+    pub place: String,
+    /// The newest log entry that they have covered.
+    pub index: u64,
+    /// The first log entry of which rows were fetched meanwhile.
+    pub fetched_from: Option<u64>,
+}
+
+impl Progress {
+    pub fn store(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+        let mut insert = transaction.prepare_cached("INSERT OR REPLACE INTO erasures VALUES (?1, ?2, ?3)")?;
+        let mut delete = transaction.prepare_cached("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2")?;
+        for name in &self.names {
+            insert.execute(params![name, self.place, signed(self.index)])?;
+            delete.execute([name, &reopened(&self.place)])?;
+        }
+        self.fetched_from.map_or(Ok(()), |from| reopen(transaction, &self.place, from))
+    }
+}
+
+pub fn searched(connection: &Connection, name: &str, place: &str) -> rusqlite::Result<Option<u64>> {
+    Ok(read(connection, name, place)?.map(unsigned))
+}
+
+/// The log entry after which a reopened search continues.
+pub fn reopened_after(connection: &Connection, name: &str, group: &str) -> rusqlite::Result<Option<i64>> {
+    read(connection, name, &reopened(group))
+}
+
+/// Makes all searches of the group read the log entries from `from` on again.
+pub fn reopen(transaction: &Transaction<'_>, group: &str, from: u64) -> rusqlite::Result<()> {
+    let update = "UPDATE OR REPLACE erasures SET grp = ?2, log_index = min(log_index, ?3) WHERE grp IN (?1, ?2)";
+    transaction.prepare_cached(update)?.execute(params![group, reopened(group), signed(from) - 1]).map(drop)
+}
+
+fn reopened(group: &str) -> String {
+    format!("{group} reopened")
+}
+
+fn read(connection: &Connection, name: &str, place: &str) -> rusqlite::Result<Option<i64>> {
+    let mut statement = connection.prepare_cached("SELECT log_index FROM erasures WHERE pseudonym = ?1 AND grp = ?2")?;
+    statement.query_row([name, place], |row| row.get(0)).optional()
+}

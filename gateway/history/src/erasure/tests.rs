@@ -1,0 +1,166 @@
+use super::*;
+use crate::{Verification, verify_audit};
+use spalla_consensus::RecordSink;
+use spalla_engine::Record;
+use spalla_engine::people::erasure::ERASED;
+use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
+use spalla_engine::state::audit::AuditChain;
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::Actor;
+use spalla_shared::value::Value;
+
+fn visit(instance: &str) -> [RecordBody; 3] {
+    let flow = FlowKey { namespace: "it".into(), name: "visit".into(), version: "1".into() };
+    let input = Value::object([("name", Value::from("Vera Vogel")), ("room", Value::from("4"))]);
+    let task =
+        TaskRecord { instance: instance.into(), reference: "/do/0".into(), name: "a".into(), event: "started".into(), data: input.clone() };
+    let (by, key) = (Actor::from("user:vera@example.com"), Some("Vogel, Vera".into()));
+    [
+        RecordBody::InstanceStarted { instance: instance.into(), flow, business_key: key, input: input.clone(), by },
+        RecordBody::Task(task),
+        RecordBody::InstanceEnded {
+            instance: instance.into(),
+            status: InstanceStatus::Completed,
+            output: input,
+            problem: None,
+            site: None,
+        },
+    ]
+}
+
+#[test]
+fn the_history_does_not_name_an_erased_person_and_its_audit_trail_still_verifies() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let (group, mut chain, at) = (GroupId::mesh(), AuditChain::default(), Timestamp(10));
+    let mut append = |index: u64, at: Timestamp, audit: (&str, &str, &str), more: Vec<RecordBody>| {
+        let record = chain.append(at, Actor::from(audit.0), audit.1, audit.2, Value::object([("holder", Value::from("Vera Vogel"))]));
+        let bodies = std::iter::once(RecordBody::Audit(record)).chain(more);
+        let records = (0..).zip(bodies).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect();
+        history.append(&group, index, records);
+    };
+    append(1, at, ("user:vera@example.com", "note", "vera@example.com"), visit("i1").into());
+    let erasure = Erasure::new("erased-1", "salt", at, "vera@example.com", ["Vera Vogel"]);
+    append(2, Timestamp(11), ("user:max", ERASED, "erased-1"), Vec::new());
+    // The records may still be on their way to the file.
+    assert_eq!(history.erase(&erasure, at).unwrap(), 3, "one audit record, one trace line and one instance");
+    assert_eq!(history.erase(&erasure, at).unwrap(), 0);
+    let connection = schema::open_for_reading(history.path()).unwrap();
+    let instance = crate::rows::find_instance(&connection, &"i1".into()).unwrap().unwrap();
+    let text = format!("{instance:?}").to_lowercase();
+    assert!(!text.contains("vera") && text.contains("erased-1"), "{text}");
+    let verified = verify_audit(history.path(), &group).unwrap();
+    assert!(matches!(verified, Verification::Verified { count: 2, .. }), "{verified:?}");
+    // The person comes back later: that is a new matter.
+    append(3, Timestamp(12), ("user:max", "note", "x"), Vec::new());
+    history.flush(&group, 3).unwrap();
+    assert_eq!(history.erase(&erasure, at).unwrap(), 0);
+    // A record cannot be hidden as erased without an erasure.
+    let forged = Connection::open(history.path()).unwrap();
+    forged.execute(r#"UPDATE audit SET data = '{"data":null,"erased":"erased-9"}' WHERE seq = 3"#, []).unwrap();
+    assert!(matches!(verify_audit(history.path(), &group), Ok(Verification::Broken { seq: 3, .. })));
+}
+
+#[test]
+fn an_instance_loses_the_name_while_it_runs_also_if_it_is_recorded_late() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let (group, at) = (GroupId::mesh(), Timestamp(10));
+    let erasure = Erasure::new("erased-1", "salt", at, "vera@example.com", ["Vera Vogel"]);
+    for (index, id) in [(1, "i1"), (2, "i2")] {
+        let records = (0..2).zip(visit(id)).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect();
+        history.append(&group, index, records);
+        assert_eq!(history.erase(&erasure, at).unwrap(), 2, "one trace line and one instance");
+        assert!(history.find_person(&erasure, 10).unwrap().is_empty());
+    }
+}
+
+#[test]
+fn an_expiry_changes_only_the_time_of_its_visits_and_no_byte_of_the_files_keeps_the_name() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let (group, mut chain) = (GroupId::mesh(), AuditChain::default());
+    let mut append = |index: u64, action: &str, subject: &str| {
+        let at = Timestamp(signed(index));
+        let body = RecordBody::Audit(chain.append(at, Actor::system(), action, subject, Value::Null));
+        history.append(&group, index, vec![Record { index, ordinal: 0, at, body }]);
+    };
+    // Enough for the index of subjects to split its pages.
+    (1..=600).for_each(|index| append(index, "note", &format!("{} Vera Vogel", index * 7919 % 1000)));
+    append(601, spalla_engine::people::retention::EXPIRED, "erased-1");
+    history.flush(&group, 601).unwrap();
+    let expiry = |pseudonym: &str, since, until| Erasure { since, ..Erasure::new(pseudonym, "salt", Timestamp(until), "Vera Vogel", []) };
+    assert_eq!(history.erase(&expiry("erased-1", Some(Timestamp(101)), 500), Timestamp(700)).unwrap(), 400);
+    assert!(matches!(verify_audit(history.path(), &group), Ok(Verification::Verified { count: 601, .. })));
+
+    assert_eq!(history.erase(&expiry("erased-2", None, 600), Timestamp(700)).unwrap(), 200);
+    let has_name = || {
+        let mut files = std::fs::read_dir(folder.path()).unwrap().map(|file| std::fs::read(file.unwrap().path()).unwrap());
+        files.any(|bytes| bytes.windows(5).any(|window| window == b"Vogel"))
+    };
+    assert!(has_name(), "the write-ahead log has it");
+    assert!(!history.rewrite(1).unwrap() && history.rewrite(u64::MAX).unwrap() && history.empty_write_ahead_log().unwrap());
+    assert!(!has_name());
+}
+
+fn open() -> (tempfile::TempDir, History) {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    (folder, history)
+}
+
+/// Entries 1 to 3 at the times 1 to 3, each with a visit and an audit record.
+fn record_visits(history: &History) -> AuditChain {
+    let mut chain = AuditChain::default();
+    for index in 1..=3 {
+        let at = Timestamp(signed(index));
+        let note = chain.append(at, Actor::system(), "note", "Vera Vogel with Jörg Ütz", Value::object([("card", Value::Int(4711))]));
+        let bodies = visit(&format!("i{index}")).into_iter().chain([RecordBody::Audit(note)]);
+        history.append(&GroupId::mesh(), index, (0..).zip(bodies).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect());
+    }
+    history.flush(&GroupId::mesh(), 3).unwrap();
+    chain
+}
+
+fn person(name: &str, at: i64) -> Erasure {
+    Erasure::new(format!("erased-{}", name.len()), name, Timestamp(at), name, [])
+}
+
+#[test]
+fn people_who_are_erased_together_are_each_erased_up_to_their_own_time() {
+    let (_folder, history) = open();
+    record_visits(&history);
+    let mut number = Erasure { is_id_shared: true, ..Erasure::empty("erased-number", "salt", Timestamp(3)) };
+    number.add_id("4711");
+    let people = [person("Vera Vogel", 1), Erasure { pseudonym: "erased-other".into(), ..person("JÖRG ÜTZ", 2) }, number];
+    let remaining = || people.clone().map(|one| history.find_person(&Erasure { at: Timestamp::MAX, ..one }, 99).unwrap().len());
+    assert_eq!(remaining(), [9, 3, 3]);
+    history.erase_all(&people.each_ref().map(|erasure| ScopedErasure { erasure, site: None }), Timestamp(3)).unwrap();
+    assert_eq!(remaining(), [6, 1, 0]);
+}
+
+#[test]
+fn fetched_rows_are_searched_years_later_and_if_they_arrive_during_a_search_but_older_rows_are_not_read_again() {
+    let ((_source_folder, source), group, vera) = (open(), GroupId::mesh(), person("Vera Vogel", 3));
+    let chain = record_visits(&source);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let records = runtime.block_on(source.reader().audit_records_before(group.clone(), 4)).unwrap();
+    let page = || runtime.block_on(source.reader().missing_history_page(group.clone(), 2, 3, (0, 0))).unwrap().unwrap();
+    for is_search_running in [false, true] {
+        let (_folder, history) = open();
+        history.snapshot_installed(&group, 3, &chain, None);
+        assert_eq!(history.erase(&vera, Timestamp::MAX).unwrap(), 0);
+        let connection = schema::open_for_reading(history.path()).unwrap();
+        let search_again = || {
+            if is_search_running {
+                history.store_progress(vec![vera.pseudonym.to_string()], "mesh", 3).unwrap();
+            }
+            (progress::reopened_after(&connection, &vera.pseudonym, "mesh").unwrap(), history.erase(&vera, Timestamp::MAX).unwrap())
+        };
+        history.import_audit_records(&group, records[2..].to_vec()).unwrap();
+        assert_eq!(search_again(), (Some(2), 1));
+        history.import_rows(&group, page()).unwrap();
+        assert_eq!(search_again(), (Some(1), 4));
+        assert_eq!(search_again(), (None, 0));
+    }
+}
