@@ -10,6 +10,7 @@ pub use records::texts_of;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -23,8 +24,6 @@ const WORDS_MAX: usize = 6;
 const LEN_MIN: usize = 4;
 /// Bytes of the hash that are kept, as hex.
 const HASH_LEN: usize = 32;
-/// Characters that separate words besides blanks. Addresses, numbers and hyphenated names stay whole.
-const SEPARATORS: &str = ",;:()[]{}<>\"'|/\\=!?&*`";
 const PERSON_PREFIX: &str = "user:";
 /// What records put before the id of a person.
 const ID_PREFIXES: [&str; 4] = [PERSON_PREFIX, "cloud:", "person ", "person="];
@@ -66,10 +65,10 @@ pub struct Mark {
 }
 
 /// A word in lower case, and where it is.
-struct Word {
+struct Word<'a> {
     start: usize,
     end: usize,
-    text: String,
+    text: Cow<'a, str>,
 }
 
 /// Whether a text is specific enough to be replaced wherever it occurs. A single word without a digit or an `@` is not.
@@ -169,11 +168,12 @@ impl Erasure {
 
     fn replace(&self, marks: &BTreeSet<Mark>, text: &str) -> Option<String> {
         let (prefix, id) = self.split_prefix(text);
-        if self.is_whole(marks, id) {
+        let longest = usize::from(marks.last()?.words);
+        let of_id = words(id);
+        if self.are_whole(marks, &of_id) {
             return Some(format!("{prefix}{}", self.pseudonym));
         }
-        let longest = usize::from(marks.last()?.words);
-        let words = words(text);
+        let words = if prefix.is_empty() { of_id } else { words(text) };
         let (mut out, mut copied, mut at) = (String::new(), 0, 0);
         while at < words.len() {
             let named = (1..=longest.min(words.len() - at)).rev().find(|count| self.has_words(marks, &words[at..at + count], false));
@@ -193,18 +193,24 @@ impl Erasure {
     }
 
     fn has_id(&self, id: &str) -> bool {
-        let hash = || if self.is_id_in_any_case { self.hash(&id.to_ascii_lowercase()) } else { self.hash(id) };
-        !self.ids.is_empty() && self.ids.contains(&hash())
+        if self.ids.is_empty() {
+            return false;
+        }
+        let hash = if self.is_id_in_any_case { self.hex_digits(&id.to_ascii_lowercase()) } else { self.hex_digits(id) };
+        str::from_utf8(&hash).is_ok_and(|hash| self.ids.contains(hash))
     }
 
     fn is_whole(&self, marks: &BTreeSet<Mark>, text: &str) -> bool {
-        let words = words(text);
-        (1..=WORDS_MAX).contains(&words.len()) && self.has_words(marks, &words, true)
+        self.are_whole(marks, &words(text))
+    }
+
+    fn are_whole(&self, marks: &BTreeSet<Mark>, words: &[Word]) -> bool {
+        (1..=WORDS_MAX).contains(&words.len()) && self.has_words(marks, words, true)
     }
 
     fn has_words(&self, marks: &BTreeSet<Mark>, words: &[Word], is_whole: bool) -> bool {
         let len = words.iter().map(|word| word.text.len() + 1).sum::<usize>().saturating_sub(1);
-        let joined = || words.iter().map(|word| word.text.as_str()).collect::<Vec<_>>().join(" ");
+        let joined = || words.iter().map(|word| &*word.text).collect::<Vec<_>>().join(" ");
         has_shape(marks, words.len(), len) && self.find(marks, &joined(), words.len(), is_whole).is_some()
     }
 
@@ -238,8 +244,17 @@ impl Erasure {
     }
 
     fn hash(&self, text: &str) -> Arc<str> {
+        String::from_utf8_lossy(&self.hex_digits(text)).into()
+    }
+
+    /// Without an allocation, because doors wait while each text of a state is hashed.
+    fn hex_digits(&self, text: &str) -> [u8; HASH_LEN] {
         let digest = Sha256::new().chain_update(self.salt.as_bytes()).chain_update(text.as_bytes()).finalize();
-        hex::encode(&digest[..HASH_LEN / 2]).into()
+        let mut digits = [0; HASH_LEN];
+        for (pair, byte) in digits.chunks_exact_mut(2).zip(digest) {
+            pair.copy_from_slice(&[byte >> 4, byte & 15].map(|half| b"0123456789abcdef"[usize::from(half)]));
+        }
+        digits
     }
 }
 
@@ -258,19 +273,27 @@ fn is_short(words: &[String]) -> bool {
 }
 
 fn lower_case(text: &str) -> Vec<String> {
-    words(text).into_iter().map(|word| word.text).collect()
+    words(text).into_iter().map(|word| word.text.into_owned()).collect()
 }
 
-fn words(text: &str) -> Vec<Word> {
+/// Addresses, numbers and hyphenated names stay whole.
+fn is_separator(letter: char) -> bool {
+    let is_bracket = matches!(letter, '(' | ')' | '[' | ']' | '{' | '}' | '<' | '>');
+    let is_punctuation = matches!(letter, ',' | ';' | ':' | '"' | '\'' | '|' | '/' | '\\' | '=' | '!' | '?' | '&' | '*' | '`');
+    is_bracket || is_punctuation || !letter.is_ascii_graphic() && (letter.is_whitespace() || letter.is_control())
+}
+
+fn words(text: &str) -> Vec<Word<'_>> {
     let mut words = Vec::new();
     let mut start = 0;
-    let is_separator = |letter: char| letter.is_whitespace() || letter.is_control() || SEPARATORS.contains(letter);
     let ends = text.char_indices().filter(|(_, letter)| is_separator(*letter)).map(|(at, letter)| (at, at + letter.len_utf8()));
     for (end, next) in ends.chain([(text.len(), text.len())]) {
         // A dot or a dash can end a sentence.
         let word = text[start..end].trim_end_matches(['.', '-']);
         if !word.is_empty() {
-            words.push(Word { start, end: start + word.len(), text: word.to_lowercase() });
+            let is_lower_case = word.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
+            let text = if is_lower_case { Cow::Borrowed(word) } else { Cow::Owned(word.to_lowercase()) };
+            words.push(Word { start, end: start + word.len(), text });
         }
         start = next;
     }

@@ -19,10 +19,13 @@ const COMMAND_LEN_MAX: usize = 200;
 const PEOPLE_LEN_MAX: usize = spalla_consensus::BULK_RECORDS_MIN;
 /// Deletions in the last command. Their names fit into a log entry beside its resources.
 const LAST_DELETIONS_MAX: usize = 1_000;
+/// Erasures in a command, times the people of the site. Each erasure searches the whole state, and cards wait for the command.
+const SEARCHED_PEOPLE_MAX: usize = 2_000;
 
 /// The erasures that the site lacks. They must be applied before [`mirror_commands`] compares the states: the deletion of a person would
-/// put the id into the log again, and somebody who was declared anew would be missing. `erased`: the pseudonyms that the site has.
-pub fn erasure_commands(mesh: &State, erased: &BTreeSet<Arc<str>>) -> Vec<SiteCommand> {
+/// put the id into the log again, and somebody who was declared anew would be missing. `erased`: the pseudonyms that the site has;
+/// `people`: the number of its people.
+pub fn erasure_commands(mesh: &State, erased: &BTreeSet<Arc<str>>, people: usize) -> Vec<SiteCommand> {
     let missing: Vec<Erasure> = mesh.erasures.values().filter(|known| !erased.contains(&known.pseudonym)).cloned().collect();
     let command = |erasures: &[Erasure]| SiteCommand::Mirror {
         resources: Vec::new(),
@@ -32,7 +35,7 @@ pub fn erasure_commands(mesh: &State, erased: &BTreeSet<Arc<str>>) -> Vec<SiteCo
         deleted: Vec::new(),
         erasures: erasures.to_vec(),
     };
-    missing.chunks(COMMAND_LEN_MAX).map(command).collect()
+    missing.chunks((SEARCHED_PEOPLE_MAX / people.max(1)).clamp(1, COMMAND_LEN_MAX)).map(command).collect()
 }
 
 /// The commands in the order in which they must be applied; the last one marks the end. It also has the deletions: between a denial

@@ -172,7 +172,8 @@ impl SiteSync {
         let mesh = self.mesh.clone();
         let mesh = in_background(move || copy_of_state(&mesh)).await;
         let erased = self.site.state().read().erasures.keys().cloned().collect();
-        for command in mirror::erasure_commands(&mesh, &erased) {
+        let people = self.site.state().read().people.len();
+        for command in mirror::erasure_commands(&mesh, &erased, people) {
             if let Err(rejection) = staged_mirror::propose(&self.site, command, Vec::new()).await?.reply {
                 tracing::warn!(group = %self.site.id(), code = %rejection.code, reason = %rejection.message, "the site group rejected erasures");
             }

@@ -305,3 +305,13 @@ fn an_import_pauses_only_while_no_access_ends_and_nothing_waits_for_it() {
         assert!(pace_of(&later).is_none(), "{urgent}");
     }
 }
+
+#[test]
+fn a_large_site_gets_its_missing_erasures_one_by_one_and_a_new_site_all_at_once() {
+    let mut mesh = campus();
+    for name in ["erased-1", "erased-2", "erased-3"] {
+        mesh.erasures.insert(name.into(), Erasure::empty(name, "salt", Timestamp(1)));
+    }
+    let erased = BTreeSet::from(["erased-2".into()]);
+    assert_eq!([20_000, 0].map(|people| erasure_commands(&mesh, &erased, people).len()), [2, 1]);
+}
