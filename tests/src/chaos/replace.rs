@@ -10,11 +10,15 @@ use super::observations::Death;
 use super::{World, wait_for_recovery};
 use crate::api::Api;
 use crate::mesh::has_complete_history;
+use crate::until_within;
 use spalla_api::flows::GroupQuery;
 use spalla_api::mesh::members::{GroupMembers, ShowMesh, ShowMeshStatus};
 use spalla_shared::id::NodeId;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// The previous replacement may still fetch the history of a large company.
+const BACKFILL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 impl World {
     pub(super) async fn replace(&mut self, index: usize, dead: bool) {
@@ -44,6 +48,10 @@ impl World {
         let node = &self.mesh.nodes[index];
         let mut ids: Vec<u64> = self.mesh.nodes.iter().map(|node| node.id).collect();
         ids.sort_unstable();
+        until_within(BACKFILL_TIMEOUT, "all gateways have the whole history", async || {
+            has_complete_history(&node.api.try_call(ShowMeshStatus {}).await?.data).then_some(())
+        })
+        .await;
         wait_for_recovery("the mesh is healthy", async || {
             let mesh = members(&node.api, "mesh").await?;
             let site = members(&node.api, &format!("site:{}", node.site)).await?;

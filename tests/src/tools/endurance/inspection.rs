@@ -9,6 +9,8 @@ use serde_json::Value;
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Differences that take minutes to go away.
+const FAR_FROM_SETTLED: usize = 1_000;
 
 pub struct Inspection<'a> {
     pub campus: &'a Campus,
@@ -71,7 +73,8 @@ impl Inspection<'_> {
             if violations.len() < fewest && violations.iter().all(|(check, _)| *check != Check::Progress) {
                 (began, fewest) = (Instant::now(), violations.len());
             }
-            tokio::time::sleep(INTERVAL).await;
+            // Each comparison reads all people, which slows the gateways down.
+            tokio::time::sleep(INTERVAL * if violations.len() > FAR_FROM_SETTLED { 15 } else { 1 }).await;
             violations = compare().await;
         }
         violations.into_iter().for_each(|(check, text)| self.campus.fail(check, text));
