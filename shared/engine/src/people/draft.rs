@@ -209,6 +209,8 @@ impl Draft {
             context.changed(Topic::Resources);
         }
         if context.state.provenance.people.get(&id).is_none_or(|known| **known != self.sources) {
+            // Most people have one source, and a `Vec` starts with room for four.
+            self.sources.fields.shrink_to_fit();
             context.state.provenance.people.insert(id, Arc::new(self.sources));
         }
         if is_changed {
