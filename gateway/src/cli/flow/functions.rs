@@ -47,7 +47,8 @@ pub fn functions(name: Option<&str>, json: bool) -> Result<ExitCode> {
         let schema = Value::from(schema);
         outln!("");
         let rows: Vec<Vec<String>> = properties(&schema).into_iter().map(|(name, kind, note)| vec![name, kind, note]).collect();
-        output::table(&[&title.to_uppercase(), "TYPE", ""], &rows, &format!("{title}: none"));
+        let without_fields = schema.get("title").and_then(Value::as_str).unwrap_or("none");
+        output::table(&[&title.to_uppercase(), "TYPE", ""], &rows, &format!("{title}: {without_fields}"));
         for alternative in alternatives(&schema) {
             outln!("{alternative}");
         }
