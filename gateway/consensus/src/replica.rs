@@ -159,7 +159,12 @@ impl Replica {
         metrics.membership_config.membership().voter_ids().nth(1).is_none()
     }
 
-    /// The newest known membership is committed: no change is in progress, as far as this gateway knows.
+    /// The voters are changing: a quorum needs a majority of the old ones and one of the new ones.
+    pub fn is_joint(metrics: &RaftMetrics<Types>) -> bool {
+        metrics.membership_config.membership().get_joint_config().len() > 1
+    }
+
+    /// The newest membership that this gateway knows is committed.
     pub fn is_membership_committed(metrics: &RaftMetrics<Types>) -> bool {
         metrics.membership_config.log_id() == metrics.committed_membership_config.log_id()
     }
@@ -362,10 +367,7 @@ impl Group for Replica {
     }
 
     fn is_membership_changing(&self) -> bool {
-        self.with_metrics(|metrics| {
-            let joint = metrics.membership_config.membership().get_joint_config().len() > 1;
-            joint || metrics.membership_config.log_id().as_ref() > metrics.last_applied.as_ref()
-        })
+        self.with_metrics(|metrics| Self::is_joint(metrics) || metrics.membership_config.log_id().as_ref() > metrics.last_applied.as_ref())
     }
 
     fn members(&self) -> Vec<Member> {

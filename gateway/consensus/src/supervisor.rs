@@ -4,6 +4,7 @@
 
 use crate::fatal_error::Failure;
 use crate::group::Leadership;
+use crate::membership::InterruptedChange;
 use crate::replica::Replica;
 use crate::tuning::SINGLE_VOTER_HEARTBEAT;
 use crate::types::Types;
@@ -31,6 +32,7 @@ pub async fn run(replica: Arc<Replica>, leadership_tx: watch::Sender<Leadership>
     let mut metrics = replica.raft.metrics();
     let mut clock = ElectionClock::default();
     let mut hand_over_at = None;
+    let mut interrupted = InterruptedChange::default();
     loop {
         let (current, running, role) = replica
             .with_metrics(|metrics| (leadership(&replica, metrics), metrics.running_state.clone(), VotingRole::of(&replica, metrics)));
@@ -60,6 +62,7 @@ pub async fn run(replica: Arc<Replica>, leadership_tx: watch::Sender<Leadership>
             let replica = replica.clone();
             tokio::spawn(async move { replica.hand_over_if_halted().await });
         }
+        interrupted.complete_if_due(&replica);
         let pause = clock.tick(&replica, role).await;
         tokio::select! {
             changed = metrics.changed() => match changed {

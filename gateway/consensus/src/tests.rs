@@ -3,6 +3,7 @@
 mod cluster;
 mod halt;
 mod incarnation;
+mod membership;
 
 use crate::fatal_error::Failure;
 use crate::log_store::LogStore;

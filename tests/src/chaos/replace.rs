@@ -57,7 +57,8 @@ impl World {
             let site = members(&node.api, &format!("site:{}", node.site)).await?;
             let complete = site.leader == Some(NodeId(node.id)) && member_ids(&site, false) == ids;
             let status = node.api.try_call(ShowMeshStatus {}).await?;
-            (complete && member_ids(&mesh, true) == ids && has_complete_history(&status.data)).then_some(())
+            let is_changing = status.data.groups.iter().any(|group| group.changing);
+            (complete && !is_changing && member_ids(&mesh, true) == ids && has_complete_history(&status.data)).then_some(())
         })
         .await;
     }
