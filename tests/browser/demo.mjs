@@ -92,7 +92,7 @@ export class Demo {
     return `http://localhost:${this.portOf("hq")}`;
   }
 
-  // `door`, `kill`, `cut`, `cloud` or `restore`.
+  // `door`, `kill`, `kill-SITE`, `cut`, `cloud` or `restore`.
   async cause(fault) {
     const response = await fetch(`${this.address}/fault/${fault}`, { method: "POST" });
     if (!response.ok) throw new Error(await response.text());
@@ -100,19 +100,16 @@ export class Demo {
 
   // Ends the leading gateway without warning, and returns its site. `spared`: a site whose only gateway is still needed.
   async killLeader(spared) {
+    const devices = (await this.api("/devices?online=true")).data;
     const site = await until("a leader at another site", async () => {
       const { leader } = (await this.api("/status")).data;
       const site = ["hq", "plant", "depot"][leader - 1];
       if (site === spared) await this.api("/mesh/transfer", {});
       return site !== spared && site;
     });
-    this.killed = { site, devices: await this.connectedDevices(site) };
-    await this.cause("kill");
+    await this.cause(`kill-${site}`);
+    this.killed = { site, devices: devices.filter((device) => device.site === site) };
     return site;
-  }
-
-  async connectedDevices(site) {
-    return (await this.api(`/devices?site=${site}&online=true`, undefined, undefined, [site])).data;
   }
 
   // Starts a killed gateway, and returns when all three can replace each other again and its devices are back.
@@ -124,12 +121,12 @@ export class Demo {
       return groups[0].leader && members.length === 3 && members.every((member) => member.node_status && (member.lag ?? 0) < 100);
     }, START_TIME_MAX);
     const { site, devices } = this.killed;
+    this.killed = null;
     // The connections to the killed process are listed until the new one has registered.
     await until(`the devices of ${site} have connected again`, async () => {
-      const connected = await this.connectedDevices(site);
+      const connected = (await this.api(`/devices?site=${site}&online=true`, undefined, undefined, [site])).data;
       return devices.every((old) => connected.some(({ id, since }) => id === old.id && since !== old.since));
     }, START_TIME_MAX);
-    this.killed = null;
   }
 
   // Returns when the guards have the alarm.

@@ -30,7 +30,6 @@ const DOMAIN: &str = "@example.com";
 /// The port that the README names. If it is in use, the system chooses one.
 const PORT: u16 = 7400;
 /// Index in [`SITES`].
-const PLANT: usize = 1;
 
 struct Page {
     environment: Arc<Environment>,
@@ -150,7 +149,6 @@ async fn cause(State(page): State<Arc<Page>>, Path(fault): Path<String>) -> Resu
             Some(leader) => environment.gateways.lock().await[leader].kill(),
             None => return Err((StatusCode::CONFLICT, "No gateway leads right now. Repair everything first.".into())),
         },
-        "kill-plant" => environment.gateways.lock().await[PLANT].kill(),
         "door" => living_building::force_door(environment).await,
         "cut" => environment.cut_site(page.next_cut.fetch_add(1, Ordering::Relaxed) % SITES.len()),
         "cut-hq" => environment.cut_site(HQ),
@@ -159,7 +157,10 @@ async fn cause(State(page): State<Arc<Page>>, Path(fault): Path<String>) -> Resu
             page.next_cut.store(0, Ordering::Relaxed);
             environment.restore().await.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")))?;
         }
-        _ => return Err((StatusCode::NOT_FOUND, "There is no such fault.".into())),
+        other => match SITES.iter().position(|site| other.strip_prefix("kill-") == Some(*site)) {
+            Some(site) => environment.gateways.lock().await[site].kill(),
+            None => return Err((StatusCode::NOT_FOUND, "There is no such fault.".into())),
+        },
     }
     Ok(())
 }
