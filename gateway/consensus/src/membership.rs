@@ -85,6 +85,13 @@ impl Mesh {
         if replica.with_metrics(|metrics| metrics.state != ServerState::Leader) {
             return Err(GroupError::NotLeader);
         }
+        // Openraft accepts no writes until another leader is elected, and a gateway without a vote starts no election.
+        let keeps_vote = replica.with_metrics(|metrics| {
+            metrics.membership_config.membership().get_joint_config().last().is_some_and(|voters| voters.contains(&to.0))
+        });
+        if !keeps_vote {
+            return Err(GroupError::InProgress);
+        }
         replica.raft.trigger().transfer_leader(to.0).await.map_err(failed)
     }
 
