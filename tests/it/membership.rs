@@ -181,6 +181,26 @@ async fn the_leader_can_be_removed_but_not_a_gateway_that_the_quorum_needs() {
     assert!(String::from_utf8_lossy(&again.stderr).contains("is not a member of this mesh"), "{again:?}");
 }
 
+#[tokio::test]
+async fn one_of_two_gateways_has_no_vote_by_the_time_it_is_removed() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES[..2]).await;
+    apply_note_flow(&mesh).await;
+    let leader = mesh.leader().await;
+    let (node, other) = (&mesh.nodes[leader], &mesh.nodes[1 - leader]);
+    let remove = until("the removal is accepted", async || {
+        node.cli_async(&["mesh", "remove", &other.id.to_string(), "--json"]).await.status.success().then_some(())
+    });
+    // A removed gateway may stop at any moment.
+    let stop = async {
+        until("the removal is committed", async || node.api.get("/audit?limit=50").await.text.contains("mesh.removed").then_some(())).await;
+        other.pause();
+    };
+    tokio::join!(remove, stop);
+    mesh.nodes[1 - leader].kill();
+    wait_voters(&mesh.nodes[leader], &[mesh.nodes[leader].id]).await;
+    write_note(&mesh.nodes[leader], "alone").await;
+}
+
 /// Regression test: once the removal is committed, the other gateways refuse all requests of the removed one, while its own request to
 /// remove itself still waits for its groups. It used to stop at that point, so the caller got no response.
 #[tokio::test]

@@ -77,6 +77,8 @@ pub struct Members {
     removals_in_progress: Arc<tokio::sync::RwLock<()>>,
     /// Allows one removal at a time: the next one must see the remaining members.
     removal_lock: Arc<tokio::sync::Mutex<()>>,
+    /// Held from the choice of the mesh group's voters until they are set, and until the roster agrees with them.
+    voters_lock: Arc<tokio::sync::Mutex<()>>,
     contact: Arc<parking_lot::Mutex<contact::Contact>>,
     restart_turn: Arc<parking_lot::Mutex<restart::RestartTurn>>,
     /// Set while this gateway is being drained before its removal: the time at which the drain started.
@@ -154,6 +156,7 @@ impl Members {
             started: Instant::now(),
             removals_in_progress: Arc::default(),
             removal_lock: Arc::default(),
+            voters_lock: Arc::default(),
             contact: Arc::default(),
             restart_turn: Arc::default(),
             draining_since: Arc::default(),

@@ -78,6 +78,7 @@ impl MeshGroupReconciler {
         let mut unreachable = UnreachableSites::default();
         let mut rejected = None;
         loop {
+            let voters_lock = self.members.voters_lock.lock().await;
             leadership.borrow_and_update();
             // Not held across the select below: the mesh must be able to stop.
             let Some(mesh) = self.members.mesh.upgrade() else { return };
@@ -93,6 +94,7 @@ impl MeshGroupReconciler {
                     "gateway {} was removed from this mesh; to add it again, let it join with a new node id (`spalla mesh join`)",
                     self.members.node()
                 );
+                drop(voters_lock);
                 return self.members.stop_after_removal(&mesh, reason).await;
             }
             if leadership.borrow().is_self {
@@ -101,7 +103,7 @@ impl MeshGroupReconciler {
             } else {
                 unreachable.clear();
             }
-            drop(mesh);
+            drop((mesh, voters_lock));
             tokio::select! {
                 () = tokio::time::sleep(MESH_CHECK_INTERVAL) => {}
                 changed = leadership.changed() => if changed.is_err() { return },
@@ -175,7 +177,7 @@ fn next_mesh_change(own: NodeId, roster: &Roster, members: &[Member]) -> Option<
     removed.map(|member| MembershipChange::RemoveMember(member.node))
 }
 
-fn current_voters(members: &[Member]) -> BTreeSet<NodeId> {
+pub(super) fn current_voters(members: &[Member]) -> BTreeSet<NodeId> {
     members.iter().filter(|member| member.voter).map(|member| member.node).collect()
 }
 

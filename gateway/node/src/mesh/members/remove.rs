@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_api::mesh::members::RemovedMember;
 use spalla_broker::rpc::Request;
-use spalla_consensus::Mesh;
+use spalla_consensus::{Member, Mesh};
 use spalla_engine::Command;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::state::roster::Roster;
@@ -23,7 +23,7 @@ use spalla_history::{HistoryCoverage, MissingHistory, describe_missing, history_
 use spalla_shared::id::{Actor, GroupId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{MutexGuard, watch};
 use tokio::time::Instant;
 
 /// Time for a successor to respond and to get the vote: the leader of a group with one voter has contact with its learners every five
@@ -81,6 +81,7 @@ impl Members {
         // The caller waits a little longer than this.
         let deadline = Instant::now() + CHANGE_TIMEOUT * 4 / 5;
         let mut is_drained = true;
+        let mut voters_lock = None;
         let mut unique_history = UniqueHistory::default();
         if self.check_quorum(node, request.force)? {
             let is_running = self.may_be_running(node).await;
@@ -97,10 +98,12 @@ impl Members {
                 }
                 self.check_quorum(node, request.force)?;
                 unique_history = self.check_history(node, is_running, request.force).await?;
+                voters_lock = self.withdraw_needed_vote(node).await?;
             }
         }
         let command = Command::Member(MemberCommand::Remove { node, keep_credentials: request.keep_credentials, by: request.by.clone() });
         self.group.propose(command).await?.reply?;
+        drop(voters_lock);
         loop {
             let members = self.group.members();
             let done = !members.iter().any(|member| member.node == node);
@@ -119,6 +122,26 @@ impl Members {
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
+    }
+
+    /// A change of voters needs a majority of the old ones too, and a removed gateway stops. So if that majority needs `node`, as with two
+    /// voters, it loses its vote before its removal. It gets the vote back if it is still in the roster when the lock is released.
+    async fn withdraw_needed_vote(&self, node: NodeId) -> Result<Option<MutexGuard<'_, ()>>, MembershipError> {
+        let members = self.group.members();
+        let stays = |member: &&Member| member.node != node && (member.node == self.node() || is_reachable(member));
+        let has_majority = |voters: &BTreeSet<NodeId>| {
+            members.iter().filter(stays).filter(|member| voters.contains(&member.node)).count() * 2 > voters.len()
+        };
+        let mut remaining = self.group.state().read().roster.clone();
+        remaining.members.remove(&node);
+        let next = reconcile::next_voters(&remaining, &members);
+        // The remaining voters lack a majority only with `force`.
+        if has_majority(&reconcile::current_voters(&members)) || !has_majority(&next) {
+            return Ok(None);
+        }
+        let lock = self.voters_lock.lock().await;
+        self.mesh()?.set_voters(self.group.id(), &next).await?;
+        Ok(Some(lock))
     }
 
     /// Stops this gateway as soon as another one rejects it as removed.
