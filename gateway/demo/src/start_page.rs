@@ -29,7 +29,6 @@ const PEOPLE: [&str; 9] = ["rita", "anna", "gus", "wanda", "tablet", "olga", "em
 const DOMAIN: &str = "@example.com";
 /// The port that the README names. If it is in use, the system chooses one.
 const PORT: u16 = 7400;
-/// Index in [`SITES`].
 
 struct Page {
     environment: Arc<Environment>,
