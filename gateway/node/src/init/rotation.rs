@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! mesh-ca/next/ca.pem, ca.key      the new authority, until the rotation is finished
-//! mesh-ca/former-2026-05-01/       the authority that it has replaced on that day
+//! mesh-ca/former-2026-05-01/       the authority that it has replaced on that day; the next one of that day ends in `-2`
 //! ```
 
 use super::certificates::CertificateAuthority;
@@ -37,8 +37,7 @@ impl AuthorityRotation {
 
     /// Makes the new authority the current one. Returns the folder with the former one.
     pub fn finish(self) -> Result<PathBuf, InitError> {
-        let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date();
-        let former = self.folder.join(format!("former-{today}"));
+        let former = self.former_folder();
         let replace = |name: &str, new: String| {
             let path = self.folder.join(name);
             let failed = |error: String| InitError::Write { path: path.clone(), error: std::io::Error::other(error) };
@@ -47,7 +46,7 @@ impl AuthorityRotation {
         for file in
             [NewFile::secret(former.join(CA_KEY_FILE), self.current.key_pem()), NewFile::public(former.join(CA_FILE), self.current.pem())]
         {
-            // A second rotation on the same day, or one that was interrupted here, keeps the oldest one.
+            // A rotation that was interrupted here has written it already.
             match file.write() {
                 Ok(()) | Err(InitError::Exists(_)) => {}
                 Err(error) => return Err(error),
@@ -58,6 +57,17 @@ impl AuthorityRotation {
         let next = self.folder.join("next");
         std::fs::remove_dir_all(&next).map_err(|error| InitError::Write { path: next, error })?;
         Ok(former)
+    }
+
+    /// One that has no other key: each key decrypts the secrets in the backups of its time.
+    fn former_folder(&self) -> PathBuf {
+        let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date();
+        let (mut folder, mut number) = (self.folder.join(format!("former-{today}")), 1_u32);
+        while std::fs::read_to_string(folder.join(CA_KEY_FILE)).is_ok_and(|key| key != self.current.key_pem()) {
+            number += 1;
+            folder = self.folder.join(format!("former-{today}-{number}"));
+        }
+        folder
     }
 }
 
@@ -80,5 +90,8 @@ mod tests {
         let rotation = AuthorityRotation::open(folder.path(), "campus").unwrap();
         assert_eq!(rotation.current.pem(), next);
         assert_ne!(rotation.next.pem(), next);
+        let keys = [first.key_pem(), rotation.current.key_pem()];
+        let kept = [former, rotation.finish().unwrap()].map(|folder| std::fs::read_to_string(folder.join(CA_KEY_FILE)).unwrap());
+        assert_eq!(kept, keys, "two rotations on one day keep both keys");
     }
 }
