@@ -3,6 +3,7 @@
 
 use super::file::FILES;
 use super::secrets::{AuthorityFolder, BackupSecrets};
+use super::unfinished::{refuse_unfinished_restore, while_marked};
 use super::{BackupError, BackupFile, GroupEntry, KnownErasures};
 use crate::config::Config;
 use crate::files::Folder;
@@ -60,6 +61,7 @@ pub async fn restore(
              `spalla init` and one --site, restore into it, and let the other gateways join"
         )));
     }
+    refuse_unfinished_restore(&config.data)?;
     if config.data.exists() && std::fs::read_dir(&config.data).is_ok_and(|mut files| files.next().is_some()) {
         return Err(BackupError::Refused(format!(
             "the data folder {} is not empty, and a restore does not overwrite data; choose an empty folder",
@@ -78,8 +80,11 @@ pub async fn restore(
     check_audit(backup, &group)?;
     let secrets = BackupSecrets::read(backup, authority)?;
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
-    extract_files(config, backup, [erasures.own.as_slice(), &erasures.later].concat()).await?;
-    let recovered = recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?).await?;
+    let fill = async {
+        extract_files(config, backup, [erasures.own.as_slice(), &erasures.later].concat()).await?;
+        recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?).await
+    };
+    let recovered = while_marked(&config.data, Box::pin(fill)).await?;
     Ok(RecoveredMesh { lost_secrets: secrets.lost(), ..recovered })
 }
 
@@ -149,6 +154,7 @@ pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<Recove
 }
 
 fn check_data_folder(data: &Path) -> Result<(), BackupError> {
+    refuse_unfinished_restore(data)?;
     if data.join(FILE_NAME).exists() {
         return Ok(());
     }

@@ -94,6 +94,7 @@ pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Re
     prepare_process()?;
     let config = Config::load(path)?;
     let open_files = open_file_limit::raise_limit();
+    crate::backup::refuse_unfinished_restore(&config.data)?;
     spalla_compat::data::convert_folder(&config.data, config.node)?;
     let start =
         |name: &str| Builder::new_multi_thread().worker_threads(2).thread_name(name).thread_stack_size(STACK_SIZE).enable_all().build();
