@@ -201,6 +201,30 @@ async fn one_of_two_gateways_has_no_vote_by_the_time_it_is_removed() {
     write_note(&mesh.nodes[leader], "alone").await;
 }
 
+#[tokio::test]
+async fn the_third_voter_of_a_site_cannot_be_removed_while_a_gateway_of_that_site_is_down() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    let second = mesh.add_gateway(0, "hq", &[]).await;
+    mesh.nodes[second].start();
+    mesh.nodes[second].wait_ready().await;
+    let third = until("hq has three voters", async || {
+        let status = mesh_status(&mesh.nodes[0]).await;
+        let group = status["groups"].as_array()?.iter().find(|group| group["group"] == "site:hq" && group["changing"] == false)?;
+        let voters = group["voters"].as_array().filter(|voters| voters.len() == 3)?;
+        voters.iter().filter_map(Value::as_u64).find(|voter| [2, 3].contains(voter))
+    })
+    .await;
+    mesh.wait_converged().await;
+    mesh.nodes[second].kill();
+    until("the removal is refused for the sake of hq", async || {
+        let output = mesh.nodes[0].cli_async(&["mesh", "remove", &third.to_string()]).await;
+        assert!(!output.status.success(), "{output:?}");
+        let error = String::from_utf8_lossy(&output.stderr);
+        (error.contains("the site hq without a quorum") && error.contains("hq (4)")).then_some(())
+    })
+    .await;
+}
+
 /// Regression test: once the removal is committed, the other gateways refuse all requests of the removed one, while its own request to
 /// remove itself still waits for its groups. It used to stop at that point, so the caller got no response.
 #[tokio::test]

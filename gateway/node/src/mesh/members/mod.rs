@@ -21,6 +21,7 @@ mod reported_history;
 mod requests;
 mod restart;
 mod site_overview;
+mod site_quorum;
 mod skip_entry;
 mod status;
 mod transfer;

@@ -91,6 +91,9 @@ impl Members {
                 return Err(MembershipError::not_leader());
             }
             if is_running {
+                if !request.force {
+                    self.check_site_quorums(node).await?;
+                }
                 is_drained = self.call(node, &Drain, DRAIN_RESPONSE_TIMEOUT).await.unwrap_or(false);
                 // Leadership may have changed meanwhile. The new leader serialises removals by itself.
                 if !self.leadership().is_self {

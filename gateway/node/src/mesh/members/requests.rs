@@ -4,6 +4,7 @@
 use super::cloud::SetCloudLogin;
 use super::remove::{Drain, RemoveRequest};
 use super::restart::RestartRequest;
+use super::site_quorum::FindDependentSite;
 use super::skip_entry::SkipEntryRequest;
 use super::status::{GetHistory, GetNodeStatus, ListMembers};
 use super::transfer::TransferRequest;
@@ -37,6 +38,7 @@ impl Service for MembershipService {
             GetNodeStatus::METHOD => rpc::respond(&body, async |GetNodeStatus| Ok(members.node_status().await)).await,
             ListMembers::METHOD => rpc::respond(&body, async |ListMembers| Ok(members.group.members())).await,
             GetHistory::METHOD => rpc::respond(&body, async |GetHistory| Ok(members.own_history().await)).await,
+            FindDependentSite::METHOD => rpc::respond(&body, async |FindDependentSite| Ok(members.dependent_site().await)).await,
             Drain::METHOD => rpc::respond(&body, async |Drain| Ok(members.drain().await)).await,
             // Handled only by the leader itself: forwarding could send the caller in circles.
             RemoveRequest::METHOD => {
