@@ -91,10 +91,12 @@ impl Members {
                 return Err(MembershipError::not_leader());
             }
             if is_running {
+                // One limit for both calls, because a gateway that has just died answers neither.
+                let asked_at = Instant::now();
                 if !request.force {
-                    self.check_site_quorums(node).await?;
+                    self.check_site_quorums(node, DRAIN_RESPONSE_TIMEOUT).await?;
                 }
-                is_drained = self.call(node, &Drain, DRAIN_RESPONSE_TIMEOUT).await.unwrap_or(false);
+                is_drained = self.call(node, &Drain, DRAIN_RESPONSE_TIMEOUT.saturating_sub(asked_at.elapsed())).await.unwrap_or(false);
                 // Leadership may have changed meanwhile. The new leader serialises removals by itself.
                 if !self.leadership().is_self {
                     return Err(MembershipError::not_leader());

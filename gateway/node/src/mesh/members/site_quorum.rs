@@ -1,12 +1,13 @@
 //! Refuses the removal of a running gateway whose vote a site group needs because other voters are down.
 
-use super::{Members, MembershipError, REQUEST_TIMEOUT};
+use super::{Members, MembershipError};
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::GroupRef;
 use spalla_shared::id::{NodeId, SiteId};
+use std::time::Duration;
 
 /// Asks the callee, because the leader of the mesh has replicas of only some site groups.
 #[derive(Serialize, Deserialize)]
@@ -24,9 +25,9 @@ impl Request for FindDependentSite {
 }
 
 impl Members {
-    pub(super) async fn check_site_quorums(&self, node: NodeId) -> Result<(), MembershipError> {
+    pub(super) async fn check_site_quorums(&self, node: NodeId, timeout: Duration) -> Result<(), MembershipError> {
         // A gateway of release 0.1.0 does not answer this, and one that has just failed holds no quorum.
-        let Ok(Some(DependentSite { site, unreachable })) = self.call(node, &FindDependentSite, REQUEST_TIMEOUT).await else {
+        let Ok(Some(DependentSite { site, unreachable })) = self.call(node, &FindDependentSite, timeout).await else {
             return Ok(());
         };
         let names: Vec<String> = unreachable.into_iter().map(|voter| self.name_of(voter)).collect();
