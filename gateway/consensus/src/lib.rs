@@ -21,6 +21,7 @@ mod group;
 mod group_snapshot;
 mod halt;
 mod incarnation;
+mod interrupted_change;
 mod log_clock;
 mod log_purge;
 mod log_store;

@@ -14,13 +14,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 /// A membership change takes at most two log entries, each committed by a quorum. Without a quorum it times out, and the caller retries
 /// later.
 const CHANGE_TIME_MAX: Duration = Duration::from_secs(10);
-/// A joint configuration that lasts this long has no task that ends it. Meanwhile, a new leader can choose other voters.
-const JOINT_TIME_MAX: Duration = Duration::from_secs(2);
 
 impl Mesh {
     /// All other members of the mesh.
@@ -97,34 +94,6 @@ impl Mesh {
 
     pub(crate) fn find_replica(&self, group: &GroupId) -> Result<Arc<Replica>, GroupError> {
         self.host.replica(group).ok_or_else(|| GroupError::NoGroup(group.clone()))
-    }
-}
-
-/// A change of voters first commits a joint configuration, which needs a majority of the old voters and one of the new. If the leader stops
-/// or times out then, openraft stays in it: three gateways that were two would not survive the loss of one.
-#[derive(Default)]
-pub struct InterruptedChange {
-    joint_since: Option<Instant>,
-}
-
-impl InterruptedChange {
-    pub fn complete_if_due(&mut self, replica: &Arc<Replica>) {
-        let leads_joint_group = replica.with_metrics(|metrics| {
-            Replica::is_joint(metrics) && Replica::is_membership_committed(metrics) && replica.has_leadership(metrics)
-        });
-        self.joint_since = leads_joint_group.then(|| self.joint_since.unwrap_or_else(Instant::now));
-        if self.joint_since.take_if(|since| since.elapsed() >= JOINT_TIME_MAX).is_none() {
-            return;
-        }
-        tracing::info!(group = %replica.id, "completing an interrupted change of voters");
-        let replica = replica.clone();
-        tokio::spawn(async move {
-            // Leads to the newest set of voters, also if another change has come between.
-            let changed = replica.raft.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), true);
-            if let Err(error) = map_change_result(tokio::time::timeout(CHANGE_TIME_MAX, changed).await) {
-                tracing::warn!(group = %replica.id, %error, "cannot complete the change of voters; it will be retried");
-            }
-        });
     }
 }
 
