@@ -29,8 +29,9 @@ const READING: [&str; 4] = [" list", " show", " status", " tail"];
 /// Commands that fail in a test, because no other system responds, and what they print until then.
 const FAILING: [(&str, &str); 2] =
     [("spalla connection add ", "now each gateway tries it"), ("spalla connection check ", "cannot read secret")];
-/// Reasons for which a command fails while the mesh elects a leader or copies its history. The same command works a moment later.
-const TEMPORARY: [&str; 4] = ["no leader", "no quorum", "outcome unknown", "history that no other reachable gateway has"];
+/// Reasons for which a command fails while the mesh elects a leader or copies data. The same command works a moment later.
+const TEMPORARY: [&str; 5] =
+    ["NOT CONFIRMED BY", "no leader", "no quorum", "outcome unknown", "history that no other reachable gateway has"];
 
 pub struct Reader {
     terminal: Terminal,
