@@ -21,7 +21,7 @@ impl<'a> NameFilter<'a> {
         Self { erasures, unrelated: HashSet::new() }
     }
 
-    /// If not, none of the erasures changes the row.
+    /// False only if none of the erasures would change the row.
     pub fn matches(&mut self, row: &NamingRow) -> bool {
         self.matches_value(&row.content())
     }

@@ -1,4 +1,4 @@
-//! Marks a data folder while a restore fills it. A gateway would take half of the files for a new mesh, without its blocks and erasures.
+//! Marks a data folder while a restore fills it. On a partly filled folder, a gateway could start as an empty mesh.
 
 use super::BackupError;
 use std::fs::File;
