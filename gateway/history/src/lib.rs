@@ -9,10 +9,13 @@
 //! any other error the gateway stops, and no record is dropped.
 
 mod archive;
+mod audit_query;
 mod backfill;
 mod cancellation;
 mod checks;
 mod coverage;
+mod decision_indexes;
+mod decisions;
 mod deleted;
 pub mod disk;
 mod erased_rows;
@@ -24,6 +27,7 @@ mod passage_counts;
 mod period;
 mod prune;
 mod pruner;
+mod query;
 mod reader;
 mod related;
 mod replay;

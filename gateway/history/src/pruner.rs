@@ -160,7 +160,8 @@ fn return_space(connection: &Connection, is_disk_low: bool) -> rusqlite::Result<
     if before.unused == 0 || (!is_disk_low && before.unused <= UNUSED_MAX.max(before.size / 8)) {
         return Ok(0);
     }
-    connection.execute_batch(&format!("PRAGMA incremental_vacuum({VACUUM_PAGES})"))?;
+    // Each step of the statement returns one page.
+    connection.pragma(None, "incremental_vacuum", VACUUM_PAGES, |_| Ok(()))?;
     // The file shrinks at the next checkpoint.
     connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()))?;
     // Files of older builds cannot shrink.
@@ -171,4 +172,17 @@ fn return_space(connection: &Connection, is_disk_low: bool) -> rusqlite::Result<
 fn newest_record_at(connection: &Connection) -> rusqlite::Result<Option<Timestamp>> {
     let newest: Option<i64> = connection.prepare_cached("SELECT max(at) FROM audit")?.query_row([], |row| row.get(0))?;
     Ok(newest.map(Timestamp))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_step_returns_many_pages_to_the_disk() {
+        let folder = tempfile::tempdir().unwrap();
+        let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+        connection.execute_batch("CREATE TABLE large AS SELECT zeroblob(5000000); DROP TABLE large").unwrap();
+        assert_eq!(return_space(&connection, true), Ok(VACUUM_PAGES as usize));
+    }
 }

@@ -1,13 +1,14 @@
 //! Queries the history file, on read-only connections and off the async threads.
 
+use super::audit_query::{audit, audit_count};
 use super::cancellation::cancellable;
 use super::coverage::{self, HistoryCoverage};
 use super::gap::{self, Gap};
 use super::period::{self, PeriodMark};
+use super::query::{COUNT_MAX, Where, count, page};
 use super::related::{self, RecordRelations};
 use super::rows::{
-    AuditFilter, AuditRow, DecisionFilter, GapPage, INSTANCE_COLUMNS, InstanceFilter, InstanceRow, Page, TaskRow, audit_row, find_instance,
-    instance_row, page_len,
+    AuditFilter, AuditRow, GapPage, INSTANCE_COLUMNS, InstanceFilter, InstanceRow, Page, TaskRow, find_instance, instance_row, page_len,
 };
 use super::schema::{self, signed, unsigned};
 use super::verify::{self, Verification};
@@ -19,7 +20,6 @@ use rusqlite::{Connection, params_from_iter};
 use spalla_engine::State;
 use spalla_shared::id::{DeviceId, GroupId, InstanceId};
 use spalla_shared::resource::Policy;
-use spalla_shared::search_text::folded;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -31,8 +31,6 @@ const CONNECTIONS_MAX: usize = 4;
 /// Audit records in one page for another gateway, and the JSON bytes after which such a page ends.
 const AUDIT_PAGE_ROWS_MAX: u32 = 500;
 const AUDIT_PAGE_LEN_MAX: usize = 256 * 1024;
-/// Rows that are counted at most, so that the length of a list with years of history does not delay its first page.
-pub const COUNT_MAX: usize = 100_000;
 /// Database pages copied in one step.
 const PAGES_AT_ONCE: i32 = 1_000;
 
@@ -346,167 +344,6 @@ impl SnapshotReader {
     }
 }
 
-/// SQL conditions joined by AND, with their values.
-#[derive(Default)]
-struct Where {
-    text: Vec<&'static str>,
-    values: Vec<Sql>,
-}
-
-impl Where {
-    fn and(&mut self, condition: &'static str, value: Option<impl Into<Sql>>) {
-        if let Some(value) = value {
-            self.text.push(condition);
-            self.values.push(value.into());
-        }
-    }
-    fn sql(&self) -> String {
-        if self.text.is_empty() { String::new() } else { format!("WHERE {}", self.text.join(" AND ")) }
-    }
-}
-
-fn audit(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<Page<AuditRow, u64>> {
-    let limit = page_len(filter.limit);
-    let mut conditions = audit_conditions(filter);
-    conditions.and("seq < ?", filter.before_seq.map(signed));
-    conditions.and("seq > ?", filter.after_seq.map(signed));
-    let order = if filter.after_seq.is_some() { "ASC" } else { "DESC" };
-    let sql = format!(
-        "SELECT grp, seq, log_index, at, actor, action, subject, data, previous, hash FROM audit {} ORDER BY seq {order} LIMIT {}",
-        conditions.sql(),
-        limit + 1
-    );
-    let rows =
-        connection.prepare_cached(&sql)?.query_map(params_from_iter(conditions.values), audit_row)?.collect::<Result<Vec<_>, _>>()?;
-    Ok(page(rows, limit, |row| row.seq))
-}
-
-fn audit_count(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<usize> {
-    let conditions = audit_conditions(filter);
-    let sql = format!("SELECT count(*) FROM (SELECT 1 FROM audit {} LIMIT {COUNT_MAX})", conditions.sql());
-    count(connection, &sql, conditions)
-}
-
-fn count(connection: &Connection, sql: &str, conditions: Where) -> rusqlite::Result<usize> {
-    let count: i64 = connection.prepare_cached(sql)?.query_row(params_from_iter(conditions.values), |row| row.get(0))?;
-    Ok(usize::try_from(count).unwrap_or_default())
-}
-
-/// All conditions except those for one page.
-fn audit_conditions(filter: &AuditFilter) -> Where {
-    let mut conditions = Where::default();
-    let group = filter.group.clone().unwrap_or_else(GroupId::mesh);
-    conditions.and("grp = ?", Some(group.as_str().to_owned()));
-    conditions.and("actor = ?", filter.actor.clone());
-    if let Some(action) = &filter.action {
-        conditions.text.push("(action = ? OR substr(action, 1, length(?)) = ? OR action IN (SELECT value FROM json_each(?)))");
-        let aliases = serde_json::json!(filter.action_aliases).to_string();
-        conditions.values.extend([action.clone(), format!("{action}."), format!("{action}."), aliases].map(Sql::from));
-    }
-    conditions.and("subject = ?", filter.subject.clone());
-    conditions.and("at >= ?", filter.from.map(Timestamp::millis));
-    conditions.and("at < ?", filter.until.map(Timestamp::millis));
-    // Data is JSON text: a whole value starts and ends with a quotation mark.
-    const NAMED: &str = "(subject = ? OR actor = ? OR instr(data, ?) > 0 OR instr(data, ?) > 0)";
-    for (kind, id) in [("user", &filter.person), ("device", &filter.device)] {
-        if let Some(id) = id {
-            let text = |value: &str| json_text(value).into();
-            let values: [Sql; 4] = [id.clone().into(), format!("{kind}:{id}").into(), text(id), text(&format!("{kind}:{id}"))];
-            conditions.text.push(NAMED);
-            conditions.values.extend(values);
-        }
-    }
-    if let Some(site) = &filter.site {
-        // Ids of devices start with their site.
-        let prefix = format!("{site}/");
-        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR instr(data, ?) > 0)");
-        conditions.values.extend([site.clone(), prefix.clone(), format!("device:{prefix}"), format!("\"{prefix}")].map(Sql::from));
-    }
-    if let Some(search) = &filter.search {
-        conditions.text.push("instr(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?) > 0");
-        conditions.values.push(folded(search).into());
-    }
-    for texts in &filter.terms {
-        // `LIMIT 1` makes SQLite build the line once for a record, and not once for each text.
-        const ONE_OF: &str = "(EXISTS (SELECT 1 \
-             FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
-             CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
-             OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
-             CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
-             AND asked.action = 'work-item.created' \
-             AND instr(folded(coalesce(asked.data ->> 'text', '') || ' ' || asked.actor), term.value) > 0))";
-        conditions.text.push(ONE_OF);
-        let texts: Vec<String> = texts.iter().map(|text| folded(text)).collect();
-        conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(texts).to_string()), 2));
-    }
-    if filter.is_brief {
-        conditions.text.push(related::IS_BRIEF);
-    }
-    if let Some((site, running)) = &filter.building {
-        conditions.text.push(related::AT_BUILDING);
-        conditions.values.extend(std::iter::repeat_n(Sql::from(site.to_string()), 6));
-        conditions.values.extend([serde_json::json!(running).to_string(), site.to_string()].map(Sql::from));
-    }
-    if !filter.case.is_empty() {
-        conditions.text.push(related::IN_CASE);
-        conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(filter.case).to_string()), 4));
-    }
-    if let Some(decisions) = &filter.decisions {
-        add_decision_conditions(&mut conditions, decisions);
-    }
-    conditions
-}
-
-fn add_decision_conditions(conditions: &mut Where, filter: &DecisionFilter) {
-    /// When it happened, if that is not the time of the record. Times in records have one length and are in UTC, so they sort as texts.
-    macro_rules! happened {
-        () => {
-            "coalesce(data ->> 'at', iif(data ->> 'decidedBy' IS NULL, NULL, data ->> 'presentedAt'))"
-        };
-    }
-    /// The notes with which the ready flows end an opening by hand that has, or may have, taken place.
-    macro_rules! or_by_hand {
-        ($decisions:literal) => {
-            concat!(
-                "(",
-                $decisions,
-                " OR action = 'note' AND (data ->> 'flow' GLOB 'spalla/open-door:*' OR data ->> 'flow' GLOB 'spalla/open-for-responders:*') \
-                 AND (data ->> 'text' GLOB 'opened *' OR data ->> 'text' GLOB 'opening not confirmed: *'))"
-            )
-        };
-    }
-    conditions.text.push(match filter.is_granted {
-        Some(true) => or_by_hand!("action IN ('access.granted', 'access.admitted')"),
-        Some(false) => "action IN ('access.denied', 'access.refused')",
-        None => or_by_hand!("action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused')"),
-    });
-    let sites = filter.sites.as_ref().map(|sites| serde_json::json!(sites).to_string());
-    conditions.and("substr(subject, 1, instr(subject, '/') - 1) IN (SELECT value FROM json_each(?))", sites);
-    const HOLDER: &str =
-        "'user:' || ? IN (data ->> 'holder', data ->> 'person', 'user:' || coalesce(data ->> 'holder', data ->> 'person'))";
-    conditions.and(HOLDER, filter.holder.clone());
-    conditions.and("? IN (data ->> 'badge', data ->> 'numberId', data ->> 'credentialId')", filter.badge.clone());
-    let numbers = filter.number_ids.as_ref().map(|ids| serde_json::json!(ids).to_string());
-    conditions.and("coalesce(data ->> 'numberId', data ->> 'badge') IN (SELECT value FROM json_each(?))", numbers);
-    const FROM: &str = concat!("coalesce(", happened!(), " >= ?, at >= ?)");
-    const UNTIL: &str = concat!("coalesce(", happened!(), " < ?, at < ?)");
-    for (condition, at) in [(FROM, filter.from), (UNTIL, filter.until)] {
-        if let Some(at) = at {
-            conditions.text.push(condition);
-            conditions.values.extend([Sql::from(at.to_rfc3339()), Sql::from(at.millis())]);
-        }
-    }
-    if let Some((group, since)) = &filter.without_copies {
-        // The time of a stored or delayed event is not that of its decision.
-        // An erasure moves the fields of a record into `data`.
-        const NO_COPY: &str = "(coalesce(data ->> 'decidedBy', data ->> '$.data.decidedBy') IS NOT ? \
-             OR coalesce(data ->> 'presentedAt', data ->> '$.data.presentedAt') < ? \
-             AND coalesce(data ->> 'reason', data ->> '$.data.reason', '') NOT IN ('historical', 'too-old') OR at < ?)";
-        conditions.text.push(NO_COPY);
-        conditions.values.extend([Sql::from(group.as_str().to_owned()), Sql::from(since.to_rfc3339()), Sql::from(since.millis())]);
-    }
-}
-
 fn last_admissions(
     connection: &Connection,
     doors: &[DeviceId],
@@ -523,11 +360,6 @@ fn last_admissions(
     statement
         .query_map(rusqlite::params![doors, since.millis(), people, since.to_rfc3339()], |row| Ok((row.get(0)?, row.get(1)?)))?
         .collect()
-}
-
-/// A text as it appears in JSON.
-fn json_text(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
 }
 
 fn instances(connection: &Connection, filter: &InstanceFilter) -> rusqlite::Result<Page<InstanceRow, (Timestamp, InstanceId)>> {
@@ -590,15 +422,6 @@ fn trace(connection: &Connection, id: &InstanceId, after: Option<(u64, u32)>, li
         rows.extend(lines.filter(|line| (line.index, line.ordinal) > after));
     }
     Ok(page(rows, limit, |row| (row.index, row.ordinal)))
-}
-
-/// The query returns one row more than the limit if there is a next page.
-fn page<R, C>(mut rows: Vec<R>, limit: u32, cursor: impl Fn(&R) -> C) -> Page<R, C> {
-    let limit = limit as usize;
-    let more = rows.len() > limit;
-    rows.truncate(limit);
-    let next = if more { rows.last().map(cursor) } else { None };
-    Page { rows, next }
 }
 
 #[cfg(test)]

@@ -103,11 +103,18 @@ pub(super) fn relations(connection: &Connection, group: &GroupId, seq: u64) -> r
     })
 }
 
-/// The number of the first record of the group at or after this time.
+/// The number of the first record of the group at or after this time. A binary search: the time of a trail never goes back.
 pub(super) fn first_seq_since(connection: &Connection, group: &GroupId, at: Timestamp) -> rusqlite::Result<Option<u64>> {
-    const SQL: &str = "SELECT seq FROM audit INDEXED BY audit_by_at WHERE at >= ?1 AND grp = ?2 ORDER BY at, seq LIMIT 1";
-    let seq = connection.prepare_cached(SQL)?.query_row(params![at.millis(), group.as_str()], |row| row.get(0)).optional()?;
-    Ok(seq.map(unsigned))
+    let mut next = connection.prepare_cached("SELECT seq, at FROM audit WHERE grp = ?1 AND seq >= ?2 ORDER BY seq LIMIT 1")?;
+    let (mut low, mut high, mut first) = (0_i64, i64::MAX, None);
+    while low < high {
+        let middle = low.midpoint(high);
+        match next.query_row(params![group.as_str(), middle], |row| Ok((row.get::<_, i64>(0)?, Timestamp(row.get(1)?)))).optional()? {
+            Some((seq, recorded_at)) if recorded_at < at => low = seq.saturating_add(1),
+            found => (high, first) = (middle, found.map(|(seq, _)| unsigned(seq))),
+        }
+    }
+    Ok(first)
 }
 
 #[cfg(test)]

@@ -166,6 +166,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
     connection.execute_batch(REQUESTS_INDEX).map_err(file)?;
     connection.execute_batch(CASE_INDEXES).map_err(file)?;
+    connection.execute_batch(super::decision_indexes::INDEXES).map_err(file)?;
     // Older builds ignore the column, so it needs no new format.
     if !has_sites(&connection).map_err(file)? {
         connection.execute_batch("ALTER TABLE instances ADD COLUMN site TEXT").map_err(file)?;

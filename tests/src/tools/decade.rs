@@ -94,11 +94,16 @@ fn open(folder: &Path, visits: u64) -> History {
 /// What a reader of the web interface waits for, in milliseconds.
 async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp) -> serde_json::Value {
     let (newest_visit, (door, holder)) = (building.visit, door_and_holder(building.passage));
-    let passages = async |subject: Option<String>, holder: Option<String>| {
-        let decisions = Some(DecisionFilter { holder, ..DecisionFilter::default() });
-        let filter = AuditFilter { group: Some(site_group()), subject, decisions, ..AuditFilter::default() };
-        assert!(!reader.audit(filter).await.expect("reads").rows.is_empty());
+    // As the API does: the trail of the own site, then that of the mesh without its repetitions.
+    let passages = async |subject: Option<String>, wanted: DecisionFilter| {
+        let own = AuditFilter { group: Some(site_group()), ..AuditFilter::default() };
+        let since = reader.audit(AuditFilter { after_seq: Some(0), limit: 1, ..own.clone() }).await.expect("reads").rows[0].at;
+        let own = AuditFilter { subject, decisions: Some(wanted.clone()), ..own };
+        assert_ne!(reader.audit_and_total(own.clone()).await.expect("reads").1, 0);
+        let decisions = Some(DecisionFilter { without_copies: Some((site_group(), since)), ..wanted });
+        reader.audit_and_total(AuditFilter { group: None, decisions, ..own }).await.expect("reads");
     };
+    let all = DecisionFilter::default;
     let timed = async |query: &str| {
         let started_at = Instant::now();
         match query {
@@ -108,9 +113,16 @@ async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp)
                 drop(reader.audit(filter).await.expect("reads"));
             }
             "instances" => drop(reader.instances(InstanceFilter::default()).await.expect("reads")),
-            "passages" => passages(None, None).await,
-            "passages_of_door" => passages(Some(door.clone()), None).await,
-            "passages_of_person" => passages(None, Some(holder.clone())).await,
+            "audit_of_day" => {
+                drop(reader.audit_and_total(AuditFilter { from: Some(today), ..AuditFilter::default() }).await.expect("reads"))
+            }
+            "audit_of_person" => {
+                drop(reader.audit(AuditFilter { person: Some(holder.clone()), ..AuditFilter::default() }).await.expect("reads"))
+            }
+            "passages" => passages(None, all()).await,
+            "passages_of_door" => passages(Some(door.clone()), all()).await,
+            "passages_of_person" => passages(None, DecisionFilter { holder: Some(holder.clone()), ..all() }).await,
+            "passages_of_day" => passages(None, DecisionFilter { from: Some(today), ..all() }).await,
             "passages_today" => assert!(!reader.passage_counts(today.millis() / QUARTER_MS).await.expect("reads").is_empty()),
             "trace" => {
                 let trace = reader.trace(instance(newest_visit - 1), None, 100).await.expect("reads");
@@ -124,11 +136,14 @@ async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp)
     for query in [
         "audit_page",
         "audit_of_subject",
+        "audit_of_day",
+        "audit_of_person",
         "instances",
         "trace",
         "passages",
         "passages_of_door",
         "passages_of_person",
+        "passages_of_day",
         "passages_today",
         "status",
     ] {
@@ -178,7 +193,7 @@ impl Building {
         let (reader, badge, time) = (format!("{door}-reader"), format!("card-{:016x}", index % PEOPLE), at.to_rfc3339());
         let fields: [(&str, &str); 9] = [
             ("decidedBy", "site:hq"),
-            ("credentialId", &badge),
+            ("credentialId", ""),
             ("badge", &badge),
             ("holder", &holder),
             ("reader", &reader),
