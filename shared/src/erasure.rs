@@ -251,9 +251,7 @@ impl Erasure {
     fn hex_digits(&self, text: &str) -> [u8; HASH_LEN] {
         let digest = Sha256::new().chain_update(self.salt.as_bytes()).chain_update(text.as_bytes()).finalize();
         let mut digits = [0; HASH_LEN];
-        for (pair, byte) in digits.chunks_exact_mut(2).zip(digest) {
-            pair.copy_from_slice(&[byte >> 4, byte & 15].map(|half| b"0123456789abcdef"[usize::from(half)]));
-        }
+        hex::encode_to_slice(&digest[..HASH_LEN / 2], &mut digits).expect("two digits for each byte");
         digits
     }
 }

@@ -42,11 +42,6 @@ async fn verify_audit(node: &Node) {
 }
 
 async fn wait_erased(node: &Node) {
-    // A gateway that still has the person would record the export under their id.
-    until("the gateway has received the erasure", async || {
-        node.api.get("/people?ids=vera@example.com").await.data().as_array()?.is_empty().then_some(())
-    })
-    .await;
     until("the history no longer names the person", async || {
         (!personal_data(&node.api).await.to_lowercase().contains("vera")).then_some(())
     })

@@ -3,7 +3,7 @@
 
 use crate::api::records::audit::record_export;
 use crate::api::resources::apply::declared_person;
-use crate::api::{App, Routes};
+use crate::api::{App, Routes, propose};
 use crate::auth::Principal;
 use serde_json::json;
 use spalla_api::people::personal_data::{
@@ -34,6 +34,8 @@ async fn export(
     ExportPersonalData { person, query: also }: ExportPersonalData,
 ) -> Result<Data<PersonalData>, ApiError> {
     principal.require(&app, Verb::Export, &Place::Everywhere)?;
+    // A gateway that has not received an erasure yet would hand out the data, and record the id again.
+    propose(&app, Command::TimersDue).await?;
     let mut plan = plan_of(&app, &principal, &person, &also).await?;
     if let [only] = plan.matches.as_slice() {
         let id = only.id.clone();
