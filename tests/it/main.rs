@@ -44,6 +44,7 @@ mod mesh;
 mod mesh_settings;
 mod monitoring;
 mod muster;
+mod new_gateway;
 mod no_quorum;
 mod operator_tools;
 mod other_building;

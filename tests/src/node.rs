@@ -205,10 +205,13 @@ impl Node {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 
-    /// Log lines that report a panic.
+    /// Log lines that report a panic. raft-engine reports a failed rewrite in no other way, and the gateway handles that as a disk error.
     pub fn panics(&self) -> Vec<String> {
         let with_site = |line: &str| format!("the gateway of {}: {line}", self.site);
-        self.log().lines().filter(|line| line.contains("panicked")).map(with_site).collect()
+        let log = self.log();
+        let is_disk_error = |place: &str, message: &str| place.contains("raft-engine-") && message.contains("`Err` value: Io(");
+        let lines = log.lines().zip(log.lines().skip(1).chain([""]));
+        lines.filter(|(line, next)| line.contains("panicked") && !is_disk_error(line, next)).map(|(line, _)| with_site(line)).collect()
     }
 
     /// Runs a command of the gateway binary with this gateway's configuration.

@@ -17,7 +17,7 @@ use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_engine::{ApplyOutput, Command, Entry, Record, State};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -77,6 +77,8 @@ pub struct StateView {
     /// The log position of `state`. Locked while an entry is applied; lock it before `state`.
     position: Mutex<SnapshotMeta>,
     applied: watch::Sender<u64>,
+    /// The gateways that any applied membership has named. Unlike `position`, it can be read while `state` is locked.
+    seen_members: RwLock<BTreeSet<u64>>,
     /// The state's clock, advanced between two entries.
     pub clock: MonotonicClock,
     /// Bytes of log entries applied since the newest snapshot.
@@ -123,6 +125,14 @@ impl StateView {
 
     fn wake_watchers(&self) {
         self.applied.send_modify(|_| {});
+    }
+
+    pub fn has_seen_member(&self, node: u64) -> bool {
+        self.seen_members.read().contains(&node)
+    }
+
+    fn note_members(&self, membership: &Membership) {
+        self.seen_members.write().extend(membership.membership().nodes().map(|(node, _)| *node));
     }
 
     /// The state's position in the log.
@@ -174,6 +184,7 @@ impl Applier {
             state: RwLock::new(State::new(group.clone())),
             position: Mutex::new(SnapshotMeta { last_log_id: None, last_membership: Membership::default() }),
             applied: watch::Sender::new(0),
+            seen_members: RwLock::default(),
             clock: MonotonicClock::new(SLOW_CLOCK_RATE_TENTHS),
             log_len: AtomicU64::new(0),
             bulk_changes: BulkChanges::default(),
@@ -267,6 +278,7 @@ impl Applier {
         let (response, records) = match payload {
             Payload::Blank => Default::default(),
             Payload::Membership(membership) => {
+                self.view.note_members(&membership);
                 position.last_membership = membership;
                 Default::default()
             }
@@ -425,6 +437,7 @@ impl Applier {
         self.view.clock.observe(state.clock, Instant::now());
         *self.view.state.write() = state;
         *position = meta.clone();
+        self.view.note_members(&meta.last_membership);
         *self.view.halt.write() = None;
         drop(position);
         self.view.note_snapshot();

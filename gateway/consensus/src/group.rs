@@ -47,6 +47,16 @@ pub trait Group: Send + Sync + 'static {
         self.leadership().borrow().clone()
     }
     fn freshness(&self) -> Freshness;
+    /// Whether this replica has applied the log up to the entry that added its gateway. Until then its state can be empty, even while it has
+    /// contact with the leader.
+    fn is_loaded(&self) -> bool {
+        true
+    }
+    /// [`Self::freshness`] for those who show the state: also stale until the replica is loaded.
+    fn state_freshness(&self) -> Freshness {
+        let freshness = self.freshness();
+        Freshness { stale: freshness.stale || !self.is_loaded(), ..freshness }
+    }
     /// The group's members and their replication progress, for `mesh status`.
     fn members(&self) -> Vec<Member>;
     /// The entry that this gateway cannot apply. Until an operator skips it, the state does not change.

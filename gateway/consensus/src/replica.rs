@@ -156,7 +156,9 @@ impl Replica {
 
     /// At most one gateway votes, so no vote of another gateway is needed.
     pub fn has_single_voter(metrics: &RaftMetrics<Types>) -> bool {
-        metrics.membership_config.membership().voter_ids().nth(1).is_none()
+        // `voter_ids` would build a set.
+        let mut voters = metrics.membership_config.membership().get_joint_config().iter().flatten();
+        voters.next().is_none_or(|first| voters.all(|voter| voter == first))
     }
 
     /// The voters are changing: a quorum needs a majority of the old ones and one of the new ones.
@@ -360,6 +362,10 @@ impl Group for Replica {
             stale: leader.is_none() || halted_for.is_some() || age.is_none_or(|age| age > silence_max),
             leader_seen_ms: age.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
         }
+    }
+
+    fn is_loaded(&self) -> bool {
+        self.view.has_seen_member(self.node.0)
     }
 
     fn halt(&self) -> Option<Halt> {

@@ -88,12 +88,16 @@ enum VotingRole {
     SoleVoterLeading,
     /// The only voter, which must become the leader.
     SoleVoter,
-    /// Another gateway is the only voter, or there is none yet.
+    /// Only other gateways vote, or there is no voter yet.
     NonVoter,
 }
 
 impl VotingRole {
     fn of(replica: &Replica, metrics: &RaftMetrics<Types>) -> Self {
+        let has_vote = metrics.membership_config.membership().get_joint_config().iter().any(|voters| voters.contains(&replica.node.0));
+        if !has_vote && metrics.state == ServerState::Learner && Replica::is_membership_committed(metrics) {
+            return Self::NonVoter;
+        }
         let is_voter = metrics.membership_config.membership().voter_ids().next() == Some(replica.node.0);
         // The leader may have transferred its vote in an entry that is not replicated yet: until that entry is committed, it must be able
         // to be elected again.

@@ -12,6 +12,9 @@ const MODES_MAX: usize = 20;
 
 /// `None` unless `group` is a site group that keeps the modes of its doors.
 pub fn of(group: &GroupRef) -> Option<ModeReport> {
+    if group.id().site().is_some() && !group.is_loaded() {
+        return Some(ModeReport { is_stale: true, ..ModeReport::default() });
+    }
     let is_stale = group.freshness().stale;
     let state = group.state().read();
     let summary = summary(&state, &state.group.site().filter(|_| state.semantics >= DOORS)?);

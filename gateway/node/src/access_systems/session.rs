@@ -191,15 +191,19 @@ impl Session {
             let id = hex::encode(&Sha256::digest(id.as_bytes())[..16]);
             let time = event.get("time").and_then(Value::as_f64).map(|seconds| Timestamp((seconds * 1_000.0) as i64));
             let age_ms = time.map_or(0, |time| wall_now().since(time));
-            if age_ms / 1_000 > EVENT_AGE_MAX_S as u64 || !profile.declares_event(&name) || self.is_recorded(device, &id) {
+            if age_ms / 1_000 > EVENT_AGE_MAX_S as u64 || !profile.declares_event(&name) {
+                continue;
+            }
+            // An event that was deferred can be in one group and missing in the other.
+            let reception = self.receive(device, id.as_bytes(), true);
+            if reception.first_at.is_none() && self.is_recorded(device, &id) {
                 continue;
             }
             // An alarm of the last minutes must still be raised, which the gateway decides by its time.
             let is_late = event.get("replayed").is_some_and(Value::is_truthy) || age_ms > PRESENTATION_AGE_MAX_MS;
             let historical = is_late && !(profile.is_alarm(&name) && time.is_some());
             let data = self.data(device, event.get("data").unwrap_or(&Value::Null));
-            let (event, reception) =
-                (Event { id: Some(id.as_str().into()), time, historical, data }, self.receive(device, id.as_bytes(), true));
+            let event = Event { id: Some(id.as_str().into()), time, historical, data };
             if let Answer::TryAgain(reason) = self.gateway.event(device, &name, event, &reception).await {
                 return Err(reason.into());
             }

@@ -2,8 +2,8 @@
 //! that name an object go to the group that has it.
 
 use super::App;
-use spalla_api::ApiError;
 pub(super) use spalla_api::flows::GroupQuery;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::command::FlowSelector;
@@ -52,6 +52,12 @@ impl App {
         } else {
             format!("this gateway has no replica of group `{id}`; send the request to gateway {}", nodes.join(" or "))
         }))
+    }
+
+    /// As [`Self::local_group`], for a check that an empty state would pass.
+    pub(super) fn loaded_group(&self, id: &GroupId) -> Result<GroupRef, ApiError> {
+        let loading = || ApiError::new(ErrorCode::NoQuorum, format!("this gateway is still loading group `{id}`; retry later"));
+        Some(self.local_group(id)?).filter(|group| group.is_loaded()).ok_or_else(loading)
     }
 
     /// All groups with a replica on this gateway.

@@ -37,8 +37,16 @@ pub fn remove_leftovers(data: &Path) {
     }
 }
 
+/// A backup would then have an empty mesh or building.
+pub(super) fn is_loading(config: &Config, mesh: &Mesh) -> bool {
+    [GroupId::mesh(), GroupId::of_site(&config.site)].iter().filter_map(|id| mesh.group(id)).any(|group| !group.is_loaded())
+}
+
 /// Returns the path of the backup and its temporary folder; dropping the folder deletes both.
 pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(TempDir, PathBuf), BackupError> {
+    if is_loading(config, mesh) {
+        return Err(BackupError::Failed("this gateway is still loading its data; retry later, or use another gateway".into()));
+    }
     // In the data folder, which other users cannot read.
     let folder = tempfile::Builder::new().prefix(PREFIX).tempdir_in(&config.data);
     let folder = folder.map_err(|error| BackupError::File { path: config.data.clone(), error })?;

@@ -56,7 +56,8 @@ impl ScheduledBackups {
             if schedule != known {
                 (known, checked, failure) = (schedule, None, None);
             }
-            if checked.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL) {
+            let is_loading = self.members.mesh.upgrade().is_some_and(|mesh| super::create::is_loading(&self.config, &mesh));
+            if !is_loading && checked.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL) {
                 let due_since = known.as_ref().and_then(|(schedule, zone)| last_time(schedule, zone, Timestamp::now()));
                 let is_due = self.report(due_since, failure.as_ref().map(|(_, problem)| problem.clone())).await;
                 let may_try = failure.as_ref().is_none_or(|(at, _)| at.elapsed() >= RETRY_INTERVAL);

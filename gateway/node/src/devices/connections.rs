@@ -10,6 +10,7 @@ use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
+use spalla_engine::state::changes::Topic;
 use spalla_engine::{Command, State};
 use spalla_shared::id::{DeviceId, GroupId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -131,6 +132,7 @@ impl ConnectionReporter {
             let keep = connection.via.is_none() || bridged.contains_key(id);
             if !keep {
                 self.telemetry.disconnected(id, connection.session);
+                self.notify();
             }
             keep
         });
@@ -138,6 +140,7 @@ impl ConnectionReporter {
             if connections.get(id).is_some_and(|connection| connection.via.is_none() || connection.session == session) {
                 continue;
             }
+            self.notify();
             self.telemetry.connected(id, session, wall_now());
             connections.insert(
                 id.clone(),
@@ -180,8 +183,19 @@ impl ConnectionReporter {
 
     async fn run_for_group(&self, group: &GroupRef) {
         let mut change_count = self.change_count.subscribe();
+        // The change count and the log index at which there was no difference. A comparison reads the devices of all buildings.
+        let mut agreed_at = None;
         loop {
-            stream::iter(self.differences(group)).for_each_concurrent(PROPOSALS_MAX, |change| self.report(group, change)).await;
+            let count = *change_count.borrow_and_update();
+            let (index, is_unchanged) = {
+                let state = group.state().read();
+                let has_same_devices =
+                    |index| state.declared_index <= index && state.changes.since(index).all(|topic| topic != Topic::Devices);
+                (state.applied, agreed_at.is_some_and(|(agreed_count, index)| agreed_count == count && has_same_devices(index)))
+            };
+            let differences = if is_unchanged { Vec::new() } else { self.differences(group) };
+            agreed_at = differences.is_empty().then_some((count, index));
+            stream::iter(differences).for_each_concurrent(PROPOSALS_MAX, |change| self.report(group, change)).await;
             // Do not flood a group without quorum with proposals.
             tokio::time::sleep(CHECK_INTERVAL_MIN).await;
             let _ = tokio::time::timeout(CHECK_INTERVAL_MAX, change_count.changed()).await;

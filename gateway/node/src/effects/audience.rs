@@ -119,9 +119,9 @@ fn recipient(mesh: &State, person: &str, visit: Option<&Visit>) -> Recipient {
 
 /// Whether the site records exits, lets no one in unrecorded by a schedule, and its passages are up to date.
 fn records_presence(mesh: &State, site: &SiteId) -> bool {
-    let devices = mesh.devices.iter().filter(|(id, _)| id.site() == *site).map(|(_, known)| &known.device);
-    let is_ever_unlocked = devices.clone().any(|device| device.unlock.is_some());
-    let records_exits = devices.filter(|device| !presence::is_inner(mesh, device)).any(|device| {
+    let devices = || mesh.devices_at(site).map(|known| &known.device);
+    let is_ever_unlocked = devices().any(|device| device.unlock.is_some());
+    let records_exits = devices().filter(|device| !presence::is_inner(mesh, device)).any(|device| {
         device.direction == Some(Direction::Out)
             || mesh.profiles.get(&device.profile).is_some_and(|profile| profile.declares_event("passed"))
     });

@@ -49,7 +49,11 @@ pub struct LocalGroup {
 impl LocalGroup {
     /// A group with `devices` of profile `test`, all attached to [`NODE`], which runs with `boot`.
     pub fn new(boot: u64, devices: &[&str]) -> Arc<Self> {
-        let mut state = State::new(GroupId::mesh());
+        Self::with_id(GroupId::mesh(), boot, devices)
+    }
+
+    pub fn with_id(id: GroupId, boot: u64, devices: &[&str]) -> Arc<Self> {
+        let mut state = State::new(id.clone());
         let up = Node { site: SiteId::new("hq"), boot, version: "test".into(), api: None, up_at: Timestamp(0) };
         state.nodes.insert(NODE, up);
         state.profiles.insert("test".into(), Arc::new(profile()));
@@ -59,7 +63,7 @@ impl LocalGroup {
             state.devices.insert(device.id.clone(), DeviceState { device, attached, changed_at: Timestamp(0), outage: None });
         }
         Arc::new(Self {
-            id: GroupId::mesh(),
+            id,
             state: RwLock::new(state),
             applied: watch::Sender::new(0),
             leadership: watch::Sender::new(Leadership { leader: Some(NODE), is_self: true, term: 1 }),
@@ -137,6 +141,10 @@ impl LocalGroup {
 
 #[async_trait]
 impl Group for LocalGroup {
+    fn is_loaded(&self) -> bool {
+        !self.state.read().nodes.is_empty()
+    }
+
     fn id(&self) -> &GroupId {
         &self.id
     }

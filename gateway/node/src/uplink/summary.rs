@@ -187,7 +187,7 @@ impl SummarySource for TelemetrySource {
         let mut counts = LocalCounts::default();
         {
             let state = self.groups[0].state().read();
-            for (_, device) in state.devices.iter().filter(|(id, _)| id.site() == self.site) {
+            for device in state.devices_at(&self.site) {
                 let counter = if device.attached.is_some() { &mut counts.devices_live } else { &mut counts.devices_stale };
                 *counter = counter.saturating_add(1);
             }

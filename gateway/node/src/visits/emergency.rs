@@ -10,6 +10,9 @@ use spalla_shared::id::SiteId;
 pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Option<&'static str> {
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
     for group in groups.iter().filter(|group| group.id().site().as_ref() == Some(site)) {
+        if !group.is_loaded() {
+            is_locked_down |= mesh.state().read().site_lockdowns.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building);
+        }
         let state = group.state().read();
         for order in state.door_modes.orders.iter().filter(|order| order.site == *site) {
             is_evacuated |= order.mode == DoorMode::Released;

@@ -81,6 +81,13 @@ impl<'a> CommandIntent<'a> {
         observation::after_mesh_command(other, device, command)
     }
 
+    /// Whether a flow opens a door that is locked down according to the copy in the `mesh` group.
+    pub fn breaks_lockdown_of(&self, mesh: &State) -> bool {
+        let Request::DeviceCommand { device, command, .. } = &self.effect.request else { return false };
+        let opens = self.mode == Some(Mode::Open) || precedence::is_release(command);
+        opens && self.flow.is_some() && self.priority < Priority::Lockdown && modes::mesh_copy::is_locked_down(mesh, device)
+    }
+
     /// Why the command must not be sent now: a door mode or a hold of the `other` group has precedence, or `other` has just sent the same opening command.
     pub fn conflict_with(&self, other: &State) -> Option<String> {
         let Request::DeviceCommand { device, command, args, .. } = &self.effect.request else { return None };

@@ -238,7 +238,7 @@ fn example(state: &State, setting: &Setting, site: &SiteId) -> Json {
 }
 
 fn devices<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = &'a Device> {
-    state.devices.values().map(|known| &known.device).filter(move |device| device.id.site() == *site)
+    state.devices_at(site).map(|known| &known.device)
 }
 
 /// A door of the building, and the command that opens it.

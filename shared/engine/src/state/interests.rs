@@ -115,6 +115,12 @@ impl State {
         self.interests.retention_ms(Some(self), &mut budget, event).is_some() || self.reading_update(&mut budget, event).is_some()
     }
 
+    /// Whether a flow that runs at `site` can listen to the event. For the mesh group.
+    pub fn site_flows_may_need_event(&self, site: &SiteId, event: &Event) -> bool {
+        let mut budget = EntryBudget::new();
+        self.remote_flows.iter().any(|flow| flow.runs_at(site) && flow.needs_event(&mut budget, event))
+    }
+
     /// Updates what is derived from the deployed flows. To be called after they changed.
     pub(crate) fn refresh_flows(&mut self) {
         self.current_flows = self.current_versions();

@@ -76,7 +76,7 @@ impl State {
 
     /// Whether the site has only a gateway that votes. With a device, it is a building.
     pub fn is_witness(&self, site: &str) -> bool {
-        site == Self::WITNESS && self.devices.keys().all(|device| device.site().as_str() != site)
+        site == Self::WITNESS && self.devices_at(&SiteId::new(site)).next().is_none()
     }
 
     pub fn has_site(&self, site: &SiteId) -> bool {

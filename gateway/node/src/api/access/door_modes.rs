@@ -29,7 +29,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let named: Option<BTreeSet<&str>> = query.doors.as_deref().map(|doors| doors.split(',').collect());
     let site = SiteId::new(site);
     let group = app.local_group(&GroupId::of_site(&site))?;
-    let freshness = group.freshness();
+    let freshness = group.state_freshness();
     let (modes, all) = {
         let state = group.state().read();
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())
@@ -69,8 +69,7 @@ fn count_and_name(doors: &[DoorSummary], is_wanted: fn(&DoorSummary) -> bool) ->
 }
 
 pub(crate) fn has_fire_panel(mesh: &State, site: &SiteId) -> bool {
-    let mut profiles =
-        mesh.devices.iter().filter(|(id, _)| id.site() == *site).filter_map(|(_, known)| mesh.profiles.get(&known.device.profile));
+    let mut profiles = mesh.devices_at(site).filter_map(|known| mesh.profiles.get(&known.device.profile));
     profiles.any(|profile| profile.declares_event("fire-confirmed"))
 }
 

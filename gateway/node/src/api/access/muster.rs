@@ -105,12 +105,12 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         can_send_links,
         is_drill: is_updated.then_some(roll_call.drill_since.is_some()),
     };
-    Ok(Read { data, freshness: group.freshness() })
+    Ok(Read { data, freshness: group.state_freshness() })
 }
 
 /// The beginning of the longest outage among the devices that report passages.
 fn doors_offline_since(state: &spalla_engine::State, site: &SiteId) -> Option<Timestamp> {
-    let offline = state.devices.values().filter(|known| known.attached.is_none() && known.device.id.site() == *site);
+    let offline = state.devices_at(site).filter(|known| known.attached.is_none());
     let at_doors = offline.filter(|known| {
         let reports = |name: &str| {
             let profile = state.profiles.get(&known.device.profile);

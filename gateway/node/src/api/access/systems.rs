@@ -73,7 +73,7 @@ async fn show(app: App, ShowAccessSystem { name, query }: ShowAccessSystem) -> R
             problem: found.problem.as_deref().map(Into::into),
         });
     }
-    Ok(Read { data: shown, freshness: groups.site.freshness() })
+    Ok(Read { data: shown, freshness: groups.site.state_freshness() })
 }
 
 async fn compare(
@@ -193,7 +193,7 @@ fn locations(app: &App) -> Vec<Location> {
         }
     }
     let locate = |(system, site): (Titled, SiteId)| {
-        let group = app.local_group(&GroupId::of_site(&site)).ok().filter(|group| !group.freshness().stale);
+        let group = app.local_group(&GroupId::of_site(&site)).ok().filter(|group| !group.state_freshness().stale);
         Location { system, site, groups: group.map(|site| Groups { site, mesh: app.group.clone() }) }
     };
     found.into_iter().map(locate).collect()

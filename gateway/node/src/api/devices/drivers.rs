@@ -39,7 +39,7 @@ async fn set(
         let mut secret = read(wiring.as_ref(), &body).map_err(ApiError::invalid)?;
         let place = wiring.as_ref().and_then(Wiring::place);
         let shares_key = |other: &DeviceState| place.is_some() && wiring_of(other).is_some_and(|other| other.place() == place);
-        let at_site = state.devices.values().filter(|known| known.device.id.site() == id.site());
+        let at_site = state.devices_at(&id.site());
         let devices: Vec<_> = at_site.filter(|known| known.device.id == id || shares_key(known)).collect();
         if let Some(place) = place {
             let (until, allows_default_key) =

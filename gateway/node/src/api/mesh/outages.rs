@@ -11,7 +11,7 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let own = &app.config.site;
     let is_cut_off = app.group.freshness().stale;
     let silent = if is_cut_off { Default::default() } else { app.members.silent_gateways() };
-    let has_no_leader = app.local_group(&GroupId::of_site(own)).is_ok_and(|group| group.freshness().stale);
+    let has_no_leader = app.local_group(&GroupId::of_site(own)).is_ok_and(|group| group.state_freshness().stale);
     let is_cloud_lost = app.gauges.is_cloud_connected() == Some(false);
     let mesh = app.group.state().read();
     // By site: its gateways that are silent, and all of them.

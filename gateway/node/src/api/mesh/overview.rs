@@ -119,10 +119,11 @@ fn days_with_devices(app: &App, principal: &Principal, now: Timestamp) -> Result
         let (start, end) = input::day("day", input::TODAY, &rules, now)?;
         days.insert(site, Day { rules, start, end, figures: BuildingFigures::default() });
     }
-    for (id, device) in &mesh.devices {
-        let Some(Day { figures, .. }) = days.get_mut(&id.site()) else { continue };
-        figures.devices_online += usize::from(device.attached.is_some());
-        figures.devices_offline += usize::from(device.attached.is_none());
+    for (site, Day { figures, .. }) in &mut days {
+        for device in mesh.devices_at(site) {
+            figures.devices_online += usize::from(device.attached.is_some());
+            figures.devices_offline += usize::from(device.attached.is_none());
+        }
     }
     Ok(days)
 }

@@ -87,7 +87,8 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let mut open_alarms = open_alarms(&app);
     open_alarms.retain(|alarms| sight.views(Some(&alarms.site)));
     let urgent_alarm = if open_alarms.is_empty() { None } else { crate::api::devices::alarms::most_urgent(&app, &sight) };
-    let local: BTreeSet<SiteId> = app.local_groups().iter().filter_map(|group| group.id().site()).collect();
+    let local: BTreeSet<SiteId> =
+        app.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect();
     let open_work_items = principal.person().map(|_| open_work_items(&app, &sight));
     let state = app.group.state().read();
     let person = principal.person().and_then(|person| state.people.get(person));
@@ -179,7 +180,7 @@ fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
 /// The sites with a lockdown or a fire release.
 fn door_modes(app: &App) -> Vec<SiteModes> {
     let of_site = |group: &GroupRef| {
-        let (site, is_stale) = (group.id().site()?, group.freshness().stale);
+        let (site, is_stale) = (group.id().site()?, group.state_freshness().stale);
         Some(site_modes(&group.state().read(), &site, is_stale))
     };
     app.local_groups().iter().filter_map(of_site).filter(|modes| !modes.lockdowns.is_empty() || !modes.releases.is_empty()).collect()

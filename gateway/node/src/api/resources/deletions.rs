@@ -79,7 +79,7 @@ fn check_site(app: &App, resource: &ResourceKey) -> Result<(), ApiError> {
     if !has_gateways {
         return Ok(());
     }
-    let group = app.local_group(&GroupId::of_site(&site))?;
+    let group = app.loaded_group(&GroupId::of_site(&site))?;
     let users = running_users(&group.state().read(), resource);
     if users.is_empty() { Ok(()) } else { Err(in_use(resource, &users).into()) }
 }

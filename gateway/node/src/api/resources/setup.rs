@@ -52,7 +52,7 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
     let declared = state.sites.get(site.as_str());
     let has_settings = [Some(site), None].into_iter().any(|site| state.settings.contains_key(&*FlowSettings::name_of(VISITOR_FLOW, site)));
     let has_fire_panel = has_fire_panel(state, site);
-    let mut devices = state.devices.values().filter(|known| known.device.id.site() == *site);
+    let mut devices = state.devices_at(site);
     BuildingProgress {
         name: site.to_string(),
         title: declared.map(|site| site.title.to_string()).unwrap_or_default(),

@@ -52,8 +52,39 @@ impl EventCommitter {
 
     /// Commits the event to every group that needs it.
     pub(super) async fn commit(&self, device: &DeviceId, normalized: NormalizedEvent, reception: &Reception<'_>) -> Answer {
+        let site = self.missing_site(device, &normalized.event);
+        if let Some(site) = site {
+            freshness::await_loaded(site).await;
+        }
+        let is_site_missing = site.is_some_and(|site| !freshness::is_loaded(site));
+        let mut targets = self.event_targets(device, &normalized);
+        if !is_site_missing || !reception.transmission.is_repeatable {
+            // There is no second chance, and the site's leader may be another gateway.
+            targets.site |= is_site_missing && !is_access_event(&normalized.event);
+            return self.route(targets, device, normalized, reception).await;
+        }
+        // The other buildings and the cloud must not wait for this one. They ignore the repetition.
+        if normalized.is_alarm {
+            let to_mesh = EventTargets { mesh: true, site: false, site_may_substitute: false, site_first: false };
+            let _ = self.route(to_mesh, device, normalized, reception).await;
+        }
+        self.metrics.counters.events_deferred.inc();
+        self.refuse_for_now(reception, "this gateway is still loading the data of its building; send it again")
+    }
+
+    /// The group of the device's site, if it may need the event and this gateway is too new to tell.
+    fn missing_site(&self, device: &DeviceId, event: &Event) -> Option<&GroupRef> {
+        let site = self.ingress.site.as_ref().filter(|site| !freshness::is_loaded(site) && site.id().site() == Some(device.site()))?;
+        let mesh = self.ingress.mesh.state().read();
+        let may_need_it = control::needs_event(&mesh, event)
+            || matches!(&*event.kind, muster::CHECKED_IN | visit::doors::DOCUMENT_READ)
+            || door_control::may_need_event(event)
+            || mesh.site_flows_may_need_event(&device.site(), event);
+        (mesh.semantics >= DOORS && may_need_it).then_some(site)
+    }
+
+    async fn route(&self, targets: EventTargets, device: &DeviceId, normalized: NormalizedEvent, reception: &Reception<'_>) -> Answer {
         let event = &normalized.event;
-        let targets = self.event_targets(device, &normalized);
         if !targets.mesh && !targets.site {
             self.metrics.counters.events_local.inc();
             return Answer::Accepted;

@@ -21,6 +21,17 @@ const NEW_PASS_WAIT_MAX: Duration = Duration::from_secs(1);
 /// Wait for the site group to record the start of this gateway, and then the connection of a door.
 const START_WAIT_MAX_MS: u64 = 2_000;
 
+/// Whether the replica is loaded, and a new group has received its declarations.
+pub(super) fn is_loaded(site: &GroupRef) -> bool {
+    site.is_loaded() && site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| mirror.mirrored_index > 0)
+}
+
+pub(super) async fn await_loaded(site: &GroupRef) {
+    let mut applied = site.applied();
+    let loaded = async { while !is_loaded(site) && applied.changed().await.is_ok() {} };
+    drop(tokio::time::timeout(Duration::from_millis(START_WAIT_MAX_MS), loaded).await);
+}
+
 /// After a restart, waits until the site group knows that the door has connected again. It would otherwise grant an opening for the connection
 /// of the previous boot, which is never sent.
 pub(super) async fn await_start(site: &GroupRef, boot: u64, device: &DeviceId, event: &Event) {

@@ -202,9 +202,16 @@ impl MqttDriver {
 pub(super) async fn publish_birth_messages(mesh: GroupRef, broker: Arc<Broker>) {
     let mut applied = mesh.applied();
     let mut published = BTreeMap::new();
+    let (mut prefixes, mut counted_at) = (BTreeMap::new(), None);
     loop {
-        let prefixes = discovery_prefixes(&mesh.state().read());
-        for (prefix, device_count) in prefixes {
+        {
+            let state = mesh.state().read();
+            let revision = (state.declared_index, state.devices.len());
+            if counted_at.replace(revision) != Some(revision) {
+                prefixes = discovery_prefixes(&state);
+            }
+        }
+        for (prefix, device_count) in prefixes.clone() {
             if published.get(&prefix) == Some(&device_count) {
                 continue;
             }

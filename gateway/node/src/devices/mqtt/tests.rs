@@ -10,12 +10,13 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::{AuthError, Credentials, Hooks, Principal};
 use spalla_broker::message::Qos;
 use spalla_consensus::{Group, ProposeError};
-use spalla_engine::Command;
 use spalla_engine::access::control::PRESENTATION_AGE_MAX_MS;
 use spalla_engine::state::Attachment;
+use spalla_engine::{Command, State};
 use spalla_shared::device::AckStatus;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, NodeId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::{Client, Device, FlowDocument, Person, Resource};
+use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::time::Duration;
@@ -79,6 +80,36 @@ async fn a_new_gateway_defers_logins_until_it_has_applied_its_own_join() {
     assert_eq!((counters.logins_deferred.get(), counters.bad_credentials.get()), (2, 0));
     fixture.group.change(|state| state.roster.newest_id = NODE);
     assert!(fixture.mqtt.authenticate(&login(Some(READER), Some("sesame"))).await.is_ok());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
+    for name in ["presented", "passed", "admitted", "refused", "exit-requested", "checkin", "document-read", "opened", "forced", "humming"]
+    {
+        let (mesh, site) = (LocalGroup::new(3, &[READER]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]));
+        mesh.change(|state| {
+            state.semantics = DOORS;
+            let events = &mut Arc::make_mut(state.profiles.get_mut("test").unwrap()).capabilities[0].events;
+            let plain = events["humming"].clone();
+            events.entry(name.into()).or_insert(plain);
+        });
+        let mut loaded = site.change(|state| std::mem::replace(state, State::new(state.group.clone())));
+        loaded.semantics = DOORS;
+        loaded.mesh_mirror.get_or_insert_default().mirrored_index = 1;
+        let options = DeviceOptions { events_per_day: 200_000, isolation_timeout: Duration::from_secs(60) };
+        let hub = DeviceHub::new(options, Ingress::new(NODE, 3, mesh.clone(), Some(site.clone())), Vec::new());
+        let mqtt = MqttDriver::new(LoginOptions { joined: false, allow_anonymous: false }, &hub);
+        let event = message(&format!("event/{name}"), "{}");
+
+        let verdict = mqtt.publish(&reader(), &event).await;
+        assert_eq!(matches!(verdict, Verdict::RetryLater(_)), name != "humming", "{name}: {verdict:?}");
+        assert_eq!(mesh.events().len(), usize::from(name == "forced"), "{name}");
+
+        site.change(|state| *state = loaded);
+        assert!(matches!(mqtt.publish(&reader(), &event).await, Verdict::Accept { .. }), "{name}");
+        let is_access = ["presented", "passed", "admitted", "refused"].contains(&name);
+        assert_eq!(site.count(|command| matches!(command, Command::Site(_))), usize::from(is_access), "{name}");
+    }
 }
 
 #[tokio::test]

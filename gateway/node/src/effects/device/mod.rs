@@ -190,10 +190,15 @@ fn unmet_condition(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> 
 
 /// Why the other group that commands devices of this site forbids the command, according to this gateway's copy of its state.
 fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem> {
-    if let Request::DeviceCommand { device, .. } = &effect.request
-        && with_other_group(context, effect, CommandIntent::ends_evacuation_of)?
-        && !context.other_group_of(device)?.freshness().stale
-    {
+    let Request::DeviceCommand { device, .. } = &effect.request else { return None };
+    let other_group = context.other_group_of(device)?;
+    if !other_group.is_loaded() {
+        let own = context.group.state().read();
+        if CommandIntent::new(effect, &own)?.breaks_lockdown_of(&own) {
+            return Some(Problem::spalla("refused", 409, format!("{device} is locked down")));
+        }
+    }
+    if with_other_group(context, effect, CommandIntent::ends_evacuation_of)? && !other_group.freshness().stale {
         return Some(Problem::spalla("refused", 409, format!("{device} stays released until the all-clear of the evacuation")));
     }
     let reason = with_other_group(context, effect, CommandIntent::conflict_with)??;

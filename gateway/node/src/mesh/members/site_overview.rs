@@ -6,10 +6,10 @@ use spalla_engine::access::modes::summary::locked_since;
 use spalla_shared::cloud_messages::ModeReport;
 use spalla_shared::id::{GroupId, SiteId};
 
-/// `None` if this gateway has no replica of the site's group yet.
+/// `None` if this gateway has not loaded the site's group yet.
 pub fn of(mesh: &Mesh, mesh_group: &GroupRef, site: &SiteId) -> Option<SiteOverview> {
     let id = GroupId::of_site(site);
-    let site_group = mesh.groups().into_iter().find(|group| *group.id() == id)?;
+    let site_group = mesh.groups().into_iter().find(|group| *group.id() == id && group.is_loaded())?;
     let open_alarms = count_running(mesh_group, &site_group, "alarm");
     let is_locked = locked_since(&site_group.state().read()).is_some();
     Some(SiteOverview { open_alarms, is_locked, modes: crate::mode_report::of(&site_group).filter(ModeReport::is_in_force) })

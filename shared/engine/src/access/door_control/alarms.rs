@@ -55,16 +55,23 @@ pub(super) fn needs_event(state: &State, event: &Event) -> bool {
     }
 }
 
-fn report(state: &State, event: &Event) -> Option<(DeviceId, Report)> {
-    let report = match (event.kind.strip_prefix(TELEMETRY), event.kind.strip_prefix(DEVICE_EVENTS)) {
+pub(super) fn is_report(event: &Event) -> bool {
+    parse_report(event).is_some()
+}
+
+fn parse_report(event: &Event) -> Option<Report> {
+    Some(match (event.kind.strip_prefix(TELEMETRY), event.kind.strip_prefix(DEVICE_EVENTS)) {
         (Some(CONTACT_PROPERTY), _) => Report::Contact { is_open: event.data.get("value")?.as_bool()? },
         (_, Some("opened")) => Report::Contact { is_open: true },
         (_, Some("closed")) => Report::Contact { is_open: false },
         (_, Some(ADMITTED | "unlocked")) => Report::Unlocked,
         (_, Some(FORCED | HELD)) => Report::Alarm,
         _ => return None,
-    };
-    let source = event.source_device()?;
+    })
+}
+
+fn report(state: &State, event: &Event) -> Option<(DeviceId, Report)> {
+    let (report, source) = (parse_report(event)?, event.source_device()?);
     let of_contact = state.door_control.contacts.get(&source);
     let door = match report {
         Report::Contact { .. } => of_contact?,

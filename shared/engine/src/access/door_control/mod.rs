@@ -16,12 +16,18 @@ pub(crate) use unlocking::record_admission;
 
 use crate::context::ApplyContext;
 use crate::state::State;
-use spalla_shared::event::Event;
+use spalla_shared::device::EXIT_REQUESTED;
+use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::semantics::DOORS;
 
 /// Whether the site group needs an event of a device. It must then be in its log even if no flow listens to it.
 pub fn needs_event(site: &State, event: &Event) -> bool {
     is_active(site) && (exits::door_of(site, event).is_some() || alarms::needs_event(site, event))
+}
+
+/// Whether [`needs_event`] can hold for some state of the site.
+pub fn may_need_event(event: &Event) -> bool {
+    event.kind.strip_prefix(DEVICE_EVENTS) == Some(EXIT_REQUESTED) || alarms::is_report(event)
 }
 
 /// For events that a device has sent. Never call it for one that another group has relayed: flows can emit any event.

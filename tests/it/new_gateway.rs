@@ -1,0 +1,60 @@
+//! A gateway that has no data of its building yet must not take that for an empty building without a lockdown.
+
+use crate::isolated_site::{access_decisions, get_instance, wait_device_online, wait_replicas_equal};
+use crate::{PROGRAM, SITES};
+use serde_json::json;
+use spalla_broker::client::Version;
+use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
+use spalla_tests::mesh::json_output;
+use spalla_tests::{Device, Login, Mesh, until};
+
+const OPEN_FLOW: &str = "
+document: { dsl: '1.0.3', namespace: it, name: open, version: '1.0.0' }
+do:
+  - open:
+      try: [ { send: { call: device.command, with: { target: plant/entrance, command: open } } } ]
+      catch: { as: error, do: [ { keep: { set: { why: '${ $error.detail }' } } } ] }";
+
+#[tokio::test]
+async fn a_replacement_keeps_the_lockdown_and_the_passages_of_its_building() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    let (logins, old) = (declare_entrances(&mesh, &[1]).await.remove(0), &mesh.nodes[1]);
+    old.api.declare(&format!("{}\n---{OPEN_FLOW}", card_holder("anna", 1001))).await;
+    let mut entrance = Entrance::connect(&old.api, &logins).await;
+    let lock_down = ["door-mode", "lockdown", "plant", "--reason", "threat"];
+    until("the site has the flow `lockdown`", async || old.cli_async(&lock_down).await.status.success().then_some(())).await;
+    let command = entrance.door.next_command().await;
+    entrance.door.acknowledge(&command).await;
+    entrance.reader.publish_event("presented", &json!({ "card": "1001" })).await.expect("acknowledged");
+    until("the site has reported to the mesh", async || access_decisions(old, "mesh", &logins.door.id).await.pop()).await;
+    wait_replicas_equal(&mesh, "site:plant").await;
+    drop(entrance);
+
+    let new = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
+    mesh.nodes[1].kill();
+    mesh.nodes[new].start();
+    mesh.nodes[new].wait_ready().await;
+    let new = &mesh.nodes[new];
+    let door = Device::connect(&Login { port: new.devices_port, ..logins.door.clone() }, Version::V5).await;
+    door.subscribe_to_commands().await.expect("the subscription is granted");
+    wait_device_online(new, "mesh", &logins.door).await;
+
+    let instance = new.api.start_flow("it/open", &json!({})).await;
+    let ended = until("the flow has ended", async || Some(get_instance(new, &instance).await).filter(|it| it["status"] == "completed")).await;
+    assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
+    let backup = new.cli_async(&["backup", "--out", &mesh.folder.path().join("mesh.backup").display().to_string()]).await;
+    assert!(String::from_utf8_lossy(&backup.stderr).contains("still loading"), "{backup:?}");
+    let status = new.api.get("/mesh/status").await;
+    let own = status.data()["members"].as_array().and_then(|members| members.last()).expect("a member");
+    assert!(own["node_status"].is_object() && own["node_status"]["site_overview"].is_null(), "{own}");
+
+    let passage = json!({ "id": "first-passage", "direction": "in", "holder": "anna" });
+    let pass = until("the passage is acknowledged", async || door.publish_event("passed", &passage).await.ok());
+    let remove = async {
+        until("the passage is deferred", async || new.api.try_metric("spalla_events_deferred_total").await.filter(|count| *count > 0)).await;
+        json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
+    };
+    tokio::join!(pass, remove);
+    let trail = "/audit?group=site:plant&action=event.received";
+    until("the building has the passage", async || new.api.try_get(trail).await?.text.contains("first-passage").then_some(())).await;
+}
