@@ -1,6 +1,6 @@
 //! A gateway that has no data of its building yet must not take that for an empty building without a lockdown.
 
-use crate::isolated_site::{access_decisions, get_instance, wait_device_online, wait_replicas_equal};
+use crate::isolated_site::{access_decisions, get_instance, wait_replicas_equal};
 use crate::{PROGRAM, SITES};
 use serde_json::json;
 use spalla_broker::client::Version;
@@ -16,7 +16,7 @@ do:
       catch: { as: error, do: [ { keep: { set: { why: '${ $error.detail }' } } } ] }";
 
 #[tokio::test]
-async fn a_replacement_keeps_the_lockdown_and_the_passages_of_its_building() {
+async fn a_replacement_keeps_the_lockdown_of_its_building() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
     let (logins, old) = (declare_entrances(&mesh, &[1]).await.remove(0), &mesh.nodes[1]);
     old.api.declare(&format!("{}\n---{OPEN_FLOW}", card_holder("anna", 1001))).await;
@@ -37,10 +37,15 @@ async fn a_replacement_keeps_the_lockdown_and_the_passages_of_its_building() {
     let new = &mesh.nodes[new];
     let door = Device::connect(&Login { port: new.devices_port, ..logins.door.clone() }, Version::V5).await;
     door.subscribe_to_commands().await.expect("the subscription is granted");
-    wait_device_online(new, "mesh", &logins.door).await;
+    // The mesh may still have the connection to the dead gateway.
+    until("the door is connected to the new gateway", async || {
+        (new.api.try_get("/devices/plant/entrance").await?.data()["attached"]["node"] == 4).then_some(())
+    })
+    .await;
 
     let instance = new.api.start_flow("it/open", &json!({})).await;
-    let ended = until("the flow has ended", async || Some(get_instance(new, &instance).await).filter(|it| it["status"] == "completed")).await;
+    let ended =
+        until("the flow has ended", async || Some(get_instance(new, &instance).await).filter(|it| it["status"] == "completed")).await;
     assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
     let backup = new.cli_async(&["backup", "--out", &mesh.folder.path().join("mesh.backup").display().to_string()]).await;
     assert!(String::from_utf8_lossy(&backup.stderr).contains("still loading"), "{backup:?}");
@@ -48,13 +53,9 @@ async fn a_replacement_keeps_the_lockdown_and_the_passages_of_its_building() {
     let own = status.data()["members"].as_array().and_then(|members| members.last()).expect("a member");
     assert!(own["node_status"].is_object() && own["node_status"]["site_overview"].is_null(), "{own}");
 
-    let passage = json!({ "id": "first-passage", "direction": "in", "holder": "anna" });
-    let pass = until("the passage is acknowledged", async || door.publish_event("passed", &passage).await.ok());
-    let remove = async {
-        until("the passage is deferred", async || new.api.try_metric("spalla_events_deferred_total").await.filter(|count| *count > 0)).await;
-        json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
-    };
-    tokio::join!(pass, remove);
-    let trail = "/audit?group=site:plant&action=event.received";
-    until("the building has the passage", async || new.api.try_get(trail).await?.text.contains("first-passage").then_some(())).await;
+    json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
+    let modes = until("the building is loaded", async || {
+        new.api.try_get("/door-modes/plant").await.filter(|modes| modes.body["freshness"]["stale"] == false)
+    });
+    assert!(modes.await.text.contains("threat"));
 }

@@ -352,13 +352,18 @@ fn last_admissions(
 ) -> rusqlite::Result<Vec<(String, String)>> {
     const SQL: &str = "SELECT iif(instr(named, 'user:') = 1, substr(named, 6), named) AS person, max(happened) FROM (\
          SELECT coalesce(data ->> 'holder', data ->> 'person') AS named, coalesce(data ->> 'at', data ->> 'presentedAt') AS happened \
-         FROM audit WHERE subject IN (SELECT value FROM json_each(?1)) AND +at >= ?2 AND action IN ('access.granted', 'access.admitted') \
-         AND data ->> 'direction' IS NOT 'out') \
+         FROM json_each(?2) AS trail CROSS JOIN audit INDEXED BY audit_by_subject \
+         WHERE subject IN (SELECT value FROM json_each(?1)) AND grp = trail.key AND seq >= trail.value \
+         AND action IN ('access.granted', 'access.admitted') AND data ->> 'direction' IS NOT 'out') \
          WHERE person IN (SELECT value FROM json_each(?3)) AND happened >= ?4 GROUP BY person";
     let (doors, people) = (serde_json::json!(doors).to_string(), serde_json::json!(people).to_string());
+    let mut first_seqs = serde_json::json!({});
+    for group in verify::groups(connection)? {
+        first_seqs[&group] = related::first_seq_since(connection, &GroupId::new(&group), since)?.into();
+    }
     let mut statement = connection.prepare_cached(SQL)?;
     statement
-        .query_map(rusqlite::params![doors, since.millis(), people, since.to_rfc3339()], |row| Ok((row.get(0)?, row.get(1)?)))?
+        .query_map(rusqlite::params![doors, first_seqs.to_string(), people, since.to_rfc3339()], |row| Ok((row.get(0)?, row.get(1)?)))?
         .collect()
 }
 
@@ -422,21 +427,4 @@ fn trace(connection: &Connection, id: &InstanceId, after: Option<(u64, u32)>, li
         rows.extend(lines.filter(|line| (line.index, line.ordinal) > after));
     }
     Ok(page(rows, limit, |row| (row.index, row.ordinal)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_copy_of_a_decision_stays_hidden_after_an_erasure() {
-        let folder = tempfile::tempdir().unwrap();
-        let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
-        let copies = [r#"{"decidedBy":"site:hq"}"#, r#"{"erased":"x","data":{"decidedBy":"site:hq"}}"#];
-        for (seq, data) in (1_i64..).zip(copies.into_iter().chain([r#"{"erased":"x","data":{"decidedBy":"site:plant"}}"#])) {
-            connection.execute("INSERT INTO audit VALUES ('mesh', ?, 1, 9, '', 'access.denied', '', ?, '', '')", (seq, data)).unwrap();
-        }
-        let decisions = DecisionFilter { without_copies: Some((GroupId::new("site:hq"), Timestamp(0))), ..DecisionFilter::default() };
-        assert_eq!(audit_count(&connection, &AuditFilter { decisions: Some(decisions), ..AuditFilter::default() }).unwrap(), 1);
-    }
 }

@@ -72,9 +72,10 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
 
 /// The first log index and audit record after `since`.
 fn start(connection: &Connection, group: &GroupId, since: Timestamp) -> rusqlite::Result<(u64, u64)> {
+    let first = super::related::first_seq_since(connection, group, since)?.map_or(i64::MAX, signed);
     let before = connection
-        .prepare_cached("SELECT log_index, seq FROM audit WHERE at < ?2 AND grp = ?1 ORDER BY at DESC, seq DESC LIMIT 1")?
-        .query_row(rusqlite::params![group.as_str(), since.millis()], |row| Ok((unsigned(row.get(0)?), unsigned(row.get(1)?))))
+        .prepare_cached("SELECT log_index, seq FROM audit WHERE grp = ?1 AND seq < ?2 ORDER BY seq DESC LIMIT 1")?
+        .query_row(rusqlite::params![group.as_str(), first], |row| Ok((unsigned(row.get(0)?), unsigned(row.get(1)?))))
         .optional()?;
     Ok(before.map_or((0, 0), |(index, seq)| (index + 1, seq + 1)))
 }

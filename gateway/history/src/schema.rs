@@ -125,9 +125,12 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) WITHOUT ROWID;
 ";
 
-/// Finds what one person has started. Most instances are started by events, and are not in it.
-const REQUESTS_INDEX: &str =
-    "CREATE INDEX IF NOT EXISTS instances_by_person ON instances (started_by, started_at, id) WHERE instr(started_by, 'user:') = 1";
+/// Find what one person has started, the past alarms, and the oldest instance that still runs.
+const INSTANCE_INDEXES: &str = "
+CREATE INDEX IF NOT EXISTS instances_by_person ON instances (started_by, started_at, id) WHERE instr(started_by, 'user:') = 1;
+CREATE INDEX IF NOT EXISTS instances_by_flow ON instances (namespace || '/' || name, grp, started_at, id) WHERE ended_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS instances_running ON instances (started_at) WHERE ended_at IS NULL;
+";
 
 /// Find the records of a visit or an alarm: those that a flow has made, and those that name its instance or its pass.
 const CASE_INDEXES: &str = r#"
@@ -164,7 +167,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
         found => return Err(HistoryError::Format { path: path.into(), found }),
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
-    connection.execute_batch(REQUESTS_INDEX).map_err(file)?;
+    connection.execute_batch(INSTANCE_INDEXES).map_err(file)?;
     connection.execute_batch(CASE_INDEXES).map_err(file)?;
     connection.execute_batch(super::decision_indexes::INDEXES).map_err(file)?;
     // Older builds ignore the column, so it needs no new format.

@@ -36,6 +36,9 @@ const PEOPLE: u64 = 20_000;
 pub struct Args {
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=100))]
     years: u64,
+    /// Days of a year. The limits by size set in after about 75 days, so shorter years show the same sooner.
+    #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u64).range(1..=365))]
+    days: u64,
     /// Visits a day. The limits of `[history]` by size shrink with them.
     #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     visits: u64,
@@ -57,14 +60,14 @@ pub fn run(args: Args) -> ExitCode {
         let history = open(&folder, args.visits);
         let open_ms = started_at.elapsed().as_millis();
         let mut slowest_prune = Duration::ZERO;
-        for day in (year - 1) * 365..year * 365 {
+        for day in (year - 1) * args.days..year * args.days {
             building.day(&history, day, args.visits, args.passages.unwrap_or(20 * args.visits));
             let started_at = Instant::now();
             assert!(history.prune(None, Duration::from_secs(3_600)).expect("history can be deleted").1);
             slowest_prune = slowest_prune.max(started_at.elapsed());
         }
         history.flush(&GroupId::mesh(), building.index).expect("the history is written");
-        let queries = runtime.block_on(measure_queries(&history.reader(), &building, START.plus((year * 365 - 1) * DAY_MS)));
+        let queries = runtime.block_on(measure_queries(&history.reader(), &building, START.plus((year * args.days - 1) * DAY_MS)));
         let size = |name: &str| std::fs::metadata(folder.join(name)).map_or(0, |meta| meta.len() / 1_000_000);
         println!(
             "{}",

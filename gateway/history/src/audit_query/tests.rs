@@ -102,3 +102,15 @@ fn no_data_keeps_a_record_out_of_the_file() {
         }
     }
 }
+
+#[test]
+fn the_copy_of_a_decision_stays_hidden_after_an_erasure() {
+    let folder = tempfile::tempdir().unwrap();
+    let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+    let copies = [r#"{"decidedBy":"site:hq"}"#, r#"{"erased":"x","data":{"decidedBy":"site:hq"}}"#];
+    for (seq, data) in (1_i64..).zip(copies.into_iter().chain([r#"{"erased":"x","data":{"decidedBy":"site:plant"}}"#])) {
+        connection.execute("INSERT INTO audit VALUES ('mesh', ?, 1, 9, '', 'access.denied', '', ?, '', '')", (seq, data)).unwrap();
+    }
+    let decisions = DecisionFilter { without_copies: Some((GroupId::new("site:hq"), Timestamp(0))), ..DecisionFilter::default() };
+    assert_eq!(audit_count(&connection, &AuditFilter { decisions: Some(decisions), ..AuditFilter::default() }).unwrap(), 1);
+}

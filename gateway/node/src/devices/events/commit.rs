@@ -26,6 +26,8 @@ use tokio::time::Instant;
 const RATE_DELAY_MAX: Duration = Duration::from_secs(2);
 /// How often the reachability of the mesh group is checked while a proposal is pending.
 const REACHABILITY_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a new gateway defers events for its site group. A deferred event holds up the later ones of its sender, alarms too.
+const LOADING_TIME_MAX: Duration = Duration::from_secs(30);
 
 pub struct EventCommitter {
     ingress: Arc<Ingress>,
@@ -53,14 +55,15 @@ impl EventCommitter {
     /// Commits the event to every group that needs it.
     pub(super) async fn commit(&self, device: &DeviceId, normalized: NormalizedEvent, reception: &Reception<'_>) -> Answer {
         let site = self.missing_site(device, &normalized.event);
-        if let Some(site) = site {
+        let may_wait = self.started_at.elapsed() < LOADING_TIME_MAX;
+        if let Some(site) = site.filter(|_| may_wait) {
             freshness::await_loaded(site).await;
         }
-        let is_site_missing = site.is_some_and(|site| !freshness::is_loaded(site));
+        let site = site.filter(|site| !freshness::is_loaded(site));
         let mut targets = self.event_targets(device, &normalized);
-        if !is_site_missing || !reception.transmission.is_repeatable {
-            // There is no second chance, and the site's leader may be another gateway.
-            targets.site |= is_site_missing && !is_access_event(&normalized.event);
+        if site.is_none() || !may_wait || !reception.transmission.is_repeatable {
+            // The site's leader knows whether it needs the event.
+            targets.site |= site.is_some_and(|site| !site.freshness().stale) && !is_access_event(&normalized.event);
             return self.route(targets, device, normalized, reception).await;
         }
         // The other buildings and the cloud must not wait for this one. They ignore the repetition.

@@ -109,6 +109,10 @@ async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
         assert!(matches!(mqtt.publish(&reader(), &event).await, Verdict::Accept { .. }), "{name}");
         let is_access = ["presented", "passed", "admitted", "refused"].contains(&name);
         assert_eq!(site.count(|command| matches!(command, Command::Site(_))), usize::from(is_access), "{name}");
+
+        site.change(|state| *state = State::new(state.group.clone()));
+        tokio::time::advance(Duration::from_secs(30)).await;
+        assert!(matches!(mqtt.publish(&reader(), &event).await, Verdict::Accept { .. }), "{name} holds up later alarms");
     }
 }
 
