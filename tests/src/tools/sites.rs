@@ -8,12 +8,10 @@ use crate::stats::{LatencySummary, millis, rounded};
 use crate::{Api, Device, Login, Mesh, Node, until_within};
 use futures::StreamExt;
 use serde_json::{Value, json};
-use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::status::CheckReadiness;
 use spalla_broker::client::{ClientConfig, Version};
 use spalla_broker::message::{Message, Qos};
 use spalla_node::init::SITES_MAX;
-use spalla_shared::semantics::LARGE_MESHES;
 use spalla_shared::topic::DeviceTopic;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -134,11 +132,11 @@ async fn wait_ready(node: &mut Node) {
 /// Adds gateways, one after the other. Returns the seconds until all were ready.
 async fn join_all(mesh: &mut Mesh, sites: &[String]) -> f64 {
     let began = Instant::now();
-    until_within(STEP_TIMEOUT, "all gateways support large meshes", async || {
-        let status = mesh.nodes[0].api.try_call(ShowMeshStatus {}).await?;
-        (status.data.semantics >= LARGE_MESHES).then_some(())
-    })
-    .await;
+    // The machine is busy until then. The ready flows also show that all gateways support large meshes.
+    for node in &mesh.nodes {
+        let has_flows = async || node.api.try_get("/flows").await?.text.contains("end-lockdown").then_some(());
+        until_within(STEP_TIMEOUT, "each gateway has the ready flows", has_flows).await;
+    }
     for site in sites {
         let joined = mesh.add_gateway(0, site, &[]).await;
         mesh.nodes[joined].start();

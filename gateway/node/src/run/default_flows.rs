@@ -12,14 +12,14 @@ use std::time::Duration;
 /// Pause after a proposal that found no quorum.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// `group`: the mesh group. Runs until the mesh lacks none. Each gateway does this at its start: of several equal proposals, the log accepts
-/// the first and rejects the others as stale.
+/// `group`: the mesh group. Runs until the mesh lacks none. Only the leader proposes them: each proposal is large, and goes to all gateways.
 pub async fn deploy_default_flows(group: GroupRef) {
     // While a gateway runs a build without the library, the mesh stays as that build knows it.
     if !wait_for_semantics(&group).await {
         return;
     }
-    loop {
+    let mut leadership = group.leadership();
+    while leadership.wait_for(|leadership| leadership.is_self).await.is_ok() {
         // Compiling takes too long for a lock on the state, and for a thread of the runtime.
         let state = group.state().read().snapshot();
         let command = match tokio::task::spawn_blocking(move || deployment(&state)).await {
@@ -52,4 +52,23 @@ async fn wait_for_semantics(group: &GroupRef) -> bool {
 fn deployment(state: &State) -> Option<Result<Command, Rejection>> {
     let flows: Vec<_> = library::default_flows(state).into_iter().filter_map(|item| item.resource().cloned()).collect();
     (!flows.is_empty()).then(|| validation::deploy(state, flows, Actor::system()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_leader_proposes_the_default_flows() {
+        let group = LocalGroup::new(1, &[]);
+        group.change(|state| state.semantics = spalla_shared::semantics::VERSION);
+        group.set_leader(false);
+        let deploying = tokio::spawn(deploy_default_flows(group.clone()));
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        assert_eq!(group.count(|_| true), 0);
+        group.set_leader(true);
+        deploying.await.unwrap();
+        assert_eq!(group.count(|command| matches!(command, Command::Deploy { .. })), 1);
+    }
 }
