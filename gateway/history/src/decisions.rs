@@ -19,6 +19,8 @@ use std::ops::Range;
 const NO_COPY: &str = "(coalesce(data ->> 'decidedBy', data ->> '$.data.decidedBy') IS NOT ? \
      OR coalesce(data ->> 'presentedAt', data ->> '$.data.presentedAt') < ? \
      AND coalesce(data ->> 'reason', data ->> '$.data.reason', '') NOT IN ('historical', 'too-old') OR at < ?)";
+/// A decision is recorded after it has happened, unless the clock of its site is ahead.
+const CLOCK_LEAD_MAX_MS: i64 = 24 * 60 * 60 * 1000;
 const BY_ROWID: &str = "audit NOT INDEXED";
 const BY_ORIGIN: &str = "audit INDEXED BY audit_by_origin";
 
@@ -53,6 +55,10 @@ pub fn scans(
     mut all: Scan,
 ) -> rusqlite::Result<Vec<Scan>> {
     add_conditions(&mut all.conditions, filter);
+    if let Some(from) = filter.from {
+        let first = first_seq_since(connection, group, Timestamp(from.millis().saturating_sub(CLOCK_LEAD_MAX_MS)))?;
+        all.seqs.start = all.seqs.start.max(first.map_or(i64::MAX, signed));
+    }
     let has_ids = filter.holder.is_some() || filter.badge.is_some() || filter.number_ids.is_some();
     let site_of_door = door.map(|door| DeviceId::new(door).site());
     let copied_site = filter.without_copies.as_ref().and_then(|(own, _)| own.site());

@@ -10,7 +10,7 @@ const OWN_FROM: i64 = 20;
 
 /// The repetition of a decision arrives five records later.
 fn happened(seq: i64) -> Timestamp {
-    Timestamp(1_800_000_000_007 + (seq - 5) * 1_000)
+    Timestamp(1_800_000_000_007 + (seq - 5) * 3_600_000)
 }
 
 fn site(seq: i64) -> &'static str {
@@ -47,7 +47,7 @@ fn each_filter_finds_its_records_without_reading_the_others() {
     let without_copies = || decisions(|filter| filter.without_copies = Some((GroupId::new("site:hq"), happened(OWN_FROM))));
     let at_depot = |filter: &mut DecisionFilter| filter.sites = Some(vec![SiteId::new("depot")]);
     type Case = (AuditFilter, fn(i64) -> bool);
-    let cases: [Case; 11] = [
+    let cases: [Case; 12] = [
         (decisions(|filter| filter.holder = Some("p7".into())), |seq| seq % 1_000 == 7),
         (decisions(|filter| filter.badge = Some("card-7".into())), |seq| seq % 1_000 == 7),
         (decisions(|filter| filter.badge = Some("pass-7".into())), |seq| seq % 1_000 == 7),
@@ -67,6 +67,7 @@ fn each_filter_finds_its_records_without_reading_the_others() {
             }),
             |seq| [1_000, 1_500, 2_000].contains(&seq),
         ),
+        (decisions(|filter| filter.from = Some(happened(RECORDS - 9))), |seq| seq >= RECORDS - 9),
         (without_copies(), |seq| seq < OWN_FROM || site(seq) == "depot"),
         (AuditFilter { subject: Some("hq/door-1".into()), ..without_copies() }, |seq| seq < OWN_FROM && seq % 7 == 1),
         (AuditFilter { from: Some(happened(3_005)), until: Some(happened(3_015)), ..AuditFilter::default() }, |seq| seq / 10 == 300),
