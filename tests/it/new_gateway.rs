@@ -49,6 +49,8 @@ async fn a_replacement_keeps_the_lockdown_of_its_building() {
     assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
     let backup = new.cli_async(&["backup", "--out", &mesh.folder.path().join("mesh.backup").display().to_string()]).await;
     assert!(String::from_utf8_lossy(&backup.stderr).contains("still loading"), "{backup:?}");
+    let modes = new.api.try_get("/door-modes/plant").await.expect("a response");
+    assert!(modes.status == 503 && modes.text.contains("spalla mesh remove"), "{}", modes.text);
     let status = new.api.get("/mesh/status").await;
     let own = status.data()["members"].as_array().and_then(|members| members.last()).expect("a member");
     assert!(own["node_status"].is_object() && own["node_status"]["site_overview"].is_null(), "{own}");

@@ -124,7 +124,7 @@ pub struct PassageArgs {
     /// The number of a card, or a number plate. It need not belong to anybody.
     #[arg(long, value_name = "NUMBER")]
     card: Option<String>,
-    /// A badge as the column BADGE names it, or the id of a credential.
+    /// The id of a badge or of a credential. For a number, use `--card`.
     #[arg(long)]
     badge: Option<String>,
     /// Only refusals.

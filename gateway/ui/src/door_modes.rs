@@ -40,6 +40,7 @@ impl DoorModes {
             Ok(list) => list.data,
             // Whoever may not view this building sees none of its doors either.
             Err(refusal) if matches!(refusal.status, 403 | 404) => return Ok(Self::default()),
+            Err(refusal) if refusal.status == 503 => return Ok(Self { is_stale: true, ..Self::default() }),
             Err(refusal) => return Err(refusal),
         };
         let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, doors, .. } = list;

@@ -54,9 +54,10 @@ impl App {
         }))
     }
 
-    /// As [`Self::local_group`], for a check that an empty state would pass.
+    /// As [`Self::local_group`], where an empty state would give a wrong answer.
     pub(super) fn loaded_group(&self, id: &GroupId) -> Result<GroupRef, ApiError> {
-        let loading = || ApiError::new(ErrorCode::NoQuorum, format!("this gateway is still loading group `{id}`; retry later"));
+        let remedy = "use another gateway, or retry later. If this one replaces a dead gateway, remove that with `spalla mesh remove`";
+        let loading = || ApiError::new(ErrorCode::NoQuorum, format!("this gateway is still loading group `{id}`; {remedy}"));
         Some(self.local_group(id)?).filter(|group| group.is_loaded()).ok_or_else(loading)
     }
 

@@ -45,7 +45,8 @@ pub(super) fn is_loading(config: &Config, mesh: &Mesh) -> bool {
 /// Returns the path of the backup and its temporary folder; dropping the folder deletes both.
 pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(TempDir, PathBuf), BackupError> {
     if is_loading(config, mesh) {
-        return Err(BackupError::Failed("this gateway is still loading its data; retry later, or use another gateway".into()));
+        let message = "this gateway is still loading its data; if it replaces a dead gateway, remove that with `spalla mesh remove`";
+        return Err(BackupError::Failed(message.into()));
     }
     // In the data folder, which other users cannot read.
     let folder = tempfile::Builder::new().prefix(PREFIX).tempdir_in(&config.data);
