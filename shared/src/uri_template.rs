@@ -17,7 +17,10 @@ pub fn expand(template: &str, input: &Value) -> Result<String, String> {
         return if template.len() <= URI_LEN_MAX { Ok(template.to_owned()) } else { Err(too_long()) };
     }
     let shown: String = template.chars().take(200).collect();
-    UriTemplateStr::new(template).map_err(|_| format!("`{shown}` is not a valid URI template: check that all braces are closed"))?;
+    // The library accepts only ASCII, and panics for `%€`.
+    if !template.is_ascii() || UriTemplateStr::new(template).is_err() {
+        return Err(format!("`{shown}` is not a valid URI template: check that all braces are closed"));
+    }
     for name in required_variables(template) {
         if field(input, name).is_none() {
             return Err(format!("cannot expand `{shown}`: the task's input has no `{name}`"));
@@ -325,6 +328,7 @@ mod tests {
             ("http://x/{none}", "no `none`"),
             ("http://x/{visit.gone}", "no `visit.gone`"),
             ("http://x/{open", "is not a valid URI template"),
+            ("http://x/{n}/5%€", "is not a valid URI template"),
             ("http://x/{map:2}", "applies to text only"),
         ] {
             let error = expand(template, &input()).unwrap_err();
