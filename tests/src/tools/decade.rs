@@ -36,7 +36,7 @@ const PEOPLE: u64 = 20_000;
 pub struct Args {
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=100))]
     years: u64,
-    /// Days of a year. The limits by size set in after about 75 days, so shorter years show the same sooner.
+    /// Days of a year. The limits by size set in within four months, so shorter years show the same sooner.
     #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u64).range(1..=365))]
     days: u64,
     /// Visits a day. The limits of `[history]` by size shrink with them.
