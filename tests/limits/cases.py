@@ -212,8 +212,8 @@ CASES = [
     Case("a workbook / bytes", [64 * MIB + 1], "larger than 67108864", senders.read_workbook, lambda n: inputs.workbook().rjust(n)),
     Case("a workbook / rows", beyond(100_000, 10), "at most 100000 rows", senders.read_workbook, lambda n: inputs.workbook(rows=n), LARGE),
     Case("a workbook / columns", beyond(256, 60), "256 columns", senders.read_workbook, lambda n: inputs.workbook(columns=n)),
-    Case("a workbook / MiB unpacked, as of a list", [257], "more than 256 MiB", senders.read_workbook,
-         lambda n: inputs.workbook(padding_mib=n)),
+    Case("a workbook / MiB unpacked", [1025], "more than 1024 MiB", senders.read_workbook,
+         lambda n: inputs.workbook(padding_mib=n), LARGE),
     # HTTP calls, connections and webhooks
     Case("its request / body", beyond(64 * KIB, 10), "too large.*at most 65536", senders.http_request,
          lambda n: {"body": computed_text(n)}),

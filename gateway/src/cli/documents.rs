@@ -16,6 +16,8 @@ const SEPARATOR: &str = "\n---\n";
 pub(super) const LARGE_TIME_MAX: Duration = Duration::from_secs(600);
 /// From this size on, bytes, a request gets that time.
 const LARGE_TEXT_LEN: usize = 64 * 1024;
+/// Files with more bytes are refused unread. In UTF-16, the longest text has twice the bytes, and a byte order mark.
+const SAVED_LEN_MAX: u64 = 2 * document::FILE_LEN_MAX as u64 + 2;
 
 pub struct Documents {
     pub text: String,
@@ -34,6 +36,10 @@ impl Documents {
             let names: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
             bail!(usage_error(format!("no *.yaml or *.yml files in {}", names.join(", "))));
         }
+        let saved_len: u64 = files.iter().filter_map(|path| path.metadata().ok()).map(|metadata| metadata.len()).sum();
+        if saved_len > SAVED_LEN_MAX {
+            bail!(too_large(&format!("{saved_len} bytes, more than the limit of {}", document::FILE_LEN_MAX)));
+        }
         let files = files.iter().map(|path| Ok((path.display().to_string(), read_text(path)?)));
         Self::join(&files.collect::<Result<Vec<_>>>()?)
     }
@@ -48,7 +54,7 @@ impl Documents {
     fn join(files: &[(String, String)]) -> Result<Self> {
         let text = files.iter().map(|(_, text)| text.as_str()).collect::<Vec<_>>().join(SEPARATOR);
         if let Err(excess) = document::check_size(&text) {
-            bail!(CliError::new(ErrorCode::TooLarge, format!("nothing was applied: the files have {excess}; apply them in several calls")));
+            bail!(too_large(&excess));
         }
         let errors = check(files);
         if !errors.is_empty() {
@@ -78,6 +84,10 @@ impl Documents {
         let errors: Vec<String> = diagnostics.into_iter().map(in_file).collect();
         CliError::new(error.code, format!("nothing was applied\n{}", errors.join("\n")))
     }
+}
+
+fn too_large(excess: &str) -> CliError {
+    CliError::new(ErrorCode::TooLarge, format!("nothing was applied: the files have {excess}; apply them in several calls"))
 }
 
 /// The errors in the files. Ends after the file with which there are too many.

@@ -97,7 +97,8 @@ pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<Ex
 }
 
 fn read(ImportArgs { list, column, prune, .. }: &ImportArgs) -> Result<Sheet, CliError> {
-    let options = ListOptions { chosen: column, without_header: &[], sheet: list.sheet.as_deref(), encoding: list.encoding.as_deref() };
+    let options =
+        ListOptions { chosen: column, sheet: list.sheet.as_deref(), encoding: list.encoding.as_deref(), ..ListOptions::default() };
     let sheet = spalla_node::lists::read(list.read()?.into(), &COLUMNS, options).map_err(|cause| list.unreadable(cause))?;
     if sheet.heading("id").is_none() {
         let headings = sheet.columns.iter().map(|column| &*column.heading).collect::<Vec<_>>().join(", ");

@@ -12,7 +12,9 @@ use std::path::Path;
 use std::time::SystemTime;
 
 const LEN_MAX: u64 = 64 * 1024 * 1024;
-const UNPACKED_LEN_MAX: u64 = 256 * 1024 * 1024;
+/// Room for an ordinary workbook of [`LEN_MAX`] bytes: sheets compress to about a tenth.
+const UNPACKED_LEN_MAX: u64 = 16 * LEN_MAX;
+const LIST_UNPACKED_LEN_MAX: u64 = 256 * 1024 * 1024;
 /// Files that are compared with the name of a missing workbook.
 const COMPARED_MAX: usize = 1000;
 
@@ -39,7 +41,10 @@ impl File {
         if version.len > LEN_MAX {
             return Err(configuration_problem(format!("cannot read workbook `{name}`: the file is larger than {LEN_MAX} bytes")));
         }
-        Self::parse(name.clone(), std::fs::read(path).map_err(unreadable)?.into(), Some(version))
+        let bytes = std::fs::read(path).map_err(unreadable)?;
+        check_unpacked_len(&bytes, UNPACKED_LEN_MAX)
+            .map_err(|error| configuration_problem(format!("cannot read workbook `{name}`: {error}")))?;
+        Self::parse(name, bytes.into(), Some(version))
     }
 
     /// The file, or a new workbook with one empty sheet if there is none.
@@ -54,9 +59,7 @@ impl File {
 
     /// A workbook that is in no folder, such as an upload.
     pub fn from_bytes(name: &str, bytes: Bytes) -> Result<Self, Problem> {
-        if unpacked_len(&bytes) > UNPACKED_LEN_MAX {
-            return Err(configuration_problem(format!("unpacked, the workbook has more than {} MiB; split it", UNPACKED_LEN_MAX >> 20)));
-        }
+        check_unpacked_len(&bytes, LIST_UNPACKED_LEN_MAX).map_err(configuration_problem)?;
         Self::parse(name.into(), bytes, None)
     }
 
@@ -95,8 +98,13 @@ impl File {
     }
 
     pub fn table(&mut self, sheet: &str) -> Result<Table, Problem> {
+        self.table_up_to(sheet, usize::MAX)
+    }
+
+    /// The table is incomplete if its size exceeds `stop_size`.
+    pub fn table_up_to(&mut self, sheet: &str, stop_size: usize) -> Result<Table, Problem> {
         let label = self.label(sheet);
-        Table::read(&mut self.sheets, sheet, label)
+        Table::read(&mut self.sheets, sheet, label, stop_size)
             .map_err(|error| configuration_problem(format!("cannot read workbook `{}`: {error}", self.name)))
     }
 
@@ -160,15 +168,18 @@ impl Version {
 }
 
 /// Counts until the limit is exceeded: the sizes that an archive states can be wrong. Damage is reported when the workbook is parsed.
-fn unpacked_len(bytes: &[u8]) -> u64 {
-    let Ok(mut archive) = zip::ZipArchive::new(Cursor::new(bytes)) else { return 0 };
-    let mut left = UNPACKED_LEN_MAX + 1;
+fn check_unpacked_len(bytes: &[u8], len_max: u64) -> Result<(), String> {
+    let Ok(mut archive) = zip::ZipArchive::new(Cursor::new(bytes)) else { return Ok(()) };
+    let mut left = len_max + 1;
     for index in 0..archive.len() {
         let Ok(mut part) = archive.by_index(index).map(|part| part.take(left)) else { continue };
         let _ = std::io::copy(&mut part, &mut std::io::sink());
         left = part.limit();
     }
-    UNPACKED_LEN_MAX + 1 - left
+    if left == 0 {
+        return Err(format!("unpacked, the workbook has more than {} MiB; split it", len_max >> 20));
+    }
+    Ok(())
 }
 
 pub(super) fn workbook_name(path: &Path) -> String {

@@ -18,6 +18,9 @@ use spalla_shared::problem::Problem;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 
+/// Bytes that the cells of an uploaded sheet may need in memory. The largest list that the API accepts needs about 24 MiB.
+const UPLOAD_SIZE_MAX: usize = 32 * 1024 * 1024;
+
 /// A field, and the headings that people give its column, separated by `|`. Of two columns for one field, the one whose heading comes first
 /// is taken.
 pub type ListColumn = (&'static str, &'static str);
@@ -30,6 +33,8 @@ pub struct ListOptions<'a> {
     pub without_header: &'a [&'static str],
     pub sheet: Option<&'a str>,
     pub encoding: Option<&'a str>,
+    /// For an upload: the limits that the caller checks, in words. A sheet far beyond them is refused before all of it is read.
+    pub upload_limits: Option<&'a str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,7 +66,11 @@ pub fn read_grid(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> 
     // A ZIP archive, or the container of .xls files and of encrypted workbooks.
     let grid = if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xD0\xCF\x11\xE0") {
         let detail = |problem: Problem| problem.detail.as_deref().unwrap_or(&problem.title).to_owned();
-        let (sheet, table, ignored_sheets) = best_sheet(bytes.clone(), &headings, options.sheet).map_err(detail)?;
+        let stop_size = if options.upload_limits.is_some() { UPLOAD_SIZE_MAX } else { usize::MAX };
+        let (sheet, table, ignored_sheets) = best_sheet(bytes.clone(), &headings, options.sheet, stop_size).map_err(detail)?;
+        if let Some(limits) = options.upload_limits.filter(|_| table.size > stop_size) {
+            return Err(format!("it is too large: {limits}"));
+        }
         // A list whose cells can be read is not refused for its formats.
         let marks = Package::open(bytes).and_then(|mut package| package.marked_rows(&sheet, &table.rows)).unwrap_or_default();
         Grid { ignored_sheets, marked_rows: marks.rows, unclear_rows: marks.unclear_rows, ..grid(table, &headings, options, None)? }
@@ -83,7 +92,7 @@ pub fn read_grid(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> 
 }
 
 /// The first sheet with several known headings, and the others that have any. A later one, such as that of leavers, may have more.
-fn best_sheet(bytes: Bytes, headings: &Headings, name: Option<&str>) -> Result<(String, Table, Vec<String>), Problem> {
+fn best_sheet(bytes: Bytes, headings: &Headings, name: Option<&str>, stop_size: usize) -> Result<(String, Table, Vec<String>), Problem> {
     let mut file = File::from_bytes("list", bytes)?;
     let sheets = match name {
         Some(name) => Vec::from_iter(file.sheet(name)),
@@ -91,7 +100,7 @@ fn best_sheet(bytes: Bytes, headings: &Headings, name: Option<&str>) -> Result<(
     };
     let (mut best, mut lists) = (None, Vec::new());
     for sheet in sheets {
-        let table = file.table(&sheet)?;
+        let table = file.table_up_to(&sheet, stop_size)?;
         let known = headings.header(&table).map(|(_, known)| known.min(2));
         lists.extend((known > Some(0)).then(|| sheet.clone()));
         if best.as_ref().is_none_or(|(most, _, _)| known > *most) {

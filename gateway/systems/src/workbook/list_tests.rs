@@ -191,3 +191,20 @@ fn a_row_that_a_rule_strikes_through_is_marked_or_reported_as_unclear() {
     let rows = ["a", "b"].map(|text| vec![calamine::Data::String(text.into())]);
     assert_eq!(Vec::from_iter(super::strike_rules::find(extension, "", &rows, jiff::civil::DateTime::MIN).rows), [2]);
 }
+
+#[test]
+fn only_empty_cells_may_follow_the_last_column() {
+    let padded = |end: &str| CLEAN.replace('\n', &format!("{}{end}\n", ",".repeat(16_381)));
+    assert_eq!(column(&read(padded("")).unwrap(), "id"), ["j@example.com", "z@example.com"]);
+    assert!(read(padded("x")).unwrap_err().contains("cell XFD1;"));
+}
+
+#[test]
+fn rows_of_json_are_counted_before_they_are_parsed() {
+    let rows = "{},".repeat(super::ROWS_MAX + 1);
+    for start in ["[", r#"{"value": ["#] {
+        assert!(read(format!("{start}{rows}")).unwrap_err().contains("too many rows"));
+    }
+    let quoted = format!(r#"[{{"email": "j@example.com", "name": "\"}},{rows}"}}]"#);
+    assert_eq!(read(quoted).unwrap().rows.len(), 1);
+}

@@ -6,7 +6,7 @@ use calamine::{Data, DataRef, Xlsx};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::{Read, Seek};
 
 /// The header is searched in this many rows.
@@ -26,7 +26,8 @@ pub(super) struct Table {
     pub rows: Vec<Vec<Data>>,
     /// First and last row of each group of cells that were merged over several rows.
     merged: Vec<(usize, usize)>,
-    size: usize,
+    /// Bytes that the cells need in memory.
+    pub size: usize,
 }
 
 struct Header {
@@ -43,7 +44,8 @@ impl Table {
         Self { label, rows: Vec::new(), merged: Vec::new(), size: 0 }
     }
 
-    pub fn read<R: Read + Seek>(workbook: &mut Xlsx<R>, sheet: &str, label: String) -> Result<Self, String> {
+    /// Stops as soon as `size` exceeds `stop_size`.
+    pub fn read<R: Read + Seek>(workbook: &mut Xlsx<R>, sheet: &str, label: String, stop_size: usize) -> Result<Self, String> {
         let mut table = Self::new(label);
         let mut cells = workbook.worksheet_cells_reader(sheet).map_err(|error| error.to_string())?;
         while let Some(cell) = cells.next_cell().map_err(|error| error.to_string())? {
@@ -52,6 +54,9 @@ impl Table {
                 continue;
             }
             table.set(row, column, Data::from(value.clone())).map_err(|error| format!("sheet `{sheet}`: {error}"))?;
+            if table.size > stop_size {
+                return Ok(table);
+            }
         }
         drop(cells);
         for region in workbook.merge_cells_by_sheet_name(sheet).map_err(|error| error.to_string())? {
@@ -61,6 +66,9 @@ impl Table {
                 let shared = table.rows.get(first).and_then(|row| row.get(column)).cloned().unwrap_or_default();
                 for row in (first + 1..=last).take_while(|_| shared != Data::Empty) {
                     table.set(row, column, shared.clone())?;
+                    if table.size > stop_size {
+                        return Ok(table);
+                    }
                 }
             }
         }
@@ -206,11 +214,15 @@ impl Table {
 impl Header {
     fn new(row: usize, cells: &[Data]) -> Self {
         let mut header = Self { row, names: Vec::new(), keys: Vec::new() };
+        let (mut taken, mut last_numbers) = (HashSet::new(), HashMap::new());
         for cell in cells {
             let name = text(cell).split_whitespace().collect::<Vec<_>>().join(" ");
-            let numbered = (2..=cells.len() + 1).map(|number| format!("{name}{number}"));
-            let is_unique = |name: &String| name.is_empty() || header.exact_column(name).is_none();
-            let unique = std::iter::once(name.clone()).chain(numbered).find(is_unique).unwrap_or_default();
+            let number = last_numbers.entry(name.to_lowercase()).or_insert(1_usize);
+            let mut unique = name.clone();
+            while !unique.is_empty() && !taken.insert(unique.to_lowercase()) {
+                *number += 1;
+                unique = format!("{name}{number}");
+            }
             header.keys.push(normalised(&unique));
             header.names.push(unique);
         }

@@ -14,6 +14,7 @@ use spalla_api::{ApiError, Data, ErrorCode, Page, Read};
 use spalla_broker::clock::wall_now;
 use spalla_engine::access::badges::lookup::{self, Standing};
 use spalla_engine::{State, local_time};
+use spalla_shared::card_format::NUMBER_LEN_MAX;
 use spalla_shared::device::PRESENTED;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Resource};
@@ -83,7 +84,10 @@ fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
         return Err(refusal("mangled", None, mangled.to_string()));
     }
     let Some(id) = badge.kind().id_of(number) else {
-        return Err(refusal("number", None, format!("`{number}` is not the number of a {kind}; write it as the reader reports it")));
+        let length =
+            if badge.card.is_some() { format!("at most {NUMBER_LEN_MAX} characters") } else { "2 to 16 letters and digits".into() };
+        let message = format!("`{number:.80}` is not the number of a {kind}; write it as the reader reports it, with {length}");
+        return Err(refusal("number", None, message));
     };
     if state.badges.declared.get(&id).is_some_and(Badge::is_lost) {
         return Err(refusal("lost", None, format!("the {kind} `{number}` was reported lost, and opens nothing any more; use another one")));

@@ -34,7 +34,7 @@ use spalla_engine::state::provenance::Source;
 use spalla_shared::resource::{Person, ResourceKey, ResourceKind};
 use spalla_shared::semantics::DOORS;
 use std::sync::Arc;
-use syntax::{Condition, ENTERPRISE, GROUP, USER};
+use syntax::{CONDITIONS_MAX, Condition, ENTERPRISE, GROUP, USER};
 
 const CONTENT_TYPE: &str = "application/scim+json";
 const LIST: &str = "urn:ietf:params:scim:api:messages:2.0:ListResponse";
@@ -187,7 +187,9 @@ fn invalid_filter(filter: &str) -> Refusal {
     Refusal(
         StatusCode::BAD_REQUEST,
         "invalidFilter",
-        format!("cannot use the filter `{filter}`; use ATTRIBUTE eq \"VALUE\", joined by `and`"),
+        format!(
+            "cannot use the filter `{filter}`; use at most {CONDITIONS_MAX} comparisons of the form ATTRIBUTE eq \"VALUE\", joined by `and`"
+        ),
     )
 }
 

@@ -227,7 +227,8 @@ fn title(resource: &Resource) -> String {
 }
 
 pub(in crate::api) fn unreadable(diagnostics: Vec<Diagnostic>) -> ApiError {
-    let first = diagnostics.first().map(ToString::to_string).unwrap_or_default();
+    let error = diagnostics.iter().find(|diagnostic| diagnostic.is_error());
+    let first = error.or(diagnostics.first()).map(ToString::to_string).unwrap_or_default();
     let more = diagnostics.len().saturating_sub(1);
     let message = if more == 0 { first } else { format!("{first} (and {more} more)") };
     ApiError::invalid(message).with_details(diagnostics)

@@ -39,14 +39,13 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
         crate::visits::building_view(&mesh, &site, "").time_zone
     };
     let (sheet, encoding) = (query.sheet.as_deref(), query.encoding.as_deref());
-    let sheet = crate::lists::read(body.0, &COLUMNS, ListOptions { chosen: &[], without_header: &WITHOUT_HEADER, sheet, encoding });
+    let limits = format!("at most {ROWS_MAX} rows and {} KiB of text; split it", TEXT_LEN_MAX >> 10);
+    let options = ListOptions { chosen: &[], without_header: &WITHOUT_HEADER, sheet, encoding, upload_limits: Some(&limits) };
+    let sheet = crate::lists::read(body.0, &COLUMNS, options);
     let mut sheet = sheet.map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
     if sheet.rows.len() > ROWS_MAX || sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 1).sum::<usize>() > TEXT_LEN_MAX
     {
-        return Err(ApiError::invalid(format!(
-            "the list is too large: at most {ROWS_MAX} rows and {} KiB of text; split it",
-            TEXT_LEN_MAX >> 10
-        )));
+        return Err(ApiError::invalid(format!("the list is too large: {limits}")));
     }
     import_row::restore_typed_times(&mut sheet);
     let zone = TimeZone::get(&zone).unwrap_or(TimeZone::UTC);

@@ -7,7 +7,7 @@ pub const GROUP: &str = "urn:ietf:params:scim:schemas:core:2.0:Group";
 /// RFC 7643, section 4.3. Of its attributes, only `department` is kept.
 pub const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
 /// Comparisons in one filter.
-const CONDITIONS_MAX: usize = 8;
+pub const CONDITIONS_MAX: usize = 8;
 /// The attributes that are read and have capitals.
 const MIXED_CASE: [&str; 8] =
     ["Operations", "displayName", "externalId", "familyName", "givenName", "phoneNumbers", "userName", ENTERPRISE];
