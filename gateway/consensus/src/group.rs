@@ -52,10 +52,14 @@ pub trait Group: Send + Sync + 'static {
     fn is_loaded(&self) -> bool {
         true
     }
-    /// [`Self::freshness`] for those who show the state: also stale until the replica is loaded.
+    /// Whether this replica lacks what the leader committed some time ago, for example while it catches up after a restart.
+    fn is_behind(&self) -> bool {
+        false
+    }
+    /// [`Self::freshness`] for those who show the state: also stale until the replica is loaded, and while it is behind.
     fn state_freshness(&self) -> Freshness {
         let freshness = self.freshness();
-        Freshness { stale: freshness.stale || !self.is_loaded(), ..freshness }
+        Freshness { stale: freshness.stale || !self.is_loaded() || self.is_behind(), ..freshness }
     }
     /// The group's members and their replication progress, for `mesh status`.
     fn members(&self) -> Vec<Member>;

@@ -14,6 +14,7 @@
 
 mod applier;
 mod bulk_changes;
+mod catch_up;
 mod clock_reader;
 mod error;
 mod fatal_error;

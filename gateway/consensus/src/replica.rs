@@ -2,6 +2,7 @@
 //! state, the leader and the members.
 
 use crate::applier::StateView;
+use crate::catch_up::CatchUp;
 use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::halt::Halt;
 use crate::peers::Peers;
@@ -38,6 +39,8 @@ const PROPOSALS_MAX: usize = 1024;
 pub const COMMAND_LEN_MAX: usize = 768 * 1024;
 /// Clocks that are synchronised by time servers differ by less than this.
 const CLOCK_LAG_MAX_MS: u64 = 1_000;
+/// Time for a follower to apply what is committed.
+const APPLY_LAG_MAX: Duration = Duration::from_secs(2);
 
 pub type Raft = openraft::Raft<Types, StateMachine>;
 
@@ -53,6 +56,7 @@ pub struct Replica {
     leadership: watch::Receiver<Leadership>,
     /// Time of the last contact with a leader.
     last_leader_contact: Mutex<Option<Instant>>,
+    catch_up: Mutex<CatchUp>,
     first_timestamp: Once,
     /// From then on, commands do not wait for a newer semantics version.
     settled_at: Instant,
@@ -122,6 +126,7 @@ impl Replica {
             proposal_tx,
             leadership,
             last_leader_contact: Mutex::new(None),
+            catch_up: Mutex::default(),
             first_timestamp: Once::new(),
             settled_at: Instant::now() + SETTLING_TIME,
             incoming_snapshot: Default::default(),
@@ -195,6 +200,14 @@ impl Replica {
 
     pub fn note_leader_contact(&self) {
         *self.last_leader_contact.lock() = Some(Instant::now());
+    }
+
+    pub fn note_leader_commit(&self, committed: u64) {
+        self.catch_up.lock().note_commit(committed, self.view.applied_index());
+    }
+
+    fn silence_max(&self, metrics: &RaftMetrics<Types>) -> Duration {
+        if Self::has_single_voter(metrics) { self.tuning.single_voter_silence_max() } else { self.tuning.election_max }
     }
 
     /// The time for a leader to stamp a command with. If this gateway's clock is behind the log, it cannot tell how long the group had no
@@ -347,11 +360,8 @@ impl Group for Replica {
     }
 
     fn freshness(&self) -> Freshness {
-        let (leader, quorum_age, silence_max) = self.with_metrics(|metrics| {
-            let silence_max =
-                if Self::has_single_voter(metrics) { self.tuning.single_voter_silence_max() } else { self.tuning.election_max };
-            (metrics.current_leader.map(NodeId), self.quorum_age(metrics), silence_max)
-        });
+        let (leader, quorum_age, silence_max) =
+            self.with_metrics(|metrics| (metrics.current_leader.map(NodeId), self.quorum_age(metrics), self.silence_max(metrics)));
         let age = quorum_age.or_else(|| self.last_leader_contact.lock().map(|at| at.elapsed()));
         // Others then take over as if the group were unreachable.
         let halted_for = self.view.halted_since().map(|since| since.elapsed());
@@ -366,6 +376,12 @@ impl Group for Replica {
 
     fn is_loaded(&self) -> bool {
         self.view.has_seen_member(self.node.0)
+    }
+
+    fn is_behind(&self) -> bool {
+        let (is_leader, silence_max) = self.with_metrics(|metrics| (metrics.state == ServerState::Leader, self.silence_max(metrics)));
+        let current_at = self.catch_up.lock().current_at(self.view.applied_index());
+        !is_leader && current_at.is_none_or(|at| at.elapsed() > silence_max + APPLY_LAG_MAX)
     }
 
     fn halt(&self) -> Option<Halt> {

@@ -203,8 +203,10 @@ impl Service for ReplicaHost {
             wire::APPEND => {
                 let (replica, request) = self.decode_or_request_replica::<AppendEntriesRequest<Types>>(&body)?;
                 check_sender(peer, &request.vote)?;
+                let committed = request.leader_commit.as_ref().map_or(0, |id| id.index);
                 let response = replica.raft.append_entries(request).await;
                 if !matches!(response, Err(_) | Ok(AppendEntriesResponse::HigherVote(_))) {
+                    replica.note_leader_commit(committed);
                     replica.note_leader_contact();
                 }
                 respond(response)

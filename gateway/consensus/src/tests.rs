@@ -405,3 +405,24 @@ async fn truncated_entries_do_not_return_after_a_restart() {
     let found: Vec<_> = store.entries(0, 100, usize::MAX).await.unwrap().into_iter().map(|entry| entry.log_id).collect();
     assert_eq!(found, [id(1, 4), id(1, 5), id(2, 6), id(2, 7)]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_state_of_a_follower_that_is_behind_is_stale_despite_contact_with_the_leader() {
+    let cluster = Cluster::start(3, Tuning::default()).await;
+    let leader = cluster.leader().await;
+    let follower = cluster.other(leader);
+    let group = cluster.group(follower);
+    let wait_until_stale_is = async |is_stale: bool| {
+        while group.state_freshness().stale != is_stale || group.freshness().stale {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    within(wait_until_stale_is(false)).await;
+    let gate = cluster.sinks[&NodeId(follower)].gate.lock().await;
+    for number in [1, 2] {
+        cluster.propose(leader, command(number)).await;
+    }
+    within(wait_until_stale_is(true)).await;
+    drop(gate);
+    within(wait_until_stale_is(false)).await;
+}

@@ -15,7 +15,7 @@ pub fn of(group: &GroupRef) -> Option<ModeReport> {
     if group.id().site().is_some() && !group.is_loaded() {
         return Some(ModeReport { is_stale: true, ..ModeReport::default() });
     }
-    let is_stale = group.freshness().stale;
+    let is_stale = group.state_freshness().stale;
     let state = group.state().read();
     let summary = summary(&state, &state.group.site().filter(|_| state.semantics >= DOORS)?);
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);

@@ -46,10 +46,15 @@ pub struct Sink {
     /// The number of records of each entry.
     pub records_by_entry: Mutex<BTreeMap<(GroupId, u64), usize>>,
     pub flushed: Mutex<u64>,
+    /// While it is locked, the apply thread waits, as it does for a slow history.
+    pub gate: tokio::sync::Mutex<()>,
 }
 
 impl RecordSink for Sink {
     fn append(&self, group: &GroupId, index: u64, records: Vec<Record>) {
+        while self.gate.try_lock().is_err() {
+            std::thread::sleep(Duration::from_millis(1));
+        }
         self.records_by_entry.lock().insert((group.clone(), index), records.len());
     }
     fn snapshot_installed(&self, group: &GroupId, index: u64, _audit: &AuditChain, _switch_point: Option<SwitchPoint>) {

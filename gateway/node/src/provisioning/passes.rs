@@ -33,7 +33,7 @@ pub fn unconfirmed<'a>(
     let is_unconfirmed = |door: &&DeviceId| {
         let Some(connection) = decider(&mesh.state().read(), door) else { return false };
         let confirmed = by_connection.entry(connection).or_insert_with_key(|connection| {
-            let site = site_of(door).filter(|site| !site.freshness().stale);
+            let site = site_of(door).filter(|site| !site.state_freshness().stale);
             site.and_then(|site| confirmed_doors(&Groups { site, mesh: mesh.clone() }, connection, pass)).unwrap_or_default()
         });
         !confirmed.contains(*door)

@@ -118,10 +118,14 @@ impl Revocations {
         self.newest == 0 && self.reported.is_empty()
     }
 
+    /// The index of a revocation that the mesh group has, or a later one.
+    pub fn index_of(&self, revoked: &Revoked) -> u64 {
+        self.unconfirmed.get(revoked).copied().unwrap_or(self.forgotten_upto)
+    }
+
     /// Whether `site` has reported that it applies a revocation that the mesh group has.
     pub fn is_confirmed(&self, revoked: &Revoked, site: &SiteId) -> bool {
-        let index = self.unconfirmed.get(revoked).copied().unwrap_or(self.forgotten_upto);
-        self.reported.get(site).is_some_and(|reported| index <= *reported)
+        self.reported.get(site).is_some_and(|reported| self.index_of(revoked) <= *reported)
     }
 
     pub fn awaits_report(&self, site: &SiteId) -> bool {

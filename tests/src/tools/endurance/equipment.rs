@@ -16,6 +16,8 @@ use tokio::net::{TcpListener, TcpStream};
 
 /// The door on the relay.
 pub const STORE: &str = "depot/store";
+/// Thousands of devices that retry faster take the processor from the gateway that they wait for.
+const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(2);
 const PAGE_LEN: usize = 250;
 const READ_COILS: u8 = 1;
 const READ_INPUTS: u8 = 2;
@@ -69,6 +71,7 @@ impl Equipment {
         let device = Device::connect(&login, Version::V5).await;
         device.subscribe_to_commands().await.expect("the subscription is granted");
         let client = device.client.clone();
+        client.set_reconnect_delay_max(RECONNECT_DELAY_MAX);
         tokio::spawn(self.clone().obey(device));
         Publisher { login, client }
     }

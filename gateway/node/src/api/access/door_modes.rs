@@ -29,7 +29,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let named: Option<BTreeSet<&str>> = query.doors.as_deref().map(|doors| doors.split(',').collect());
     let site = SiteId::new(site);
     let group = app.loaded_group(&GroupId::of_site(&site))?;
-    let freshness = group.freshness();
+    let freshness = group.state_freshness();
     let (modes, all) = {
         let state = group.state().read();
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())

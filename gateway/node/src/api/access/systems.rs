@@ -19,6 +19,7 @@ use spalla_engine::access::provisioning::standing::{Phase, Standing};
 use spalla_engine::access::provisioning::system::doors_of;
 use spalla_engine::access::provisioning::wanted::{Obstacle, has_ended_refused_card};
 use spalla_engine::command::LedgerCommand;
+use spalla_engine::state::block::Revoked;
 use spalla_engine::state::ledger::{Holder, Status};
 use spalla_engine::state::visit::Visit;
 use spalla_engine::{Command, State};
@@ -124,15 +125,16 @@ impl PersonRecords {
 
     /// The titles of the systems that may still admit the person with what was taken away, by their building. `None`: a card without a
     /// holder, which any system can have in a record of its own.
-    pub fn unconfirmed(&self, person: Option<&str>) -> BTreeMap<SiteId, Vec<&str>> {
+    pub fn unconfirmed(&self, person: Option<&str>, revoked: &Revoked) -> BTreeMap<SiteId, Vec<&str>> {
         let is_open = |row: &SystemRecord| {
             matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown)
                 || matches!(row.reason.as_deref(), Some("never-stored" | "watched" | "changed" | "missing" | "refused" | "card-refused"))
         };
         let (holders, mut found) = (person.map(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
-        for location in
-            self.locations.iter().filter(|location| holders.as_ref().is_none_or(|holders| location.rows(holders).iter().any(is_open)))
-        {
+        let is_settled = |location: &Location| {
+            location.has_applied(revoked) && holders.as_ref().is_some_and(|holders| !location.rows(holders).iter().any(is_open))
+        };
+        for location in self.locations.iter().filter(|location| !is_settled(location)) {
             found.entry(location.site.clone()).or_default().push(&location.system.title);
         }
         for (site, title) in &self.unmanaged {
@@ -169,6 +171,19 @@ pub(super) async fn codes(app: &App, visit: &Visit) -> Vec<SystemCode> {
 }
 
 impl Location {
+    /// The building can confirm a revocation before its replica at this gateway has it. The old record looks correct there.
+    fn has_applied(&self, revoked: &Revoked) -> bool {
+        let Some(Groups { site, mesh }) = &self.groups else { return false };
+        if let Revoked::Block(id) = revoked {
+            return site.state().read().blocks.knows(id);
+        }
+        let needed = {
+            let mesh = mesh.state().read();
+            mesh.revocations.index_of(revoked).min(mesh.declared_index)
+        };
+        site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| needed <= mirror.mirrored_index)
+    }
+
     fn rows(&self, holders: &BTreeSet<Holder>) -> Vec<SystemRecord> {
         match self.groups.as_ref().and_then(|groups| Some((groups, Survey::new(groups, &self.system.id)?))) {
             Some((groups, mut survey)) => {
@@ -322,4 +337,30 @@ fn title(state: &State, connection: &Connection) -> Titled {
 
 fn missing(name: &str) -> ApiError {
     ApiError::not_found(format!("`{name}` is not an access control system with doors; list connections with `spalla connection list`"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+    use spalla_engine::state::block::Lift;
+    use spalla_shared::id::Actor;
+
+    #[test]
+    fn no_system_confirms_a_revocation_that_the_replica_of_its_building_lacks() {
+        for revoked in [Revoked::Person("kai".into()), Revoked::Badge("card".into()), Revoked::Block("block".into())] {
+            let hq = SiteId::new("hq");
+            let (mesh, site) = (LocalGroup::new(1, &[]), LocalGroup::with_id(GroupId::of_site(&hq), 1, &[]));
+            mesh.change(|state| (state.declared_index, state.revocations.forgotten_upto) = (7, 9));
+            site.change(|state| state.mesh_mirror.get_or_insert_default().mirrored_index = 6);
+            let groups = Some(Groups { site: site.clone(), mesh });
+            let location = Location { system: titles::titled("lobby", None), site: hq, groups };
+            assert!(!location.has_applied(&revoked), "{revoked:?}");
+            site.change(|state| match &revoked {
+                Revoked::Block(id) => drop(state.blocks.lifted.insert(id.clone(), Lift { by: Actor::system(), at: state.clock })),
+                _ => state.mesh_mirror.get_or_insert_default().mirrored_index = 7,
+            });
+            assert!(location.has_applied(&revoked), "{revoked:?}");
+        }
+    }
 }
