@@ -82,11 +82,20 @@ pub fn check(schema: &Value) -> Result<(), Vec<Violation>> {
 
 /// Validates `data` against `schema`. The schema must have passed [`check`]; unsupported keywords are ignored here.
 pub fn validate(schema: &Value, data: &Value) -> Result<(), Vec<Violation>> {
+    validate_keeping(schema, data, 0)
+}
+
+/// Like [`validate`], but data that is too large also gets its first violation, such as the limit of a list. Not for `apply`.
+pub fn validate_declaration(schema: &Value, data: &Value) -> Result<(), Vec<Violation>> {
+    validate_keeping(schema, data, 1)
+}
+
+fn validate_keeping(schema: &Value, data: &Value, kept_if_too_large: usize) -> Result<(), Vec<Violation>> {
     let mut violations = Violations::default();
     let mut steps = STEP_COUNT_MAX;
     validate_node(schema, data, "", 0, &mut steps, &mut violations);
     if steps == 0 {
-        violations.list.clear();
+        violations.list.truncate(kept_if_too_large);
         violations.add("", "the data is too large for this schema");
     }
     violations.result()

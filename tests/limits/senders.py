@@ -168,6 +168,11 @@ def http_request(gateway, arguments):
         return run(gateway, inputs.call("http", method="get", endpoint=url, **arguments))
 
 
+def http_address(gateway, length):
+    with mock_system({}) as url:
+        return run(gateway, inputs.call("http", method="get", endpoint=f'${{ "{url}/" + "x" * {length - len(url) - 1} }}'))
+
+
 def connection_response(response="{}", **request):
     def send(gateway, body):
         name = next(NAMES)

@@ -63,7 +63,10 @@ impl CompiledFeed {
         let value = |what, expression: &Option<Expression>| {
             expression.as_ref().map_or(Ok(Value::Null), |one| evaluate(what, one, record, variables))
         };
-        let (key, data) = (value("key", &self.key).map(|key| identifier(&key)), value("map", &self.map));
+        let (key, data) = (value("key", &self.key), value("map", &self.map));
+        let ids = [key.as_ref().ok(), data.as_ref().ok().and_then(|data| data.get("id"))];
+        let has_long_id = ids.into_iter().flatten().filter_map(Value::as_str).any(|id| id.len() > ID_LEN_MAX);
+        let key = key.map(|key| identifier(&key));
         let id = data.as_ref().ok().and_then(|data| identifier(data.get("id")?));
         // User ids are written in different ways; logins use lower case.
         let id = id.map(|id| if is_person { id.trim().to_lowercase().into() } else { id });
@@ -75,7 +78,9 @@ impl CompiledFeed {
             if let Some(Value::Object(fields)) = data.as_mut().filter(|_| is_person) {
                 Arc::make_mut(fields).remove(FORMAL_NAME);
             }
-            let name = name.clone().ok_or("it has no id")?;
+            let name = name
+                .clone()
+                .ok_or_else(|| if has_long_id { format!("its id has more than {ID_LEN_MAX} bytes") } else { "it has no id".into() })?;
             let (id, key) = if is_person {
                 (id.unwrap_or_default(), self.key.is_some().then_some(key?.unwrap_or(name)))
             } else {

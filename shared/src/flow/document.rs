@@ -23,6 +23,10 @@ pub const DOCUMENT_COUNT_MAX: usize = 100_000;
 pub const FILE_LEN_MAX: usize = 32 * 1024 * 1024;
 /// Maximum number of nodes in one file: 50 for each of that many documents.
 pub const FILE_NODE_COUNT_MAX: usize = 5_000_000;
+/// Maximum bytes that reading adds to one document: the pointer of each node, which repeats all keys above it, and the texts of aliases.
+const EXPANDED_LEN_MAX: usize = 16 * TEXT_LEN_MAX;
+/// The same for one file.
+const FILE_EXPANDED_LEN_MAX: usize = 8 * FILE_LEN_MAX;
 
 /// A parsed YAML document with the positions of its nodes.
 #[derive(Clone, Debug)]

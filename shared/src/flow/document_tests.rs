@@ -60,7 +60,13 @@ fn oversized_and_deeply_nested_documents_are_rejected() {
     }
     assert_eq!(&*read(&bomb).unwrap_err()[0].code, "too-large");
     for deep in ["[".repeat(100_000), "{a: ".repeat(10_000), "- ".repeat(5_000)] {
-        assert!(read(&deep).is_err());
+        assert_eq!(&*read(&deep).unwrap_err()[0].code, "too-deep");
+    }
+    let (long, aliases) = ("x".repeat(100_000), |count| ", *a".repeat(count));
+    let of_text = |count| format!("[&a {long}{}]\n---\n", aliases(count));
+    let (of_key, below_key) = (format!("[&a {{ ? {long} : 1 }}{}]", aliases(200)), format!("? {long}\n: [{}]", "1,".repeat(200)));
+    for expanding in [of_text(200), of_text(100).repeat(30), of_key, below_key] {
+        assert!(read_all(&expanding).unwrap_err()[0].message.contains("use fewer aliases or shorter keys"));
     }
     assert_eq!(&*read(&"x".repeat(TEXT_LEN_MAX + 1)).unwrap_err()[0].code, "too-large");
     assert_eq!(&*read(&"- x\n".repeat(NODE_COUNT_MAX + 1)).unwrap_err()[0].code, "too-large");

@@ -92,7 +92,7 @@ fn parse_resource(value: &Value) -> Result<Resource, Vec<Diagnostic>> {
         let hint = suggest::nearest(kind, SCHEMAS.keys().copied()).map(|near| format!("did you mean `{near}`?"));
         return Err(vec![error.suggest(hint.unwrap_or_else(|| format!("use one of {}; a flow starts with `document:`", kind_names())))]);
     };
-    schema::validate(schema, value)
+    schema::validate_declaration(schema, value)
         .map_err(|violations| violations.into_iter().map(|violation| violation_to_diagnostic(kind, violation)).collect::<Vec<_>>())?;
     let json: serde_json::Value = value.into();
     serde_json::from_value(json).map_err(|error| vec![Diagnostic::error("bad-value", "", format!("{kind}: {error}"))])

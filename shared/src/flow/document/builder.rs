@@ -2,10 +2,12 @@
 
 use super::super::diagnostic::{DIAGNOSTICS_MAX, Diagnostic};
 use super::scalar::parse_plain;
-use super::{DOCUMENT_COUNT_MAX, FILE_NODE_COUNT_MAX, Mark, NODE_COUNT_MAX, SourceDocument, TEXT_LEN_MAX};
+use super::{
+    DOCUMENT_COUNT_MAX, EXPANDED_LEN_MAX, FILE_EXPANDED_LEN_MAX, FILE_NODE_COUNT_MAX, Mark, NODE_COUNT_MAX, SourceDocument, TEXT_LEN_MAX,
+};
 use crate::json_pointer::join;
 use crate::value::{DEPTH_MAX, Object, Value};
-use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, Span};
+use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError, Span};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -38,6 +40,9 @@ pub(super) struct Builder<'t> {
     nodes: usize,
     /// Of the documents before it.
     earlier_nodes: usize,
+    /// Bytes of pointers and of the texts that aliases refer to: in the current document, and in the file.
+    expanded_len: usize,
+    file_expanded_len: usize,
     /// Offset of the first node of the current document, bytes.
     start: Option<usize>,
     root: Option<Value>,
@@ -58,6 +63,8 @@ impl<'t> Builder<'t> {
             marks: BTreeMap::new(),
             nodes: 0,
             earlier_nodes: 0,
+            expanded_len: 0,
+            file_expanded_len: 0,
             start: None,
             root: None,
             key_position: None,
@@ -73,20 +80,12 @@ impl<'t> Builder<'t> {
         let mut parser = Parser::new_from_str_with_options(self.text, options);
         let mut documents = 0;
         while let Some(event) = parser.next_event() {
-            let (event, span) =
-                event.map_err(|error| {
-                    let mark = error.marker();
-                    let diagnostic = Diagnostic::error("bad-yaml", "", error.info()).at_line(to_u32(mark.line()), to_u32(mark.col() + 1));
-                    let has_unquoted_colon = matches!(error.kind(), ErrorKind::MappingValueNotAllowed);
-                    Box::new(diagnostic.maybe_suggest(
-                        has_unquoted_colon.then(|| "put text that contains `: ` in quotes, or correct the indentation".into()),
-                    ))
-                })?;
+            let (event, span) = event.map_err(|error| syntax_error(&error))?;
             match event {
                 Event::DocumentEnd => {
                     self.anchors.clear();
                     self.earlier_nodes += std::mem::take(&mut self.nodes);
-                    self.start = None;
+                    (self.start, self.expanded_len) = (None, 0);
                     let (value, marks) = (self.root.take().unwrap_or_default(), std::mem::take(&mut self.marks));
                     let diagnostics = std::mem::take(&mut self.diagnostics);
                     if !value.is_null() {
@@ -121,20 +120,20 @@ impl<'t> Builder<'t> {
                 }
                 let pointer = self.next_pointer();
                 self.count_nodes(1, span)?;
-                self.record_mark(pointer, span, span.byte_range());
+                self.record_mark(pointer, span, span.byte_range())?;
                 self.record_anchor(anchor, &value, 1, 0);
                 self.add_value(value, 1);
             }
             Event::SequenceStart(_, anchor, tag) => {
                 self.begin_container(span, tag.is_some_and(|tag| !tag.is_yaml_core_schema_tag("seq")))?;
                 let pointer = self.next_pointer();
-                self.record_mark(pointer.clone(), span, None);
+                self.record_mark(pointer.clone(), span, None)?;
                 self.stack.push(Frame::Array { items: Vec::new(), pointer, anchor, nodes: 1 });
             }
             Event::MappingStart(_, anchor, tag) => {
                 self.begin_container(span, tag.is_some_and(|tag| !tag.is_yaml_core_schema_tag("map")))?;
                 let pointer = self.next_pointer();
-                self.record_mark(pointer.clone(), span, None);
+                self.record_mark(pointer.clone(), span, None)?;
                 self.stack.push(Frame::Object { fields: Object::new(), key: None, duplicate: false, pointer, anchor, nodes: 1 });
             }
             Event::SequenceEnd | Event::MappingEnd => self.end_container(),
@@ -146,11 +145,12 @@ impl<'t> Builder<'t> {
                     return Err(self.error_at("bad-alias", span, "an alias cannot refer to an anchor that contains it".into()));
                 };
                 self.count_nodes(nodes, span)?;
+                self.count_expansion(text_len(&value), span)?;
                 if self.stack.len() + depth > DEPTH_MAX {
                     return Err(self.error_at("too-deep", span, format!("nested deeper than {DEPTH_MAX} levels")));
                 }
                 let pointer = self.next_pointer();
-                self.record_mark(pointer, span, None);
+                self.record_mark(pointer, span, None)?;
                 self.add_value(value, nodes);
             }
             _ => {}
@@ -264,16 +264,37 @@ impl<'t> Builder<'t> {
         Err(self.error_at("too-large", span, message))
     }
 
-    fn record_mark(&mut self, pointer: String, span: &Span, raw: Option<std::ops::Range<usize>>) {
+    fn count_expansion(&mut self, len: usize, span: &Span) -> Result<(), ParseError> {
+        self.expanded_len += len;
+        self.file_expanded_len += len;
+        let limits = [("document", self.expanded_len, EXPANDED_LEN_MAX), ("file", self.file_expanded_len, FILE_EXPANDED_LEN_MAX)];
+        let Some((part, _, limit)) = limits.into_iter().find(|(_, len, limit)| len > limit) else { return Ok(()) };
+        let message = format!("aliases and keys expand the {part} to more than {limit} bytes; use fewer aliases or shorter keys");
+        Err(self.error_at("too-large", span, message))
+    }
+
+    fn record_mark(&mut self, pointer: String, span: &Span, raw: Option<std::ops::Range<usize>>) -> Result<(), ParseError> {
+        self.count_expansion(pointer.len(), span)?;
         let key = self.key_position.take();
         // For a duplicate key, the position of the first one is kept.
         self.marks.entry(pointer).or_insert(Mark { value: position(span), key, raw });
+        Ok(())
     }
 
     fn error_at(&self, code: &str, span: &Span, message: String) -> ParseError {
         let (line, column) = position(span);
         Box::new(Diagnostic::error(code, "", message).at_line(line, column))
     }
+}
+
+fn syntax_error(error: &ScanError) -> ParseError {
+    let bad_yaml = Diagnostic::error("bad-yaml", "", error.info());
+    let diagnostic = match error.kind() {
+        ErrorKind::RecursionLimitExceeded => Diagnostic::error("too-deep", "", format!("nested deeper than {DEPTH_MAX} levels")),
+        ErrorKind::MappingValueNotAllowed => bad_yaml.suggest("put text that contains `: ` in quotes, or correct the indentation"),
+        _ => bad_yaml,
+    };
+    Box::new(diagnostic.at_line(to_u32(error.marker().line()), to_u32(error.marker().col() + 1)))
 }
 
 fn position(span: &Span) -> (u32, u32) {
@@ -289,6 +310,16 @@ fn depth(value: &Value) -> usize {
     match value {
         Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
         Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
+}
+
+/// Bytes of all texts and keys in a value.
+fn text_len(value: &Value) -> usize {
+    match value {
+        Value::String(text) => text.len(),
+        Value::Array(items) => items.iter().map(text_len).sum(),
+        Value::Object(fields) => fields.iter().map(|(key, value)| key.len() + text_len(value)).sum(),
         _ => 0,
     }
 }

@@ -47,7 +47,7 @@ impl Deployable for Device {
     fn check_alone(&self) -> Result<u32, String> {
         match self.id.as_str().split_once('/') {
             Some((site, name)) if is_level(site) && is_level(name) => Ok(BASELINE),
-            _ => Err("the id must have the form `site/name`, without `+`, `#` and `$`".into()),
+            _ => Err("the id must have the form `site/name`, without `+`, `#` and `$`, each part of at most 128 bytes".into()),
         }
     }
 

@@ -1,11 +1,11 @@
 //! Policies: rules above all flows.
 
-use super::{AfterDeploy, Deployable, Kind, Permission, Placement, Stage, joined, replace, semantics_of_expressions};
+use super::{Deployable, Kind, Permission, Placement, Stage, check_count, joined, replace, semantics_of_expressions};
 use crate::context::ApplyContext;
 use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
-use spalla_shared::resource::{Policy, ResourceKey, ResourceKind};
+use spalla_shared::resource::{Policy, Resource, ResourceKey, ResourceKind};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -26,14 +26,6 @@ impl Deployable for Policy {
     fn check_alone(&self) -> Result<u32, String> {
         let errors = self.check();
         if errors.is_empty() { Ok(semantics_of_expressions(self)) } else { Err(joined(errors)) }
-    }
-
-    fn check(&self, after: &AfterDeploy) -> Result<(), String> {
-        let declared = &after.state.policies;
-        if !declared.contains_key(&self.name) && declared.len() >= POLICIES_MAX {
-            return Err(format!("{POLICIES_MAX} policies are declared, the maximum; change one of them instead"));
-        }
-        Ok(())
     }
 
     fn declare(&self, context: &mut ApplyContext, _: &Actor) -> bool {
@@ -57,6 +49,10 @@ impl Kind for Policy {
 
     fn find<'a>(state: &'a State, name: &str) -> Option<&'a Self> {
         state.policies.get(name).map(AsRef::as_ref)
+    }
+
+    fn check_together(state: &State, deploy: &[Resource]) -> Result<(), (Arc<str>, String)> {
+        check_count::<Self>(state, deploy, POLICIES_MAX)
     }
 
     fn permission_to_read(_: &str) -> Option<(Verb, Place)> {

@@ -34,7 +34,7 @@ impl Deployable for Site {
 
     fn check_alone(&self) -> Result<u32, String> {
         if !is_level(&self.name) {
-            return Err("a site needs a name without `/`, `+`, `#` and `$`".into());
+            return Err("a site needs a name without `/`, `+`, `#` and `$`, of at most 128 bytes".into());
         }
         time_zone::resolve(&self.time_zone, Timestamp::default()).map_err(|unknown| unknown.to_string())?;
         let is_tall = self.floors.as_ref().is_some_and(|floors| floors.len() > RELEASED_FLOORS_MAX);
