@@ -56,9 +56,13 @@ class Machine:
 
         command = ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--boot", f"--directory={self.root}"]
         self.container = subprocess.Popen(command, preexec_fn=enter_groups, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-        children = Path(f"/proc/{self.container.pid}/task/{self.container.pid}/children")
-        self.init = wait(f"{site} boots", lambda: children.read_text().split())[-1]
-        wait(f"{site} has started", lambda: self.try_run("systemctl", "is-active", "--quiet", "multi-user.target") == 0)
+        self.init = None
+
+    def wait_started(self):
+        # The first child of systemd-nspawn only prepares the container.
+        find_init = ["pgrep", "--exact", f"--parent={self.container.pid}", "systemd"]
+        self.init = wait(f"{self.site} boots", lambda: subprocess.run(find_init, capture_output=True, text=True).stdout.strip())
+        wait(f"{self.site} has started", lambda: self.try_run("systemctl", "is-active", "--quiet", "multi-user.target") == 0)
 
     def command(self, *command):
         return ["nsenter", f"--target={self.init}", "--mount", "--uts", "--ipc", "--pid", "--root", "--wd=/", "--", *map(str, command)]
@@ -105,6 +109,7 @@ def main(folder):
     try:
         for site in SITES:
             machines.append(Machine(folder, site))
+            machines[-1].wait_started()
         check_one_building(machines[0])
         check(folder, machines)
     finally:

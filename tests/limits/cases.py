@@ -69,7 +69,7 @@ CASES = [
     Case("one YAML file / bytes", beyond(32 * MIB, 8), "limit of 33554432", file("file.yaml", "apply", "-f"), lambda n: b"#" * n, LARGE),
     Case("one YAML file / documents", beyond(100_000, 30), "documents.*limit of 100000", APPLY, lambda n: "---\na: 1\n" * n, LARGE),
     Case("one YAML file / nodes", [5_050_000], "more than 5000000 nodes", APPLY, lambda n: f"---\na: [{'1,' * 50_000}]\n" * (n // 50_000),
-         LARGE),
+         Cap(10, 256)),
     Case("one YAML file / nodes of aliases", [50_000_000], "more than 5000000 nodes", APPLY,
          lambda n: f"---\n{inputs.aliases(10_000)}" * (n // 10_000), LARGE),
     Case("nesting of a document / brackets", beyond(128, 1000), "too-deep", APPLY, lambda n: "a: " + nested(n)),
