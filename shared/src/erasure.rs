@@ -3,8 +3,10 @@
 //! An [`Erasure`] stays in the mesh, so that gateways that were away, and a mesh that is restored from an old backup, erase the person too. It
 //! therefore holds salted hashes of the name, the addresses and the numbers, and never these texts themselves.
 
+mod filter;
 mod records;
 
+pub use filter::NameFilter;
 pub use records::texts_of;
 
 use crate::time::Timestamp;

@@ -17,7 +17,10 @@ use tokio::sync::watch;
 /// Gateways return within this time after a restart of the control plane: they try every five minutes at the latest.
 const RETURN_TIME_MAX_MS: i64 = 6 * 60_000;
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(60);
-const ERASURE_INTERVAL: Duration = Duration::from_secs(5);
+const ERASURE_PAUSE_MIN: Duration = Duration::from_secs(5);
+const ERASURE_PAUSE_MAX: Duration = Duration::from_secs(180);
+/// A search reads all events of a mesh. The pause after it is this many times as long, so that the next erasures share one.
+const ERASURE_PAUSE_FACTOR: u32 = 20;
 /// How often a process looks for what others have changed in the same database.
 const OTHERS_INTERVAL: Duration = Duration::from_secs(5);
 /// How often requests and responses are passed on between processes. A nonce is valid for three seconds.
@@ -117,13 +120,16 @@ async fn exchange_requests(requests: Requests) {
 }
 
 async fn erase_people(store: Store) {
+    let mut took = Duration::ZERO;
     loop {
-        tokio::time::sleep(ERASURE_INTERVAL).await;
+        tokio::time::sleep((took * ERASURE_PAUSE_FACTOR).clamp(ERASURE_PAUSE_MIN, ERASURE_PAUSE_MAX)).await;
+        let began = tokio::time::Instant::now();
         match store.erase_people().await {
             Ok(0) => {}
             Ok(erasures) => tracing::info!(erasures, "people were erased from events and rollouts"),
             Err(error) => tracing::error!(%error, "cannot erase people; it will be retried"),
         }
+        took = began.elapsed();
     }
 }
 

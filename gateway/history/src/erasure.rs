@@ -1,7 +1,6 @@
 //! Erases people from the history file. Rows are searched on a connection of their own, page by page, and the writer changes those that name the
 //! person, so that `apply` never waits.
 
-mod filter;
 pub(crate) mod progress;
 mod search;
 
@@ -9,11 +8,10 @@ use super::erased_rows::{ErasedRows, NamingRow};
 use super::schema::{self, signed, unsigned};
 use super::writer::{Job, RowsReply};
 use super::{History, HistoryError, settle};
-use filter::NameFilter;
 use progress::{Progress, searched};
 use rusqlite::{Connection, OptionalExtension, params};
 use search::Search;
-use spalla_shared::erasure::Erasure;
+use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
@@ -97,10 +95,10 @@ impl History {
     }
 
     fn erase_found(&self, search: &Search, batch: &[ScopedErasure]) -> Result<usize, HistoryError> {
-        let mut filter = NameFilter::new(batch.iter().map(|scoped| scoped.erasure).collect());
+        let mut filter = NameFilter::new(batch.iter().map(|scoped| scoped.erasure));
         let mut changed: BTreeMap<&str, usize> = BTreeMap::new();
         search.run(&mut |mut page| {
-            page.retain(|(_, row)| filter.matches(row));
+            page.retain(|(_, row)| filter.matches_value(&row.content()));
             for ScopedErasure { erasure, .. } in batch {
                 let mut rows = Vec::new();
                 for (_, row) in page.iter_mut().filter(|(at, _)| *at <= erasure.at) {
@@ -149,12 +147,14 @@ impl History {
     pub fn find_person(&self, person: &Erasure, limit: usize) -> Result<Vec<NamingRow>, HistoryError> {
         settle(&self.inner.job_tx);
         let connection = schema::open_for_reading(self.path())?;
-        let (mut found, mut filter) = (Vec::new(), NameFilter::new(vec![person]));
+        let (mut found, mut filter) = (Vec::new(), NameFilter::new([person]));
         for (group, newest) in groups(&connection).map_err(|error| HistoryError::File { path: self.path().into(), error })? {
             let (connection, path, to, until) = (&connection, self.path(), signed(newest), person.at);
             let search = Search { connection, path, group: &group, from: -1, to, since: None, until, needs_all_running: true };
             search.run(&mut |page| {
-                found.extend(page.into_iter().map(|(_, row)| row).filter(|row| filter.matches(row) && row.erase(person).is_some()));
+                found.extend(
+                    page.into_iter().map(|(_, row)| row).filter(|row| filter.matches_value(&row.content()) && row.erase(person).is_some()),
+                );
                 Ok(found.len() < limit)
             })?;
         }

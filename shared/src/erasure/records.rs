@@ -30,6 +30,13 @@ pub fn texts_of(record: &impl Serialize) -> Vec<String> {
     texts
 }
 
+/// The parts of an event that can name a person: id, subject, data and extensions.
+pub(super) fn content(event: &Event) -> Value {
+    let subject = event.subject.clone().map_or(Value::Null, Value::String);
+    let parts = [Value::String(event.id.clone()), subject, event.data.clone()];
+    Value::array(parts.into_iter().chain(event.extensions.values().cloned()).collect())
+}
+
 impl Erasure {
     /// As [`Self::erase_text`], for all texts, keys and whole numbers in a value, which is one record.
     pub fn erase_value(&self, value: &Value) -> Option<Value> {
@@ -42,9 +49,7 @@ impl Erasure {
 
     /// An audit record in it keeps its hash, and gets the key `erased` with the pseudonym.
     pub fn erase_event(&self, event: &Event) -> Option<Event> {
-        let subject = event.subject.clone().map_or(Value::Null, Value::String);
-        let parts = [Value::String(event.id.clone()), subject, event.data.clone()].into_iter().chain(event.extensions.values().cloned());
-        let erased = self.erase_value(&Value::array(parts.collect()))?;
+        let erased = self.erase_value(&content(event))?;
         let [id, subject, data, extensions @ ..] = erased.as_array()? else { return None };
         let mut data = data.clone();
         if let Some(record) = data.as_object().filter(|_| event.kind.starts_with(AUDIT_EVENTS)) {

@@ -5,12 +5,13 @@
 use super::Store;
 use super::sql::{Access, Connection};
 use super::value::{Result, Row, values};
-use spalla_shared::erasure::Erasure;
+use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::event::Event;
 use spalla_shared::time::Timestamp;
+use std::collections::BTreeMap;
 
-/// Erasures that are carried out before the file is cleaned.
-const ERASURES_MAX: i64 = 100;
+/// Erasures that share one search, and one cleaning of the file.
+const ERASURES_MAX: i64 = 1_000;
 /// Events that are read at once.
 const PAGE_LEN: i64 = 500;
 /// Events and lockdowns wait while SQLite writes its file anew, so a larger one only has its rows overwritten.
@@ -36,13 +37,15 @@ impl Store {
     /// Carries out the erasures that have arrived, and returns their number. Repeating it is harmless, also in another process.
     pub async fn erase_people(&self) -> Result<usize> {
         let sql = "SELECT mesh, building, pseudonym, body FROM erasures LIMIT $1";
-        let mut done = Vec::new();
+        let mut by_mesh: BTreeMap<i64, Vec<Row>> = BTreeMap::new();
         for row in self.read(move |connection| connection.query(sql, &values![ERASURES_MAX])).await? {
-            let is_done = match row.json::<Erasure>(3) {
-                Some(erasure) => self.erase(row.number(0), row.number(1), &erasure).await?,
-                None => true,
-            };
-            done.extend(is_done.then_some(row));
+            by_mesh.entry(row.number(0)).or_default().push(row);
+        }
+        let mut done = Vec::new();
+        for (mesh, rows) in by_mesh {
+            if self.erase(mesh, rows.iter().filter_map(|row| Some((row.number(1), row.json(3)?))).collect()).await? {
+                done.extend(rows);
+            }
         }
         if done.is_empty() {
             return Ok(0);
@@ -72,27 +75,45 @@ impl Store {
         Ok(())
     }
 
-    /// Returns false if another process has changed an event meanwhile.
-    async fn erase(&self, mesh: i64, building: i64, erasure: &Erasure) -> Result<bool> {
-        let mut buildings = vec![building];
-        if building == 0 {
-            self.erase_from_rollouts(mesh, erasure).await?;
-            let others = self.read(move |connection| connection.query("SELECT id FROM buildings WHERE mesh = $1", &values![mesh])).await?;
-            buildings.extend(others.iter().map(|row| row.number(0)));
-        }
-        let mut is_done = true;
-        for building in buildings {
-            let mut after = Some(0);
-            while let Some(id) = after {
-                let searched = erasure.clone();
-                let (next, erased) = self.read(move |connection| erased_events(connection, (mesh, building), id, &searched)).await?;
-                if !erased.is_empty() {
-                    is_done &= self.overwrite(move |connection| write_events(connection, &erased)).await?;
-                }
-                after = next;
+    /// `erasures`: each with the building that has sent it. Returns false if another process has changed an event meanwhile.
+    async fn erase(&self, mesh: i64, erasures: Vec<(i64, Erasure)>) -> Result<bool> {
+        let all = self.read(move |connection| connection.query("SELECT id FROM buildings WHERE mesh = $1", &values![mesh])).await?;
+        let mut by_building: BTreeMap<i64, Vec<&Erasure>> = BTreeMap::new();
+        for (sender, erasure) in &erasures {
+            let mut buildings = vec![*sender];
+            if *sender == 0 {
+                self.erase_from_rollouts(mesh, erasure).await?;
+                buildings.extend(all.iter().map(|row| row.number(0)));
+            }
+            for building in buildings {
+                by_building.entry(building).or_default().push(erasure);
             }
         }
+        let mut is_done = true;
+        for (building, erasures) in by_building {
+            is_done &= self.erase_from_events(mesh, building, NameFilter::new(erasures)).await?;
+        }
         Ok(is_done)
+    }
+
+    async fn erase_from_events(&self, mesh: i64, building: i64, mut filter: NameFilter) -> Result<bool> {
+        let (mut after, mut is_done) = (0, true);
+        loop {
+            let page = self.read(move |connection| read_events(connection, mesh, building, after)).await?;
+            let Some(last) = page.last() else { return Ok(is_done) };
+            after = last.number(0);
+            let is_last_page = i64::try_from(page.len()).is_ok_and(|len| len < PAGE_LEN);
+            // Pages and the API can use the connection meanwhile.
+            let search = move || Ok((page.into_iter().filter_map(|row| erased_event(row, &mut filter)).collect(), filter));
+            let erased: Vec<ErasedEvent>;
+            (erased, filter) = super::run(search).await?;
+            if !erased.is_empty() {
+                is_done &= self.overwrite(move |connection| write_events(connection, &erased)).await?;
+            }
+            if is_last_page {
+                return Ok(is_done);
+            }
+        }
     }
 
     /// Documents cannot be changed: they are signed, and sending them again would declare the pseudonym.
@@ -143,28 +164,31 @@ impl Store {
 /// An event as it was read, and its new subject, body, and who has acknowledged it.
 type ErasedEvent = (Row, [String; 3]);
 
-/// One page of the events of a building, and where the next one begins. The events without a building are those of all meshes.
-fn erased_events(connection: &mut Connection, of: (i64, i64), after: i64, erasure: &Erasure) -> Result<(Option<i64>, Vec<ErasedEvent>)> {
+/// One page of the events of a building. The events without a building are those of all meshes; those of the others come without a body.
+fn read_events(connection: &mut Connection, mesh: i64, building: i64, after: i64) -> Result<Vec<Row>> {
     let index = connection.with_index("events_by_building");
     let sql = format!(
-        "SELECT id, subject, CASE WHEN mesh = $1 AND (at <= $4 OR received_at <= $4) THEN body END, acknowledged_by \
-         FROM events {index} WHERE building = $2 AND id > $3 ORDER BY id LIMIT $5"
+        "SELECT id, subject, CASE WHEN mesh = $1 THEN body END, acknowledged_by, at, received_at \
+         FROM events {index} WHERE building = $2 AND id > $3 ORDER BY id LIMIT $4"
     );
-    let rows = connection.query(&sql, &values![of.0, of.1, after, erasure.at, PAGE_LEN])?;
-    let next = rows.last().map(|row| row.number(0));
-    let erase = |row: Row| {
-        let body = row.optional_text(2)?;
-        let erased = match serde_json::from_str::<Event>(body) {
+    connection.query(&sql, &values![mesh, building, after, PAGE_LEN])
+}
+
+fn erased_event(row: Row, filter: &mut NameFilter) -> Option<ErasedEvent> {
+    let body = row.optional_text(2)?;
+    let is_in_body = serde_json::from_str::<Event>(body).map_or(true, |event| filter.matches_event(&event));
+    if !is_in_body && !filter.matches_text(&row.text(1)) && !filter.matches_text(&row.text(3)) {
+        return None;
+    }
+    let (stored, at) = ([1, 2, 3].map(|column| row.text(column)), Timestamp(row.number(4).min(row.number(5))));
+    let erased = filter.erasures().iter().filter(|erasure| at <= erasure.at).fold(stored.clone(), |[subject, body, by], erasure| {
+        let erased_body = match serde_json::from_str::<Event>(&body) {
             Ok(event) => erasure.erase_event(&event).and_then(|event| serde_json::to_string(&event).ok()),
-            Err(_) => erasure.erase_text(body),
+            Err(_) => erasure.erase_text(&body),
         };
-        let erased = [erasure.erase_text(&row.text(1)), erased, erasure.erase_text(&row.text(3))];
-        let is_changed = erased.iter().any(Option::is_some);
-        let [subject, body, by] = erased;
-        let texts = [subject.unwrap_or_else(|| row.text(1)), body.unwrap_or_else(|| row.text(2)), by.unwrap_or_else(|| row.text(3))];
-        is_changed.then_some((row, texts))
-    };
-    Ok((next, rows.into_iter().filter_map(erase).collect()))
+        [erasure.erase_text(&subject).unwrap_or(subject), erased_body.unwrap_or(body), erasure.erase_text(&by).unwrap_or(by)]
+    });
+    (erased != stored).then_some((row, erased))
 }
 
 /// Returns whether all of them were as they had been read.

@@ -44,3 +44,23 @@ async fn an_erasure_reaches_the_earlier_events_and_the_rollouts_of_its_mesh_only
         assert!(store.rollout_documents(running).await.expect("reads").is_some());
     }
 }
+
+#[tokio::test]
+async fn erasures_that_share_a_search_keep_their_own_times_and_do_not_undo_each_other() {
+    for store in stores().await {
+        connect(&store, &["campus"]).await;
+        let note = |seq, at, text: &str| received(seq, at, "spalla.audit.note", json!({ "seq": seq, "data": { "text": text } }));
+        let erasure = |seq, at, name: &str| {
+            received(seq, at, ERASURE_EVENT, json!(Erasure::new(format!("erased-{at}"), name, Timestamp(at), name, [])))
+        };
+        let both = "Vera Vogel meets Otto Adler";
+        let mut events: Vec<ReceivedEvent> = (1..=600).map(|seq| note(seq, 5, if seq % 100 == 0 { both } else { "nobody" })).collect();
+        events.extend([erasure(601, 50, "Vera Vogel"), note(602, 60, both), erasure(603, 70, "Otto Adler")]);
+        write(&store, [batch(1, 0, events)]).await;
+        assert_eq!(store.erase_people().await.expect("writes"), 2);
+        for (text, count) in [("erased-50 meets erased-70", 6), ("Vera Vogel meets erased-70", 1), ("Adler", 0)] {
+            let filter = EventFilter { text: text.into(), limit: 10, ..EventFilter::default() };
+            assert_eq!(store.events(OLGA, filter).await.expect("reads").events.len(), count, "{text}");
+        }
+    }
+}
