@@ -72,8 +72,11 @@ async fn a_site_group_survives_the_replacement_of_its_only_gateway() {
     let mut gate_device = Device::connect(&here(&gate), Version::V5).await;
     gate_device.subscribe_to_commands().await.expect("the subscription is granted");
     wait_device_online(plant, "site:plant", &gate).await;
-    reader_device.publish_event("panic", &json!({ "id": "help", "gate": gate.id })).await.expect("acknowledged");
     let command = gate_device.next_command().await;
+    assert_eq!(command_name(&command), "resume", "the dead gateway may have held the door open");
+    gate_device.acknowledge(&command).await;
+    reader_device.publish_event("panic", &json!({ "id": "help", "gate": gate.id })).await.expect("acknowledged");
+    let command = gate_device.next_command_after_resume().await;
     assert_eq!(command_name(&command), "lockdown");
     gate_device.acknowledge(&command).await;
     plant.api.start_flow("it/go", &json!({})).await;

@@ -97,6 +97,17 @@ impl Device {
         }
     }
 
+    /// Acknowledges and skips `resume`, which a door gets in a new incarnation of its group, and again if its answer is late.
+    pub async fn next_command_after_resume(&mut self) -> Message {
+        loop {
+            let message = self.next_command().await;
+            if Format::read::<CommandPayload>(&message.payload).expect("a command").1.name != "resume" {
+                return message;
+            }
+            self.acknowledge(&message).await;
+        }
+    }
+
     async fn wait_for<T>(&mut self, what: &str, mut pick: impl FnMut(ClientEvent) -> Option<T>) -> T {
         let found = async {
             loop {

@@ -109,7 +109,8 @@ const CALLS_WAIT: &str = "Doors and life safety work as soon as the gateway runs
     on the page Flows. Skip a call that the other system has received, and retry the others.";
 
 const ACCESS_RETURNS: &str = "whoever has left or was blocked since the backup has their cards, login and sessions again. Repeat these \
-    deactivations and blocks, and the later changes of rules, policies and tokens, before you connect the doors.";
+    deactivations and blocks, the later check-outs of visitors, and changes of rules, policies and tokens, before you connect the doors. \
+    Doors leave a lockdown, fire release or hold that began after the backup; check those with a controller of their own by hand.";
 
 pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Result<ExitCode> {
     let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];
@@ -134,7 +135,7 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
         recovered.audit_records
     );
     if recovered.erased > 0 {
-        outln!("{} people were erased again, as listed in a newer backup in the same folder", recovered.erased);
+        outln!("people who were erased again, as listed in a newer backup in the same folder: {}", recovered.erased);
     }
     for problem in &erasures.unreadable {
         outln!("warning: a file next to the backup may list more erased people, and cannot be read: {problem}");

@@ -102,6 +102,8 @@ fn violations(commands: &[ReceivedCommand]) -> Vec<String> {
                     holders.remove(&**unit);
                 }
             }
+            // After the replacement of a dead gateway.
+            "resume" => {}
             other => violations.push(format!("a door received the unexpected command `{other}`")),
         }
     }

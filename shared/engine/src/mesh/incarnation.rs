@@ -40,6 +40,7 @@ impl State {
         self.clock = self.clock.plus(OPENING_EXPIRY_MAX_MS);
         // Only the mesh group tracks which sites are unreachable.
         self.anti_passback.unreachable_sites.clear();
+        crate::access::modes::lost_modes::end(self, mesh);
         // Then every gateway of the mesh runs a build that knows doubts.
         if mesh.semantics >= GOVERNANCE || mesh.calls.restored_at.is_some() {
             let (applied, now) = (self.applied, self.clock.max(mesh.clock));

@@ -19,6 +19,7 @@ use crate::context::ApplyContext;
 use crate::mesh::semantics;
 use crate::state::State;
 use crate::state::changes::Topic;
+use crate::state::provenance::{self, Departure, Source};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::erasure::{ERASURE_EVENT, Erasure};
 use spalla_shared::event::Event;
@@ -26,6 +27,7 @@ use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::{DELETIONS, GOVERNANCE};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::sync::Arc;
 
 /// The oldest erasure is forgotten after that many: backups from before it must be deleted by then.
 pub const ERASURES_MAX: usize = 10_000;
@@ -94,7 +96,15 @@ pub fn erase_before_restore(state: &mut State, erasures: &[Erasure]) {
     let mut context = ApplyContext::new(state, index, now);
     for erasure in erasures {
         if !context.state.erasures.contains_key(&erasure.pseudonym) {
+            let declared: Vec<Arc<str>> = context.state.people.keys().filter(|id| erasure.is_id(id)).cloned().collect();
             scrub::erase(&mut context, erasure, &Actor::system());
+            // Their dismissal can be lost, and nobody can repeat it for an erased person. An old list must not let them in again.
+            for id in declared {
+                if context.state.semantics >= GOVERNANCE && provenance::departures(context.state, &id).is_empty() {
+                    let departure = Departure { source: Source::Manual, at: Some(erasure.at), by: None, is_missing: false };
+                    context.state.provenance.set_absent(&id, vec![departure], true, index);
+                }
+            }
             outbox.erase(erasure, Timestamp::MAX);
         }
     }

@@ -13,6 +13,7 @@ mod confirmation;
 pub mod controller_holds;
 pub(crate) mod enforcement;
 pub mod evacuation;
+pub(crate) mod lost_modes;
 pub mod mesh_copy;
 pub mod observation;
 pub(crate) mod orders;

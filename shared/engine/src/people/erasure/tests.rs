@@ -7,7 +7,7 @@ use crate::state::visit::{Visit, VisitState, Visitor};
 use crate::tests::harness::Harness;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::Actor;
-use spalla_shared::resource::Person;
+use spalla_shared::resource::{Person, Resource};
 use spalla_shared::time::Timestamp;
 
 fn visit(name: &str, host: &str) -> Visit {
@@ -54,4 +54,21 @@ fn nothing_in_the_state_names_an_erased_person() {
     let named = harness.records.iter().filter(|record| matches!(record, RecordBody::Audit(audit) if format!("{audit:?}").contains("vera")));
     assert_eq!(named.count(), 0, "the audit trail names the person again");
     assert_eq!(harness.apply(command).reply, Ok(Accepted::Duplicate));
+}
+
+#[test]
+fn whom_a_restore_erases_again_an_old_list_does_not_activate() {
+    let person = Person { id: "otto".into(), ..Person::default() };
+    let import = |harness: &mut Harness| {
+        let deploy = crate::declare::validation::deploy(&harness.state, vec![Resource::Person(person.clone())], Actor::system());
+        harness.apply(deploy.unwrap()).reply.unwrap();
+    };
+    let mut harness = Harness::new(&[]);
+    import(&mut harness);
+    let mut erasure = Erasure::empty("erased-1", "salt", harness.at);
+    erasure.add_id("otto");
+    super::erase_before_restore(&mut harness.state, &[erasure]);
+    assert!(harness.state.people.get("otto").is_none());
+    import(&mut harness);
+    assert!(!harness.state.people["otto"].is_active());
 }

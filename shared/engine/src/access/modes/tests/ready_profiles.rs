@@ -3,10 +3,13 @@
 
 use super::building::{Building, DOOR, door_profiles};
 use crate::access::control::opening_command;
+use crate::access::modes::wanted::Door;
 use crate::access::modes::{DoorMode, Doubt};
+use crate::state::State;
 use crate::state::effect::EffectClass;
+use crate::state::precedence::{Hold, Mode, Priority};
 use spalla_shared::device::{AckSpec, Cover};
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{Actor, DeviceId, GroupId};
 
 type Action = fn(&mut Building);
 
@@ -40,6 +43,44 @@ fn every_ready_door_profile_follows_lockdown_and_fire() {
             run_steps(building, &format!("{profile} with egress"));
         }
     }
+}
+
+#[test]
+fn after_a_restore_every_door_leaves_a_mode_that_the_backup_does_not_know() {
+    let (nothing, hold): (Action, Action) = (|_| (), |building| _ = building.hold_for_s(600));
+    let cases = [(nothing, hold), (nothing, Building::confirm_fire), (nothing, LOCK_DOWN), (LOCK_DOWN, Building::confirm_fire)];
+    for profile in door_profiles() {
+        for (case, (before_backup, after_backup)) in cases.into_iter().enumerate() {
+            let mut building = Building::new(&profile);
+            before_backup(&mut building);
+            let (mut backup, (mode, _)) = (building.group.state.clone(), building.door(DOOR));
+            after_backup(&mut building);
+            let needs_end = !building.take_commands().is_empty() && building.plan(DoorMode::Normal).command.is_some();
+            let has_controller_holds = Door::find(&backup, &DOOR.into()).unwrap().has_controller_holds();
+            backup.applied = backup.start_incarnation(1, &State::new(GroupId::mesh()));
+            building.group.state = backup;
+            building.restart_gateway();
+            building.connect(DOOR);
+            building.wait_s(40);
+            let (commands, at) = (building.take_commands(), format!("{profile}, case {case}"));
+            if has_controller_holds {
+                assert!(commands.is_empty() || mode != DoorMode::Normal, "{at}: {commands:?}");
+            } else {
+                assert!(building.hardware.held_open.is_empty() && (!needs_end || !commands.is_empty()), "{at}: {commands:?}");
+                assert!(building.door(DOOR) == (mode, None) || mode != DoorMode::Normal, "{at}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_restore_ends_no_hold_of_a_flow() {
+    let (mut building, mut mesh) = (Building::new("turnstile"), State::new(GroupId::mesh()));
+    let hold = Hold { mode: Mode::Open, by: Actor::system(), flow: None, since: building.group.at, ended_by: None };
+    mesh.device_commands.holds.insert(DOOR.into(), [(Priority::Grant, hold)].into());
+    building.group.state.applied = building.group.state.start_incarnation(1, &mesh);
+    building.wait_s(40);
+    assert_eq!(building.take_commands(), [""; 0]);
 }
 
 #[test]
