@@ -1,4 +1,4 @@
-//! A gateway that has no data of its building yet must not take that for an empty building without a lockdown.
+//! A building loses its gateway in a lockdown. Neither the others nor its replacement may claim what they do not know.
 
 use crate::isolated_site::{access_decisions, get_instance, wait_replicas_equal};
 use crate::{PROGRAM, SITES};
@@ -60,4 +60,30 @@ async fn a_replacement_keeps_the_lockdown_of_its_building() {
         new.api.try_get("/door-modes/plant").await.filter(|modes| modes.body["freshness"]["stale"] == false)
     });
     assert!(modes.await.text.contains("threat"));
+}
+
+#[tokio::test]
+async fn nothing_counts_as_confirmed_in_a_building_that_is_known_to_be_silent() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    let (logins, plant) = (declare_entrances(&mesh, &[1]).await.remove(0), &mesh.nodes[1]);
+    let mut entrance = Entrance::connect(&plant.api, &logins).await;
+    let lock_down = ["door-mode", "lockdown", "plant", "--reason", "threat"];
+    until("the site has the flow `lockdown`", async || plant.cli_async(&lock_down).await.status.success().then_some(())).await;
+    let hq = mesh.nodes[0].api.clone();
+    let is_confirmed = async || (hq.try_get("/door-modes/plant").await?.data()["modes"]["confirmed"] == 1).then_some(());
+    let obey = async {
+        loop {
+            let command = entrance.door.next_command().await;
+            entrance.door.acknowledge(&command).await;
+        }
+    };
+    tokio::select! { () = until("the door has confirmed", is_confirmed) => {}, () = obey => {} }
+
+    mesh.nodes[1].kill();
+    let is_reported = async || (hq.try_get("/whoami").await?.data()["outages"]["buildings"] == json!(["plant"])).then_some(());
+    until("hq reports the outage", is_reported).await;
+    assert_eq!(hq.get("/whoami").await.data()["door_modes"][0]["is_stale"], true);
+    let unconfirmed = hq.get("/door-modes/plant?only=unconfirmed").await;
+    assert!(unconfirmed.is_stale() && unconfirmed.data()["total"] == 1, "{}", unconfirmed.text);
+    assert!(hq.get("/muster/plant").await.is_stale());
 }

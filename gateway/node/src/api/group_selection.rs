@@ -8,6 +8,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::command::FlowSelector;
 use spalla_shared::flow::plan::Scope;
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::collections::BTreeSet;
 
@@ -59,6 +60,15 @@ impl App {
         let remedy = "use another gateway, or retry later. If this one replaces a dead gateway, remove that with `spalla mesh remove`";
         let loading = || ApiError::new(ErrorCode::NoQuorum, format!("this gateway is still loading group `{id}`; {remedy}"));
         Some(self.local_group(id)?).filter(|group| group.is_loaded()).ok_or_else(loading)
+    }
+
+    /// For those who show the state of a building. Its only gateway sends few heartbeats, so the mesh group notices its loss much sooner.
+    /// No state may be locked.
+    pub(super) fn site_freshness(&self, group: &GroupRef) -> Freshness {
+        let freshness = group.state_freshness();
+        let is_elsewhere = group.id().site().is_some_and(|site| site != self.config.site);
+        let is_lost = |leader: NodeId| self.group.freshness().stale || self.members.silent_gateways().contains(&leader);
+        Freshness { stale: freshness.stale || is_elsewhere && freshness.leader.is_some_and(is_lost), ..freshness }
     }
 
     /// All groups with a replica on this gateway.

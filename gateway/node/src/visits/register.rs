@@ -94,7 +94,7 @@ impl Register {
     }
 
     fn is_current(&self, group: &GroupRef) -> bool {
-        group.is_loaded() && (*group.id() == self.own_site || !group.freshness().stale)
+        group.is_loaded() && (*group.id() == self.own_site || !group.state_freshness().stale)
     }
 
     fn prefers(&self, group: &GroupRef, confirmed: u32, copy: &Visit) -> bool {

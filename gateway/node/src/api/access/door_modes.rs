@@ -6,7 +6,7 @@ use spalla_api::{ApiError, Read, Time};
 use spalla_engine::State;
 use spalla_engine::access::modes::controller_holds::{self, Outlook};
 use spalla_engine::access::modes::summary::{self, DoorSummary};
-use spalla_engine::state::door_mode::ModeOrder;
+use spalla_engine::state::door_mode::{DoorMode, ModeOrder};
 use spalla_engine::state::muster::MarkState;
 use spalla_shared::device::Cover;
 use spalla_shared::flow::plan::{Call, Schedule, Task, TaskKind};
@@ -20,16 +20,16 @@ pub fn routes() -> Routes {
 }
 
 async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<Read<DoorModeList>, ApiError> {
-    let is_wanted: fn(&DoorSummary) -> bool = match query.only.as_deref() {
-        None => |_| true,
-        Some("unconfirmed") => |door| door.doubt.is_some(),
-        Some("uncovered") => |door| door.lockdown_cover == Cover::None || door.fire_cover == Cover::None,
+    let is_wanted: fn(&DoorSummary, bool) -> bool = match query.only.as_deref() {
+        None => |_, _| true,
+        Some("unconfirmed") => |door, is_stale| door.doubt.is_some() || is_stale && door.mode != DoorMode::Normal,
+        Some("uncovered") => |door, _| door.lockdown_cover == Cover::None || door.fire_cover == Cover::None,
         Some(other) => return Err(ApiError::invalid(format!("invalid `only` `{other}`; use unconfirmed or uncovered"))),
     };
     let named: Option<BTreeSet<&str>> = query.doors.as_deref().map(|doors| doors.split(',').collect());
     let site = SiteId::new(site);
     let group = app.loaded_group(&GroupId::of_site(&site))?;
-    let freshness = group.state_freshness();
+    let freshness = app.site_freshness(&group);
     let (modes, all) = {
         let state = group.state().read();
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())
@@ -37,7 +37,8 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let (uncovered_in_lockdown, uncovered_titles) = count_and_name(&all, |door| door.lockdown_cover == Cover::None);
     let (offline, offline_titles) = count_and_name(&all, |door| door.is_offline && door.lockdown_cover != Cover::None);
     let uncovered_in_fire = all.iter().filter(|door| door.fire_cover == Cover::None).count();
-    let selected = all.iter().filter(|door| is_wanted(door) && named.as_ref().is_none_or(|named| named.contains(door.id.as_str())));
+    let selected =
+        all.iter().filter(|door| is_wanted(door, freshness.stale) && named.as_ref().is_none_or(|named| named.contains(door.id.as_str())));
     let selected: Vec<(String, &DoorSummary)> = selected.map(|door| (door.id.to_string(), door)).collect();
     let total = selected.len();
     let (doors, next) = pagination::cut(selected, query.after.as_deref(), pagination::limit(query.limit))?;

@@ -105,7 +105,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         can_send_links,
         is_drill: is_updated.then_some(roll_call.drill_since.is_some()),
     };
-    Ok(Read { data, freshness: group.state_freshness() })
+    Ok(Read { data, freshness: app.site_freshness(&group) })
 }
 
 /// The beginning of the longest outage among the devices that report passages.

@@ -180,7 +180,7 @@ fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
 /// The sites with a lockdown or a fire release.
 fn door_modes(app: &App) -> Vec<SiteModes> {
     let of_site = |group: &GroupRef| {
-        let (site, is_stale) = (group.id().site()?, group.state_freshness().stale);
+        let (site, is_stale) = (group.id().site()?, app.site_freshness(group).stale);
         Some(site_modes(&group.state().read(), &site, is_stale))
     };
     app.local_groups().iter().filter_map(of_site).filter(|modes| !modes.lockdowns.is_empty() || !modes.releases.is_empty()).collect()
