@@ -89,6 +89,13 @@ pub fn erased_by(data: &Value) -> Option<&str> {
     data.get(ERASED_KEY).and_then(Value::as_str).filter(|_| data.get("data").is_some())
 }
 
+impl AuditRow {
+    /// The data without the wrapping of an erasure.
+    pub fn fields(&self) -> &Value {
+        erased_by(&self.data).and(self.data.get("data")).unwrap_or(&self.data)
+    }
+}
+
 /// Whether the audit trail records that the person with this pseudonym was erased.
 pub fn is_recorded(connection: &Connection, pseudonym: &str) -> rusqlite::Result<bool> {
     connection.prepare_cached("SELECT 1 FROM audit WHERE subject = ?1 AND action IN (?2, ?3) LIMIT 1")?.exists([pseudonym, ERASED, EXPIRED])

@@ -12,7 +12,7 @@ macro_rules! records {
             "SELECT grp, seq, log_index, at, actor, action, subject, data, '', '' FROM audit ",
             $source,
             " AND action IN (SELECT value FROM json_each(?3)) \
-             AND (instr(action, 'event.') != 1 OR data ->> 'type' IN (SELECT value FROM json_each(?3)))"
+             AND (instr(action, 'event.') != 1 OR coalesce(data ->> 'type', data ->> '$.data.type') IN (SELECT value FROM json_each(?3)))"
         )
     };
 }

@@ -1,4 +1,5 @@
 //! What connects audit records: the run of a flow that they belong to, the question that they answer, and their building.
+//! The fields of an erased record are under `$.data`.
 
 use super::rows::find_instance;
 use super::schema::{signed, unsigned};
@@ -11,9 +12,10 @@ macro_rules! instance_of_record {
     () => {
         "CASE WHEN instr(audit.action, 'instance.') = 1 OR instr(audit.action, 'operator.') = 1 THEN substr(audit.subject, 1, \
          instr(audit.subject || ' ', ' ') - 1) WHEN instr(audit.actor, 'flow:') = 1 THEN substr(audit.actor, 6) \
-         WHEN instr(audit.action, 'work-item.') = 1 THEN (SELECT asked.data ->> 'instance' FROM audit AS asked INDEXED BY audit_by_subject \
+         WHEN instr(audit.action, 'work-item.') = 1 THEN (SELECT coalesce(asked.data ->> 'instance', asked.data ->> '$.data.instance') \
+         FROM audit AS asked INDEXED BY audit_by_subject \
          WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created') \
-         ELSE audit.data ->> 'instance' END"
+         ELSE coalesce(audit.data ->> 'instance', audit.data ->> '$.data.instance') END"
     };
 }
 
@@ -30,7 +32,7 @@ macro_rules! instance_of_event {
 /// Takes the site six times, its running instances as JSON, and the site again.
 pub(super) const AT_BUILDING: &str = concat!(
     "(subject = ? OR instr(subject, ? || '/') = 1 OR instr(subject, '/sites/' || ? || '/') = 1 OR instr(actor, 'device:' || ? || '/') = 1 \
-     OR data ->> 'site' = ? OR instr(data, '\"' || ? || '/') > 0 OR EXISTS (SELECT 1 FROM (SELECT ",
+     OR coalesce(data ->> 'site', data ->> '$.data.site') = ? OR instr(data, '\"' || ? || '/') > 0 OR EXISTS (SELECT 1 FROM (SELECT ",
     instance_of_record!(),
     " AS id) AS own WHERE own.id IN (SELECT value FROM json_each(?)) OR (SELECT site FROM instances WHERE instances.id = own.id) = ?))"
 );
@@ -62,8 +64,9 @@ pub(super) const IS_BRIEF: &str = "(actor != 'group:mesh' AND action NOT IN ('ef
      'work-item.link-created', 'work-item.withdrawn', 'resource.allocated', 'resource.released', 'access.revoked', 'credential.issued', \
      'visit.message-sent', 'visit.ended', 'semantics.enabled', 'signing-key.added', 'device.restored') \
      AND NOT (action = 'instance.started' AND instr(actor, 'user:') != 1 AND instr(actor, 'cloud:') != 1) \
-     AND NOT (action = 'work-item.completed' AND data ->> 'choice' IS NOT NULL) \
-     AND NOT (action IN ('event.received', 'event.late') AND data ->> 'type' NOT IN ('spalla.device.forced', 'spalla.device.held', \
+     AND NOT (action = 'work-item.completed' AND coalesce(data ->> 'choice', data ->> '$.data.choice') IS NOT NULL) \
+     AND NOT (action IN ('event.received', 'event.late') \
+     AND coalesce(data ->> 'type', data ->> '$.data.type') NOT IN ('spalla.device.forced', 'spalla.device.held', \
      'spalla.device.tampered', 'spalla.device.jammed', 'spalla.device.fire-suspected', 'spalla.device.fire-confirmed', \
      'spalla.device.panic', 'spalla.device.burglary', 'spalla.device.medical', 'spalla.device.hazard', 'spalla.device.power-fault')))";
 
@@ -85,7 +88,8 @@ pub(super) fn relations(connection: &Connection, group: &GroupId, seq: u64) -> r
         instance_of_record!(),
         ", ",
         instance_of_event!(),
-        ") AS TEXT), CASE WHEN instr(action, 'work-item.') = 1 THEN (SELECT asked.data ->> 'text' FROM audit AS asked \
+        ") AS TEXT), CASE WHEN instr(action, 'work-item.') = 1 THEN \
+         (SELECT coalesce(asked.data ->> 'text', asked.data ->> '$.data.text') FROM audit AS asked \
          INDEXED BY audit_by_subject WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created') END \
          FROM audit WHERE grp = ?1 AND seq = ?2"
     );

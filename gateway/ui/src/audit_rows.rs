@@ -21,6 +21,8 @@ pub struct Row {
 pub struct Line {
     #[serde(flatten)]
     row: Row,
+    /// See [`AuditRecord::fields`]. Empty if the data is no object.
+    fields: serde_json::Map<String, serde_json::Value>,
     day: String,
     /// With seconds.
     time: String,
@@ -43,7 +45,8 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     });
     let door_alarms: Vec<_> = door_alarms.collect();
     // An event can reach the mesh first, but its building runs the alarm.
-    let event = |record: &AuditRecord| record.action.starts_with("event.").then(|| json!([record.subject, record.data["id"]]).to_string());
+    let event =
+        |record: &AuditRecord| record.action.starts_with("event.").then(|| json!([record.subject, record.fields()["id"]]).to_string());
     let at_site = rows
         .iter()
         .filter(|Row { record, .. }| record.group.site().is_some_and(|site| record.subject.starts_with(&format!("/sites/{site}/"))));
@@ -53,7 +56,7 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     let mut shown = BTreeSet::new();
     rows.reverse();
     rows.retain(|Row { record, .. }| {
-        let AuditRecord { action, subject, data, .. } = record;
+        let (action, subject, data) = (&record.action, &record.subject, record.fields());
         if action.starts_with("event.") {
             let source = spalla_api::records::names::id_in(subject);
             let is_same = |(kind, device, at): &(String, String, _)| {
@@ -75,7 +78,7 @@ pub fn sections(rows: Vec<Row>, zone: &str, by_case: bool) -> Vec<Section> {
     for row in rows {
         let case = row.record.context.as_ref().and_then(|context| context.case.clone()).filter(|_| by_case);
         let [day, time] = ["%Y-%m-%d", "%H:%M:%S"].map(|format| times::format(&row.record.at.millis().into(), zone, format));
-        let line = Line { row, day, time };
+        let line = Line { fields: row.record.fields().as_object().cloned().unwrap_or_default(), row, day, time };
         let known = match &case {
             Some(case) => sections.iter_mut().find(|section| section.case.as_ref().is_some_and(|known| known.id == case.id)),
             None => sections.last_mut().filter(|section| section.case.is_none()),
@@ -106,16 +109,21 @@ mod tests {
     #[test]
     fn each_record_is_shown_once_and_with_its_case() {
         let passage = || json!({ "presentedAt": "2026-07-01T22:30:00Z" });
-        let mut rows = vec![
-            row(6, "access.granted", passage(), None),
-            row(5, "access.granted", passage(), Some("vera")),
-            row(4, "event.received", json!({ "id": "1", "type": "spalla.device.forced" }), None),
-            row(3, "door.forced", json!({}), None),
-            row(2, "note", json!({}), None),
-            row(1, "visit.arrived", json!({}), Some("vera")),
-        ];
-        remove_copies(&mut rows);
-        let numbers = |section: &Section| section.lines.iter().map(|line| line.row.record.seq).collect::<Vec<_>>();
-        assert_eq!(sections(rows, "UTC", true).iter().map(numbers).collect::<Vec<_>>(), [[5, 1], [3, 2]]);
+        for is_erased in [false, true] {
+            let mut rows = vec![
+                row(6, "access.granted", passage(), None),
+                row(5, "access.granted", passage(), Some("vera")),
+                row(4, "event.received", json!({ "id": "1", "type": "spalla.device.forced" }), None),
+                row(3, "door.forced", json!({}), None),
+                row(2, "note", json!({}), None),
+                row(1, "visit.arrived", json!({}), Some("vera")),
+            ];
+            for Row { record, .. } in rows.iter_mut().filter(|_| is_erased) {
+                record.data = json!({ "erased": "erased-1", "data": record.data });
+            }
+            remove_copies(&mut rows);
+            let numbers = |section: &Section| section.lines.iter().map(|line| line.row.record.seq).collect::<Vec<_>>();
+            assert_eq!(sections(rows, "UTC", true).iter().map(numbers).collect::<Vec<_>>(), [[5, 1], [3, 2]]);
+        }
     }
 }

@@ -145,6 +145,13 @@ pub struct AuditRecord {
     pub context: Option<AuditContext>,
 }
 
+impl AuditRecord {
+    /// The data without the wrapping of an erasure.
+    pub fn fields(&self) -> &Value {
+        self.data.get("data").filter(|_| self.data["erased"].is_string()).unwrap_or(&self.data)
+    }
+}
+
 /// What other records and the state add to a record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct AuditContext {

@@ -45,7 +45,7 @@ async fn show(app: App, ShowRollCallReport { site, number }: ShowRollCallReport)
         let (group, action) = (Some(group.clone()), Some("muster.marked".into()));
         let filter = AuditFilter { group, action, after_seq, before_seq: Some(number), limit: PAGE_LEN_MAX, ..AuditFilter::default() };
         let page = app.history.audit(filter).await.map_err(internal)?;
-        for row in page.rows.into_iter().filter(|row| field(row, "counts") == Some(&Value::Bool(true))) {
+        for row in page.rows.into_iter().filter(|row| row.fields().get("counts") == Some(&Value::Bool(true))) {
             let person = text(&row, "person").to_owned();
             match text(&row, "state") {
                 "undone" => marks.remove(&person),
@@ -58,7 +58,8 @@ async fn show(app: App, ShowRollCallReport { site, number }: ShowRollCallReport)
         }
     }
     // Also somebody who came in again after their mark.
-    let not_seen = field(end, "not_seen").and_then(Value::as_array).into_iter().flat_map(|people| people.iter()).filter_map(Value::as_str);
+    let not_seen =
+        end.fields().get("not_seen").and_then(Value::as_array).into_iter().flat_map(|people| people.iter()).filter_map(Value::as_str);
     marks.extend(not_seen.map(|person| (person.to_owned(), None)));
     let people = people(&app, &site, marks);
     let count = |state: &str| people.iter().filter(|person| person.mark.as_ref().is_some_and(|mark| mark.state == state)).count();
@@ -72,7 +73,7 @@ fn ends(app: &App, site: &str) -> Result<AuditFilter, ApiError> {
 }
 
 fn summary(app: &App, end: &AuditRow) -> RollCallSummary {
-    let count = |name: &str| match field(end, name) {
+    let count = |name: &str| match end.fields().get(name) {
         Some(Value::Int(count)) => usize::try_from(*count).unwrap_or_default(),
         _ => 0,
     };
@@ -82,8 +83,8 @@ fn summary(app: &App, end: &AuditRow) -> RollCallSummary {
         finished_at: end.at.into(),
         finished_by: (end.actor != Actor::system()).then(|| mark_author(&app.group.state().read(), &end.actor)),
         totals: totals(count("open"), ["safe", "needs-help", "missing"].map(count)),
-        has_unmarked: field(end, "open").is_some(),
-        is_drill: field(end, "drill").is_some(),
+        has_unmarked: end.fields().get("open").is_some(),
+        is_drill: end.fields().get("drill").is_some(),
     }
 }
 
@@ -119,13 +120,8 @@ fn people(app: &App, site: &str, marks: BTreeMap<String, Option<AuditRow>>) -> V
     people
 }
 
-/// After an erasure, the data is one level deeper.
-fn field<'a>(row: &'a AuditRow, name: &str) -> Option<&'a Value> {
-    row.data.get(name).or_else(|| row.data.get("data")?.get(name))
-}
-
 fn text<'a>(row: &'a AuditRow, name: &str) -> &'a str {
-    field(row, name).and_then(Value::as_str).unwrap_or_default()
+    row.fields().get(name).and_then(Value::as_str).unwrap_or_default()
 }
 
 fn internal(error: HistoryError) -> ApiError {

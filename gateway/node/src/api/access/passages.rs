@@ -80,7 +80,7 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
         records.iter().enumerate().filter_map(|(index, record)| Some((index, results_of_opening(record)?))).unzip();
     for (index, results) in opened.into_iter().zip(app.history.audit_each(filters).await.map_err(internal)?) {
         let decision = &records[index];
-        rows[index].opening_problem = results.iter().find_map(|result| problem_of_entry(&result.data, &decision.group, decision.index));
+        rows[index].opening_problem = results.iter().find_map(|result| problem_of_entry(result.fields(), &decision.group, decision.index));
     }
     name_visitors(&app, &principal, rows.iter_mut().filter_map(|row| row.person.as_mut()).collect());
     let total = total.max(rows.len());
@@ -150,12 +150,12 @@ fn merge(mut trails: [Trail; 2], limit: usize) -> (Vec<AuditRow>, Option<String>
 
 /// A repetition is written when it arrives, which can be days later. As in [`DecisionFilter`].
 fn decided_at(record: &AuditRow) -> Timestamp {
-    let happened = record.data.get("at").or_else(|| record.data.get("decidedBy").and(record.data.get("presentedAt")));
+    let happened = record.fields().get("at").or_else(|| record.fields().get("decidedBy").and(record.fields().get("presentedAt")));
     happened.and_then(Value::as_str).and_then(Timestamp::parse_rfc3339).unwrap_or(record.at)
 }
 
 fn row(mesh: &State, record: &AuditRow) -> PassageRow {
-    let text = |key: &str| record.data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
+    let text = |key: &str| record.fields().get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
     let door = DeviceId::new(&record.subject);
     PassageRow {
         at: decided_at(record).into(),
@@ -178,7 +178,7 @@ fn row(mesh: &State, record: &AuditRow) -> PassageRow {
 
 /// The text of the note is the outcome, a colon, and the reason. Whoever has started its flow has opened the door.
 async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut PassageRow) -> Result<(), ApiError> {
-    let (outcome, reason) = note.data.get("text").and_then(Value::as_str).and_then(|text| text.split_once(": ")).unwrap_or_default();
+    let (outcome, reason) = note.fields().get("text").and_then(Value::as_str).and_then(|text| text.split_once(": ")).unwrap_or_default();
     passage.granted = true;
     passage.opened_for = Some(reason.to_owned());
     passage.opening_problem = (!outcome.starts_with("opened ")).then(|| "unknown-outcome".to_owned());
@@ -191,7 +191,7 @@ async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut Pass
 
 /// The trail of the mesh repeats the decisions of buildings, but not the results of their commands.
 fn results_of_opening(decision: &AuditRow) -> Option<AuditFilter> {
-    if decision.action != "access.granted" || decision.data.get("decidedBy").is_some() {
+    if decision.action != "access.granted" || decision.fields().get("decidedBy").is_some() {
         return None;
     }
     Some(AuditFilter {
@@ -212,7 +212,7 @@ fn problem_of_entry(result: &Value, group: &GroupId, index: u64) -> Option<Strin
 }
 
 fn number(app: &App, mesh: &State, record: &AuditRow) -> Option<String> {
-    let id = ["numberId", "badge"].into_iter().find_map(|key| record.data.get(key).and_then(Value::as_str))?;
+    let id = ["numberId", "badge"].into_iter().find_map(|key| record.fields().get(key).and_then(Value::as_str))?;
     let listed = lookup::listing(mesh, id).flat_map(|person| &person.cards).find(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id));
     let known = listed.or_else(|| mesh.badges.declared.get(id)?.number());
     known.map(ToString::to_string).or_else(|| app.devices.cards.number_of(id))

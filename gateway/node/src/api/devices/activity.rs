@@ -51,7 +51,7 @@ async fn events(app: App, ListDeviceEvents { site, name }: ListDeviceEvents) -> 
 }
 
 fn text<'a>(record: &'a AuditRow, name: &str) -> Option<&'a str> {
-    record.data.get(name).and_then(Value::as_str)
+    record.fields().get(name).and_then(Value::as_str)
 }
 
 /// A test and its result become one event, and so does an event that both groups have received.

@@ -129,7 +129,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
         None => {
             let (state, answer) = match last_record(&app, &link.work_item).await? {
                 Some(record) if record.action == "work-item.completed" => {
-                    let choice = record.data.get("choice").and_then(Value::as_str);
+                    let choice = record.fields().get("choice").and_then(Value::as_str);
                     ("answered", Some(named(&record.actor, choice, record.at)))
                 }
                 Some(_) => ("withdrawn", None),

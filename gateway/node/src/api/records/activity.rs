@@ -189,8 +189,7 @@ impl Tally {
     }
 
     fn add(&mut self, row: AuditRow) {
-        // After an erasure, the data is one level deeper.
-        let text = |name: &str| row.data.get(name).or_else(|| row.data.get("data")?.get(name)).and_then(Value::as_str);
+        let text = |name: &str| row.fields().get(name).and_then(Value::as_str);
         let (subject, happened) = (id_in(&row.subject), text("presentedAt").or(text("at")));
         let is_event = row.action.starts_with("event.");
         // Other groups record an alarm as an event that its building has recorded as `door.forced` or `door.held`.

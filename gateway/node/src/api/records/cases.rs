@@ -22,7 +22,7 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
     for (record, relations) in records.iter_mut().zip(relations) {
         let RecordRelations { instance, flow, business_key, site, question } = relations;
         let own = record.action.starts_with("visit.").then(|| InstanceId::new(&*record.subject));
-        let pass = record.data["credentialId"].as_str().or(record.action.starts_with("credential.").then_some(&*record.subject));
+        let pass = record.fields()["credentialId"].as_str().or(record.action.starts_with("credential.").then_some(&*record.subject));
         let visit: Option<(InstanceId, Visit)> = own
             .or_else(|| instance.clone())
             .and_then(|id| visits.find_by(|state| Some(state.visit_of_instance(&id)?.0)))
@@ -33,7 +33,7 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
         let site = (record.group.site())
             .or_else(|| named.iter().find(|device| mesh.devices.contains_key(*device)).map(DeviceId::site))
             .or_else(|| visit.as_ref()?.1.site.clone())
-            .or_else(|| record.data["site"].as_str().map(SiteId::new))
+            .or_else(|| record.fields()["site"].as_str().map(SiteId::new))
             .or(site)
             .or_else(|| mesh.instances.get(instance.as_ref()?).and_then(|running| mesh.building_of_instance(&running.id)));
         let case = match (visit, instance, flow.and_then(|flow| flows.get(&flow))) {

@@ -44,7 +44,7 @@ pub fn by_id(app: &App, principal: &Principal, wanted: &BTreeSet<String>) -> BTr
 
 /// Every text of a record that may be an id.
 fn ids(record: &AuditRecord) -> Vec<String> {
-    let fields = record.data.as_object().into_iter().flat_map(|fields| fields.values());
+    let fields = record.fields().as_object().into_iter().flat_map(|fields| fields.values());
     let values = fields.flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
     values.filter_map(Value::as_str).chain([record.actor.as_str(), record.subject.as_str()]).map(id_in).collect()
 }

@@ -67,10 +67,10 @@ async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -
             };
             let rows = app.history.audit(filter).await.map_err(internal)?.rows;
             decisions.extend(rows.into_iter().map(|row| PolicyDecision {
+                data: json!(row.fields()),
                 at: row.at.into(),
                 by: row.actor,
                 decision: row.action,
-                data: json!(row.data),
             }));
         }
         decisions.sort_by_key(|decision| std::cmp::Reverse(decision.at));
