@@ -186,6 +186,11 @@ test("links during a lockdown", async () => {
   assertClean(pages);
 });
 
+test("nobody is recorded as refused for following links", async () => {
+  const { data } = await demo.api("/audit?action=permission.denied&limit=1000");
+  assert.deepEqual([...new Set(data.map((record) => `${record.actor}: ${record.data.request}`))], []);
+});
+
 for (const [person, role] of Object.entries(PEOPLE)) {
   test(`buttons of the ${role}`, async (t) => {
     // The earlier ones have been answered.

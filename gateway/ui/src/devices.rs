@@ -19,6 +19,7 @@ use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, ListDevicePropos
 use spalla_api::resources::apply::ListResources;
 use spalla_api::resources::library::{LibraryQuery, ListLibrary};
 use spalla_shared::resource::Direction;
+use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
 /// Devices on one page.
@@ -59,8 +60,11 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
         ..DeviceQuery::default()
     };
     let devices = client.call(ListDevices { query: devices }).await?;
-    // People who only look have no permission for proposals.
-    let proposals = client.call(ListDeviceProposals { query: PageQuery::default() }).await.map(|found| found.data).unwrap_or_default();
+    // A refusal would be recorded as an attempt of this person.
+    let proposals = match client.me().await?.permissions.contains(&Verb::Devices) {
+        true => client.call(ListDeviceProposals { query: PageQuery::default() }).await.map(|found| found.data).unwrap_or_default(),
+        false => Vec::new(),
+    };
     let tests = device_activity::tests_by_profile(&client, &devices.data).await;
     let values = json!({
         "devices": devices, "tests": tests, "proposals": proposals, "search": query.search, "online": query.online, "chosen_site": query.site,

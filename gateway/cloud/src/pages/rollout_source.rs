@@ -42,7 +42,9 @@ impl Source<'_> {
         let title_of_flow =
             |name: &str| flows.iter().find(|flow| flow.flow.split(':').next() == Some(name)).and_then(|flow| flow.title.clone());
         let mut offers = Vec::new();
-        for kind in KINDS {
+        // The mesh would record a refusal as an attempt of this operator.
+        let sees_connections = self.client.call_below(&self.prefix(), WhoAmI {}).await?.data.permissions.contains(&Verb::Connections);
+        for kind in KINDS.into_iter().filter(|kind| sees_connections || *kind != "connection") {
             // The settings for one building mean nothing in another mesh.
             for document in self.list(kind).await?.iter().filter(|document| document["site"].is_null()) {
                 let name = document["name"].as_str().or(document["flow"].as_str()).unwrap_or_default();
@@ -99,7 +101,7 @@ impl Source<'_> {
             let page = match self.client.call_below(&self.prefix(), request).await {
                 // Release 0.1.0 lists only its flows.
                 Err(refusal) if refusal.status == 404 => return Ok(all),
-                // The token of the mesh need not allow them.
+                // The token of the mesh can be limited to some buildings.
                 Err(refusal) if refusal.status == 403 && kind == "connection" => return Ok(all),
                 page => page?,
             };
