@@ -147,10 +147,12 @@ impl Activity<'_> {
         let visit = campus.retry("a check-out", check_out).await?;
         record(true);
         campus.set_position(site, &name, Some(false));
-        // A visit that was booked with a clock that was hours ahead goes on.
         if visit["state"] == "gone" {
             campus.state().model.ban(&name, Instant::now());
             campus.present(&campus.entrance(site), &pass, true).await;
+        } else {
+            // It was booked with a clock that was hours ahead. Such flows would run until the end, and pile up as on no real day.
+            campus.post(site, &format!("{path}/cancel"), &empty).await.ok();
         }
         Some(())
     }

@@ -32,6 +32,10 @@ use std::time::{Duration, Instant};
 
 /// Of each check.
 const PRINTED_VIOLATIONS_MAX: usize = 20;
+/// No other fault happens while a replacement waits for the previous one to fetch the history.
+const REPLACEMENTS_MAX: u32 = 8;
+/// Of the time. The next fault waits for a backup, which takes minutes in a large history.
+const BACKUP_SHARE_MAX: f64 = 0.25;
 
 /// Runs cards, visits, leavers, lockdowns, erasures and backups under random faults, and compares the outcome with a model.
 #[derive(clap::Args)]
@@ -183,16 +187,28 @@ impl Run {
         campus.deadline.set(began + duration + inspection.patience);
         let faults = async {
             let (mut steps, mut backups) = (FaultPlan::new(self.seed, world.mesh.nodes.len()), 0_u32);
+            let mut backup_time = Duration::ZERO;
+            let mut replaced_at: Option<Instant> = None;
             while began.elapsed() < duration {
                 let step = steps.step();
+                if step.faults.iter().any(|fault| matches!(fault, Fault::Replace { .. })) {
+                    if replaced_at.is_some_and(|at| at.elapsed() < duration / REPLACEMENTS_MAX) {
+                        continue;
+                    }
+                    replaced_at = Some(Instant::now());
+                    campus.count("replacements");
+                }
                 self.log(&step.to_string());
                 let config = world.mesh.nodes[backups as usize % world.mesh.nodes.len()].config.clone();
                 // One that a fault breaks is repeated during the next.
                 let backup = async {
-                    if began.elapsed() >= duration * backups / self.args.days && self.back_up(&config).await.is_ok() {
+                    let due_at = (duration * backups / self.args.days).max(backup_time.div_f64(BACKUP_SHARE_MAX));
+                    let started = Instant::now();
+                    if began.elapsed() >= due_at && self.back_up(&config).await.is_ok() {
                         backups += 1;
                         campus.count("backups");
                     }
+                    backup_time += started.elapsed();
                 };
                 tokio::join!(world.run_step(&step), backup);
                 campus.state().model.deaths.clone_from(&world.deaths);
