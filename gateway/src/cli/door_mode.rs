@@ -109,8 +109,7 @@ fn print(DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_f
     outln!("doors without cover: {uncovered_in_lockdown} in a lockdown, {uncovered_in_fire} in a fire");
     if *lacks_fire_flow && *lacks_fire_panel {
         outln!("no device of this building can confirm a fire, so a fire releases no door; declare its fire alarm panel");
-    }
-    if *lacks_fire_flow {
+    } else if *lacks_fire_flow {
         outln!("no flow releases the doors in a fire; run `spalla flow settings spalla/fire-release --site {} --on`", modes.site);
     }
     for DoorModeRow { id, mode, unconfirmed, lockdown_cover, fire_cover, .. } in doors {

@@ -265,7 +265,7 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
         outln!("{invitations} open invitations");
     }
     if epoch > 0 {
-        outln!("recovered or restored {epoch} times");
+        outln!("recoveries and restores: {epoch}");
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -85,7 +85,7 @@ class LivePage extends HTMLElement {
     // A stream that never began leaves the page as old as its loading.
     const asOf = this.heard ?? this.loaded;
     if (Date.now() - asOf <= SILENCE_MAX) return;
-    const time = new Date(asOf).toLocaleTimeString(document.documentElement.lang, { timeZone: this.dataset.zone });
+    const time = new Date(asOf).toLocaleTimeString(document.documentElement.lang, { timeZone: this.dataset.zone, hourCycle: "h23" });
     this.lost.textContent = this.dataset.lost.replace("%", time);
     document.documentElement.classList.add("is-stale");
   }
