@@ -55,6 +55,11 @@ async fn a_replacement_keeps_the_lockdown_of_its_building() {
     let own = status.data()["members"].as_array().and_then(|members| members.last()).expect("a member");
     assert!(own["node_status"].is_object() && own["node_status"]["site_overview"].is_null(), "{own}");
 
+    until("the other buildings warn, although the new gateway answers", async || {
+        (mesh.nodes[0].api.try_get("/whoami").await?.data()["outages"]["buildings"] == json!(["plant"])).then_some(())
+    })
+    .await;
+
     json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
     let modes = until("the building is loaded", async || {
         new.api.try_get("/door-modes/plant").await.filter(|modes| modes.body["freshness"]["stale"] == false)

@@ -12,6 +12,9 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let is_cut_off = app.group.freshness().stale;
     let silent = if is_cut_off { Default::default() } else { app.members.silent_gateways() };
     let has_no_leader = app.local_group(&GroupId::of_site(own)).is_ok_and(|group| group.state_freshness().stale);
+    // A replacement answers, but its building decides nothing until the dead gateway is removed.
+    let led_by_silent = app.local_groups().into_iter().filter(|group| group.freshness().leader.is_some_and(|node| silent.contains(&node)));
+    let halted: Vec<SiteId> = led_by_silent.filter_map(|group| group.id().site()).filter(|site| site != own).collect();
     let is_cloud_lost = app.gauges.is_cloud_connected() == Some(false);
     let mesh = app.group.state().read();
     // By site: its gateways that are silent, and all of them.
@@ -23,7 +26,7 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     }
     let (mut buildings, mut gateways) = (Vec::new(), 0);
     for (site, (without_answer, all)) in counts {
-        if without_answer == all && !mesh.is_witness(site.as_str()) {
+        if (without_answer == all || halted.contains(site)) && !mesh.is_witness(site.as_str()) {
             buildings.push(site.clone());
         } else {
             gateways += without_answer;
