@@ -60,6 +60,7 @@ pub async fn recover_group(
     group: &GroupId,
     commands: Vec<Command>,
     at: Timestamp,
+    extra_gap: u64,
     sink: Arc<dyn RecordSink>,
 ) -> Result<RecoveryPoint, StartError> {
     let fail = |reason: String| StartError::Group { group: group.clone(), reason };
@@ -71,7 +72,7 @@ pub async fn recover_group(
     let membership = Membership::new(vec![BTreeSet::from([survivor.node.0])], members).map_err(|error| fail(error.to_string()))?;
     let proposals =
         commands.iter().map(|command| EntryPayload::Normal(Proposal { at, command: RawBytes(command.to_bytes().into()), span: None }));
-    let first = index_of(&position) + INDEX_GAP;
+    let first = index_of(&position) + INDEX_GAP + extra_gap;
     let entry = |(payload, index)| RaftEntry { log_id: LogId::new_term_index(term, index), payload };
     let entries: Vec<RaftEntry> = proposals.chain([EntryPayload::Membership(membership)]).zip(first..).map(entry).collect();
     let last = LogId::new_term_index(term, first + commands.len() as u64);

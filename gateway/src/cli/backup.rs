@@ -109,8 +109,9 @@ const CALLS_WAIT: &str = "Doors and life safety work as soon as the gateway runs
     on the page Flows. Skip a call that the other system has received, and retry the others.";
 
 const ACCESS_RETURNS: &str = "whoever has left or was blocked since the backup has their cards, login and sessions again. Repeat these \
-    deactivations and blocks, the later check-outs of visitors, and changes of rules, policies and tokens, before you connect the doors. \
-    Doors leave a lockdown, fire release or hold that began after the backup; check those with a controller of their own by hand.";
+    deactivations and blocks, the later reports of lost badges and check-outs of visitors, and changes of rules, policies and tokens, \
+    before you connect the doors. Holds end. Doors get the lockdowns and fire releases of the backup, and leave later ones; check doors \
+    with a controller of their own by hand.";
 
 pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Result<ExitCode> {
     let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];

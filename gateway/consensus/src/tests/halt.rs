@@ -163,7 +163,7 @@ async fn recovery_skips_an_entry_that_panics() {
     assert!(found.index >= index, "{found:?}");
     let (site, by) = (SiteId::new("hq"), Actor::from("user:olga"));
     let recover = MemberCommand::Recover { node: NodeId(1), site, address: address.as_str().into(), reason: "test".into(), by };
-    offline_recovery::recover_group(&survivor, &GroupId::mesh(), vec![Command::Member(recover)], found.clock, Arc::new(Sink::default()))
+    offline_recovery::recover_group(&survivor, &GroupId::mesh(), vec![Command::Member(recover)], found.clock, 0, Arc::new(Sink::default()))
         .await
         .unwrap();
     cluster.run(1).await;

@@ -12,6 +12,7 @@ use spalla_consensus::offline_recovery::{self, RecoveryPoint, Survivor};
 use spalla_consensus::{Engine, RecordSink};
 use spalla_engine::Command;
 use spalla_engine::command::{CallsCommand, MemberCommand};
+use spalla_engine::mesh::incarnation::restore_gap;
 use spalla_engine::people::erasure::erase_before_restore;
 use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, verify_audit};
 use spalla_shared::erasure::Erasure;
@@ -82,7 +83,7 @@ pub async fn restore(
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
     let fill = async {
         extract_files(config, backup, [erasures.own.as_slice(), &erasures.later].concat()).await?;
-        recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?).await
+        recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?, restore_gap(wall_now())).await
     };
     let recovered = while_marked(&config.data, Box::pin(fill)).await?;
     Ok(RecoveredMesh { lost_secrets: secrets.lost(), ..recovered })
@@ -150,7 +151,7 @@ pub async fn inspect(config: &Config) -> Result<RecoveryPoint, BackupError> {
 pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<RecoveredMesh, BackupError> {
     request.check()?;
     check_data_folder(&config.data)?;
-    recover_mesh(config, request, Vec::new(), Vec::new()).await
+    recover_mesh(config, request, Vec::new(), Vec::new(), 0).await
 }
 
 fn check_data_folder(data: &Path) -> Result<(), BackupError> {
@@ -166,6 +167,7 @@ async fn recover_mesh(
     request: RecoveryRequest,
     erasures: Vec<Erasure>,
     secrets: Vec<Command>,
+    extra_gap: u64,
 ) -> Result<RecoveredMesh, BackupError> {
     let survivor = survivor(config)?;
     let history = open_history(config)?;
@@ -183,7 +185,7 @@ async fn recover_mesh(
     let doubt = (crate::declare::supported_semantics::supported() >= GOVERNANCE).then_some(Command::Calls(CallsCommand::Restored));
     let commands = doubt.into_iter().chain([command]).chain(repeated).chain(secrets).collect();
     let group = GroupId::mesh();
-    let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), sink).await?;
+    let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), extra_gap, sink).await?;
     // Before the gateway answers its first request.
     history.erase_all(&erasures.iter().map(|erasure| ScopedErasure { erasure, site: None }).collect::<Vec<_>>(), wall_now())?;
     if erased > 0

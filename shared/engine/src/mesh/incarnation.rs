@@ -9,6 +9,8 @@
 //! and its door openings have expired.
 
 use crate::Rejection;
+use crate::access::door_control::unlocking;
+use crate::access::modes::lost_modes;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::flows::restore;
@@ -17,11 +19,17 @@ use crate::state::incarnation::{Incarnation, SwitchPoint};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::semantics::GOVERNANCE;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
 /// Log indexes skipped between two incarnations of a group. Ids of instances, credentials and device commands are derived from the entry's
 /// index. If one were reused, a device would ignore a new command as a duplicate of one that it has executed.
 pub const INDEX_GAP: u64 = 1 << 32;
+
+/// Further indexes to skip, because one backup can be restored several times: 256 for each millisecond, starting over every 12 days.
+pub fn restore_gap(restored_at: Timestamp) -> u64 {
+    (restored_at.millis().unsigned_abs() % (1 << 30)) << 8
+}
 
 impl State {
     /// Turns this replica of a site group into the initial state of incarnation `number`, and returns the index at which its log starts.
@@ -29,6 +37,10 @@ impl State {
     pub fn start_incarnation(&mut self, number: u64, mesh: &State) -> u64 {
         // The replica may lack the end of the earlier logs, or be empty: each of them gets a generous number of indexes.
         let index = self.applied.saturating_add(INDEX_GAP).max(number.saturating_mul(INDEX_GAP << 8));
+        let index = index.saturating_add(mesh.calls.restored_at.map_or(0, restore_gap));
+        if mesh.calls.restored_at.is_some_and(|at| self.clock < at) {
+            unlocking::expire_holds(self);
+        }
         self.incarnation = number;
         self.switch_point = Some(SwitchPoint { index, audit_seq: self.audit.seq, copied: self.applied });
         // The mesh group may have received more items than this replica knows of, may still receive some of them, and ignores a sequence
@@ -40,7 +52,7 @@ impl State {
         self.clock = self.clock.plus(OPENING_EXPIRY_MAX_MS);
         // Only the mesh group tracks which sites are unreachable.
         self.anti_passback.unreachable_sites.clear();
-        crate::access::modes::lost_modes::end(self, mesh);
+        lost_modes::end(self, mesh);
         // Then every gateway of the mesh runs a build that knows doubts.
         if mesh.semantics >= GOVERNANCE || mesh.calls.restored_at.is_some() {
             let (applied, now) = (self.applied, self.clock.max(mesh.clock));
@@ -90,7 +102,6 @@ mod tests {
     use crate::state::relay::{ITEM_SEQ_GAP, RelayItem, RelayPayload};
     use crate::{Command, Entry, apply};
     use spalla_shared::id::NodeId;
-    use spalla_shared::time::Timestamp;
 
     fn apply_member(state: &mut State, command: MemberCommand) -> Reply {
         let entry = Entry { index: state.applied + 1, at: Timestamp(7), command: Command::Member(command) };
@@ -132,6 +143,16 @@ mod tests {
         apply_member(&mut state, recover).unwrap();
         // Gateway 1 of a restored mesh is a new one: it must not start what the lost gateway 1 was to start.
         assert_eq!((of(&state, "depot"), of(&state, "hq")), (incarnation(1, 0), incarnation(0, 0)));
+    }
+
+    #[test]
+    fn two_restores_of_one_backup_use_different_indexes() {
+        let [first, second] = [0, 60_000].map(|later| {
+            let mut mesh = mesh();
+            mesh.calls.restored_at = Some(Timestamp(1_798_000_000_000).plus(later));
+            State::new(GroupId::new("site:depot")).start_incarnation(1, &mesh)
+        });
+        assert!(first.abs_diff(second) > 1_000_000, "{first}, {second}");
     }
 
     #[test]

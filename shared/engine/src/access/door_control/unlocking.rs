@@ -144,6 +144,14 @@ fn check_hold(context: &ApplyContext, door: &DeviceId, until: Timestamp) -> Resu
     Err(Rejection::new("conflict", format!("{door} cannot be held open, because {reason}")))
 }
 
+/// For a restore: a hold may have been ended after the backup, and must not unlock its door again.
+pub(crate) fn expire_holds(state: &mut State) {
+    for (door, unlocking) in state.door_control.unlocking.iter_mut().filter(|(_, unlocking)| unlocking.held_until.is_some()) {
+        unlocking.held_until = Some(state.clock);
+        state.timers.insert(Timer { due: state.clock, kind: TimerKind::DoorUnlocking { door: door.clone() } });
+    }
+}
+
 pub(crate) fn handle_due(context: &mut ApplyContext, door: &DeviceId) {
     settle(context, door, None);
 }

@@ -48,16 +48,19 @@ fn every_ready_door_profile_follows_lockdown_and_fire() {
 #[test]
 fn after_a_restore_every_door_leaves_a_mode_that_the_backup_does_not_know() {
     let (nothing, hold): (Action, Action) = (|_| (), |building| _ = building.hold_for_s(600));
-    let cases = [(nothing, hold), (nothing, Building::confirm_fire), (nothing, LOCK_DOWN), (LOCK_DOWN, Building::confirm_fire)];
+    let cases =
+        [(hold, nothing), (nothing, hold), (nothing, Building::confirm_fire), (nothing, LOCK_DOWN), (LOCK_DOWN, Building::confirm_fire)];
     for profile in door_profiles() {
         for (case, (before_backup, after_backup)) in cases.into_iter().enumerate() {
             let mut building = Building::new(&profile);
             before_backup(&mut building);
-            let (mut backup, (mode, _)) = (building.group.state.clone(), building.door(DOOR));
+            let (mut backup, mut mesh) = (building.group.state.clone(), State::new(GroupId::mesh()));
+            mesh.calls.restored_at = Some(building.group.at.plus(60_000));
+            let mode = building.door(DOOR).0;
             after_backup(&mut building);
             let needs_end = !building.take_commands().is_empty() && building.plan(DoorMode::Normal).command.is_some();
             let has_controller_holds = Door::find(&backup, &DOOR.into()).unwrap().has_controller_holds();
-            backup.applied = backup.start_incarnation(1, &State::new(GroupId::mesh()));
+            backup.applied = backup.start_incarnation(1, &mesh);
             building.group.state = backup;
             building.restart_gateway();
             building.connect(DOOR);
