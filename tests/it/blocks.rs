@@ -292,6 +292,9 @@ async fn with_a_witness_a_dead_gateway_is_replaced_without_recovery_and_keeps_it
     let node = &mesh.nodes[new];
     (logins.reader.port, logins.door.port) = (node.devices_port, node.devices_port);
     let mut entrance = Entrance::connect(&node.api, &logins).await;
-    entrance.enter(&json!({ "card": "1001" })).await;
+    entrance.reader.publish_event("presented", &json!({ "card": "1001" })).await.expect("acknowledged");
+    let command = entrance.door.next_command_after_resume().await;
+    assert_eq!(crate::isolated_site::command_name(&command), "open");
+    entrance.door.acknowledge(&command).await;
     assert_eq!(refusal(node, &entrance, &json!({ "card": "1002" })).await, "blocked");
 }

@@ -98,7 +98,7 @@ impl Entrance {
 
     /// Presents `data` and confirms the opening that must follow. Returns when the door received it.
     pub async fn enter(&mut self, data: &Value) -> Instant {
-        let received = async { (self.door.next_command_after_resume().await, Instant::now()) };
+        let received = async { (self.door.next_command().await, Instant::now()) };
         let (published, (command, at)) = tokio::join!(self.reader.publish_event("presented", data), received);
         published.expect("the presentation is acknowledged");
         assert_eq!(Format::read::<CommandPayload>(&command.payload).expect("a command").1.name, "open");
