@@ -91,7 +91,7 @@ impl Mesh {
         self.host.node
     }
 
-    /// The number of starts of this gateway, this one included.
+    /// Higher than at every earlier start of a gateway with this id that its replicas know.
     pub fn boot(&self) -> u64 {
         self.boot
     }
@@ -214,7 +214,7 @@ async fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<(DataFol
     if found != config.node {
         return Err(StartError::WrongCertificate { found, expected: config.node });
     }
-    let data_folder = DataFolder::open(&config.data, config.node)?;
+    let mut data_folder = DataFolder::open(&config.data, config.node)?;
     let failure = Failure::new();
     let (placement_tx, placement_rx) = mpsc::channel(PLACEMENT_REQUESTS_MAX);
     let own = config.gateways.iter().find(|gateway| gateway.node == config.node);
@@ -258,6 +258,7 @@ async fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<(DataFol
     // The stored groups include those that this gateway was asked to host later.
     let groups = placements.iter().map(|placement| placement.id.clone()).chain(stored_groups(&config.data));
     start_side_by_side(&host, groups.filter(|group| host.replica(group).is_none()).collect()).await?;
+    data_folder.continue_after(host.recorded_boot(config.node))?;
     host.ready.store(true, Ordering::Release);
     if config.is_clock_confirmed {
         host.peers.clock.confirm();

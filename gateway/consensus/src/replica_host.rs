@@ -122,13 +122,17 @@ impl ReplicaHost {
         Some(replicas.iter().filter(|replica| replica.id.site().is_some()).filter_map(|replica| replica.status()).collect())
     }
 
+    /// The highest start number of `node` in the replicas; 0 if they have none.
+    pub fn recorded_boot(&self, node: NodeId) -> u64 {
+        self.replicas.read().values().filter_map(|replica| Some(replica.view.state.read().nodes.get(&node)?.boot)).max().unwrap_or(0)
+    }
+
     /// Reports what this gateway knows about earlier starts of `peer`.
     pub fn start_report(&self, peer: NodeId) -> Result<StartReport, RpcError> {
         let mesh = self.replica(&GroupId::mesh());
         // Checked before the records are read: a leader has applied everything that was committed until then.
         let is_leader = mesh.as_ref().is_some_and(|mesh| mesh.can_commit());
-        let recorded_boot = |replica: &Arc<Replica>| replica.view.state.read().nodes.get(&peer).map_or(0, |node| node.boot);
-        let boot = self.replicas.read().values().map(recorded_boot).max().unwrap_or(0);
+        let boot = self.recorded_boot(peer);
         if boot > 0 {
             return Ok(StartReport::Started(boot));
         }

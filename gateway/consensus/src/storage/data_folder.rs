@@ -10,7 +10,8 @@ use std::path::{Path, PathBuf};
 
 /// An open data folder.
 pub struct DataFolder {
-    boot: u64,
+    meta: StoredMeta,
+    meta_path: PathBuf,
     /// Locked as long as this value exists.
     _lock: File,
 }
@@ -60,14 +61,30 @@ impl DataFolder {
             Err(error) if error.kind() == io::ErrorKind::NotFound => 1,
             Err(source) => return Err(DataFolderError::Io { path, source }),
         };
-        let body = envelope::encode(&StoredMeta { node, boot });
-        replace_file(&path, &[&crc32fast::hash(&body).to_be_bytes(), &body]).map_err(io(&path))?;
-        Ok(Self { boot, _lock: lock })
+        let folder = Self { meta: StoredMeta { node, boot }, meta_path: path, _lock: lock };
+        folder.store_meta()?;
+        Ok(folder)
     }
 
-    /// The start number: 1 at the first start, incremented at each further one.
+    /// The start number: 1 at the first start, and higher at each further one.
     pub fn boot(&self) -> u64 {
-        self.boot
+        self.meta.boot
+    }
+
+    /// Raises the start number above one that a log has recorded. A restored gateway has a new folder, but the id of a lost gateway. With
+    /// a lower number, its groups would take its start, its connections and its events for old ones, and it would send no command.
+    pub fn continue_after(&mut self, recorded_boot: u64) -> Result<(), DataFolderError> {
+        if recorded_boot < self.meta.boot {
+            return Ok(());
+        }
+        self.meta.boot = recorded_boot + 1;
+        self.store_meta()
+    }
+
+    fn store_meta(&self) -> Result<(), DataFolderError> {
+        let body = envelope::encode(&self.meta);
+        replace_file(&self.meta_path, &[&crc32fast::hash(&body).to_be_bytes(), &body])
+            .map_err(|source| DataFolderError::Io { path: self.meta_path.clone(), source })
     }
 }
 
@@ -91,6 +108,10 @@ mod tests {
         assert!(matches!(DataFolder::open(folder.path(), NodeId(3)), Err(DataFolderError::InUse(_))));
         drop(first);
         assert_eq!(DataFolder::open(folder.path(), NodeId(3)).unwrap().boot(), 2);
+        for (recorded, next) in [(1, 4), (5, 7), (40, 42)] {
+            DataFolder::open(folder.path(), NodeId(3)).unwrap().continue_after(recorded).unwrap();
+            assert_eq!(DataFolder::open(folder.path(), NodeId(3)).unwrap().boot(), next);
+        }
         assert!(matches!(DataFolder::open(folder.path(), NodeId(4)), Err(DataFolderError::OtherNode { .. })));
 
         let path = folder.path().join("meta");

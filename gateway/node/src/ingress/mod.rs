@@ -45,7 +45,7 @@ impl Ingress {
     }
 
     pub fn with_badge_key(node: NodeId, boot: u64, mesh: GroupRef, site: Option<GroupRef>, badge_key: Option<BadgeKey>) -> Arc<Self> {
-        let repetitions = Repetitions::new(node, boot);
+        let repetitions = Repetitions::new(node);
         Arc::new(Self { node, boot, mesh, site, repetitions, client_audit: Arc::default(), badge_key, recent_cards: Arc::default() })
     }
 

@@ -20,7 +20,8 @@ const RESENDS_MAX: usize = 10_000;
 /// Numbers the received transmissions, and recognises those that are sent again.
 pub struct Repetitions {
     node: NodeId,
-    boot: u64,
+    /// Random, because a restore can repeat both the id of a gateway and its start number.
+    process: u64,
     last: AtomicU64,
     deferred: Mutex<DeferredTransmissions>,
 }
@@ -51,8 +52,8 @@ fn is_recent(failed_at: Instant, now: Instant) -> bool {
 }
 
 impl Repetitions {
-    pub fn new(node: NodeId, boot: u64) -> Self {
-        Self { node, boot, last: AtomicU64::new(0), deferred: Mutex::default() }
+    pub fn new(node: NodeId) -> Self {
+        Self { node, process: rand::random(), last: AtomicU64::new(0), deferred: Mutex::default() }
     }
 
     /// Numbers a transmission, or recognises one that is sent again. `at`: the time of `now`.
@@ -64,7 +65,7 @@ impl Repetitions {
 
     /// The id of the next event in this transmission.
     pub fn next_event_id(&self, reception: &Reception) -> Arc<str> {
-        let numbers = [self.node.0, self.boot, reception.number, reception.id_count.fetch_add(1, Ordering::Relaxed).into()];
+        let numbers = [self.node.0, self.process, reception.number, reception.id_count.fetch_add(1, Ordering::Relaxed).into()];
         let hash = Sha256::digest(numbers.map(u64::to_be_bytes).concat());
         hex::encode(&hash[..16]).into()
     }
@@ -106,7 +107,7 @@ mod tests {
 
     #[test]
     fn only_a_deferred_transmission_keeps_its_ids_and_only_for_a_limited_time() {
-        let (repetitions, now) = (Repetitions::new(NodeId(1), 1), Instant::now());
+        let (repetitions, now) = (Repetitions::new(NodeId(1)), Instant::now());
         let sent = Transmission { sender: "device:hq/reader-1", address: "t", content: b"{}", ..Transmission::default() };
         let receive = |now, at| repetitions.identify(sent, now, Timestamp(at));
         let ids = |reception: &Reception| [repetitions.next_event_id(reception), repetitions.next_event_id(reception)];
