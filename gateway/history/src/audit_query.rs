@@ -1,5 +1,6 @@
 //! Pages and counts of the audit trail.
 
+use super::audit_fields::field;
 use super::decisions::{self, Scan};
 use super::query::{COUNT_MAX, Where, count, page};
 use super::related;
@@ -89,13 +90,16 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
     }
     for texts in &filter.terms {
         // `LIMIT 1` makes SQLite build the line once for a record, and not once for each text.
-        const ONE_OF: &str = "(EXISTS (SELECT 1 \
+        const ONE_OF: &str = concat!(
+            "(EXISTS (SELECT 1 \
              FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
              CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
              OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
              CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
-             AND asked.action = 'work-item.created' \
-             AND instr(folded(coalesce(asked.data ->> 'text', '') || ' ' || asked.actor), term.value) > 0))";
+             AND asked.action = 'work-item.created' AND instr(folded(coalesce(",
+            field!("text"),
+            ", '') || ' ' || asked.actor), term.value) > 0))"
+        );
         conditions.text.push(ONE_OF);
         let texts: Vec<String> = texts.iter().map(|text| folded(text)).collect();
         conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(texts).to_string()), 2));

@@ -3,6 +3,7 @@
 //! Those of a person, a badge or a door have indexes. Others are read by *origin*: the site of the door, and the group that has decided if
 //! the record is a repetition. Otherwise, a list without the repetitions of the only building would read the whole trail to find nothing.
 
+use super::audit_fields::field;
 use super::decision_indexes::{OF_BADGES, OF_HOLDERS, happened, is_decision, origin};
 use super::query::Where;
 use super::related::first_seq_since;
@@ -16,9 +17,10 @@ use spalla_shared::time::Timestamp;
 use std::ops::Range;
 
 /// Takes a group, and a time as text and as a number. The time of a stored or delayed event is not that of its decision.
-const NO_COPY: &str = "(coalesce(data ->> 'decidedBy', data ->> '$.data.decidedBy') IS NOT ? \
-     OR coalesce(data ->> 'presentedAt', data ->> '$.data.presentedAt') < ? \
-     AND coalesce(data ->> 'reason', data ->> '$.data.reason', '') NOT IN ('historical', 'too-old') OR at < ?)";
+const NO_COPY: &str = concat!(
+    concat!("(", field!("decidedBy"), " IS NOT ? OR ", field!("presentedAt"), " < ?"),
+    concat!(" AND coalesce(", field!("reason"), ", '') NOT IN ('historical', 'too-old') OR at < ?)"),
+);
 /// A decision is recorded after it has happened, unless the clock of its site is ahead.
 const CLOCK_LEAD_MAX_MS: i64 = 24 * 60 * 60 * 1000;
 const BY_ROWID: &str = "audit NOT INDEXED";
@@ -95,7 +97,7 @@ fn add_conditions(conditions: &mut Where, filter: &DecisionFilter) {
     conditions.and(OF_BADGES, filter.badge.as_ref().map(|badge| json!([badge]).to_string()));
     let numbers = filter.number_ids.as_ref().map(|ids| json!(ids).to_string());
     conditions.and(OF_BADGES, numbers.clone());
-    conditions.and("coalesce(data ->> 'numberId', data ->> 'badge') IN (SELECT value FROM json_each(?))", numbers);
+    conditions.and(concat!("coalesce(", field!("numberId"), ", ", field!("badge"), ") IN (SELECT value FROM json_each(?))"), numbers);
 }
 
 /// Reads one entry of the index for each.
@@ -114,9 +116,11 @@ fn first_copy_since(connection: &Connection, group: &GroupId, origin: &str, sinc
     let Some(first) = first_seq_since(connection, group, since)? else { return Ok(i64::MAX) };
     let sql = format!(
         "SELECT seq FROM {BY_ORIGIN} WHERE grp = ?1 AND {} = ?2 AND {} AND seq >= ?3 AND action IN ('access.granted', 'access.admitted') \
-         AND coalesce(data ->> 'presentedAt', data ->> 'at') >= ?4 ORDER BY seq LIMIT 1",
+         AND coalesce({}, {}) >= ?4 ORDER BY seq LIMIT 1",
         origin!(),
-        is_decision!()
+        is_decision!(),
+        field!("presentedAt"),
+        field!("at")
     );
     let values = params![group.as_str(), origin, signed(first), since.to_rfc3339()];
     Ok(connection.prepare_cached(&sql)?.query_row(values, |row| row.get(0)).optional()?.unwrap_or(i64::MAX))

@@ -9,6 +9,7 @@
 //! any other error the gateway stops, and no record is dropped.
 
 mod archive;
+mod audit_fields;
 mod audit_query;
 mod backfill;
 mod cancellation;
@@ -23,6 +24,8 @@ mod erasure;
 mod export_file;
 mod gap;
 mod gap_transfer;
+mod group_copy;
+mod indexes;
 mod passage_counts;
 mod period;
 mod prune;
@@ -51,6 +54,7 @@ pub use erased_rows::{NamingRow, UNUSED_SPACE};
 pub use erasure::ScopedErasure;
 pub use export_file::{ExportedTrail, verify_export};
 pub use gap::Gap;
+pub use group_copy::copy_groups;
 pub use passage_counts::{PassageCount, QUARTER_MS};
 pub use period::PeriodMark;
 pub use reader::{Reader, SnapshotReader, read_audit};

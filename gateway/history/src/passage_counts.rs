@@ -1,5 +1,7 @@
 //! Counts the decisions at doors in the audit trail of the mesh, which has those of all buildings.
 
+use super::audit_fields::field;
+use super::decision_indexes::happened;
 use rusqlite::Connection;
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
@@ -21,10 +23,12 @@ pub struct PassageCount {
 /// Those that were recorded from the quarter `from` on.
 pub(super) fn since(connection: &Connection, from: i64) -> rusqlite::Result<Vec<PassageCount>> {
     // `+` keeps the planner from indexes that would read all history.
-    const SQL: &str = "SELECT substr(subject, 1, instr(subject, '/') - 1), action IN ('access.granted', 'access.admitted'), at / ?2, \
-         coalesce(unixepoch(coalesce(data ->> 'at', iif(data ->> 'decidedBy' IS NULL, NULL, data ->> 'presentedAt'))) * 1000, at) / ?2, \
-         count(*) FROM audit WHERE at BETWEEN ?1 AND ?3 AND +grp = 'mesh' \
-         AND +action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused') GROUP BY 1, 2, 3, 4";
+    const SQL: &str = concat!(
+        "SELECT substr(subject, 1, instr(subject, '/') - 1), action IN ('access.granted', 'access.admitted'), at / ?2, ",
+        happened!(),
+        " / ?2, count(*) FROM audit WHERE at BETWEEN ?1 AND ?3 AND +grp = 'mesh' \
+         AND +action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused') GROUP BY 1, 2, 3, 4"
+    );
     let count = |row: &rusqlite::Row| {
         Ok(PassageCount {
             site: SiteId::new(row.get::<_, String>(0)?),

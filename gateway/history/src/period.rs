@@ -1,5 +1,6 @@
 //! Reads the audit records of a period, and later only those that were added to it.
 
+use super::audit_fields::field;
 use super::rows::{AuditRow, audit_row};
 use rusqlite::{Connection, params};
 use spalla_shared::time::Timestamp;
@@ -11,8 +12,9 @@ macro_rules! records {
         concat!(
             "SELECT grp, seq, log_index, at, actor, action, subject, data, '', '' FROM audit ",
             $source,
-            " AND action IN (SELECT value FROM json_each(?3)) \
-             AND (instr(action, 'event.') != 1 OR coalesce(data ->> 'type', data ->> '$.data.type') IN (SELECT value FROM json_each(?3)))"
+            " AND action IN (SELECT value FROM json_each(?3)) AND (instr(action, 'event.') != 1 OR ",
+            field!("type"),
+            " IN (SELECT value FROM json_each(?3)))"
         )
     };
 }

@@ -1,5 +1,6 @@
 //! Queries the history file, on read-only connections and off the async threads.
 
+use super::audit_fields::field;
 use super::audit_query::{audit, audit_count};
 use super::cancellation::cancellable;
 use super::coverage::{self, HistoryCoverage};
@@ -350,12 +351,15 @@ fn last_admissions(
     people: &[String],
     since: Timestamp,
 ) -> rusqlite::Result<Vec<(String, String)>> {
-    const SQL: &str = "SELECT iif(instr(named, 'user:') = 1, substr(named, 6), named) AS person, max(happened) FROM (\
-         SELECT coalesce(data ->> 'holder', data ->> 'person') AS named, coalesce(data ->> 'at', data ->> 'presentedAt') AS happened \
-         FROM json_each(?2) AS trail CROSS JOIN audit INDEXED BY audit_by_subject \
-         WHERE subject IN (SELECT value FROM json_each(?1)) AND grp = trail.key AND seq >= trail.value \
-         AND action IN ('access.granted', 'access.admitted') AND data ->> 'direction' IS NOT 'out') \
-         WHERE person IN (SELECT value FROM json_each(?3)) AND happened >= ?4 GROUP BY person";
+    const SQL: &str = concat!(
+        "SELECT iif(instr(named, 'user:') = 1, substr(named, 6), named) AS person, max(happened) FROM (",
+        concat!("SELECT coalesce(", field!("holder"), ", ", field!("person"), ") AS named, "),
+        concat!("coalesce(", field!("at"), ", ", field!("presentedAt"), ") AS happened "),
+        "FROM json_each(?2) AS trail CROSS JOIN audit INDEXED BY audit_by_subject ",
+        "WHERE subject IN (SELECT value FROM json_each(?1)) AND grp = trail.key AND seq >= trail.value ",
+        concat!("AND action IN ('access.granted', 'access.admitted') AND ", field!("direction"), " IS NOT 'out') "),
+        "WHERE person IN (SELECT value FROM json_each(?3)) AND happened >= ?4 GROUP BY person",
+    );
     let (doors, people) = (serde_json::json!(doors).to_string(), serde_json::json!(people).to_string());
     let mut first_seqs = serde_json::json!({});
     for group in verify::groups(connection)? {

@@ -1,21 +1,30 @@
 //! What connects audit records: the run of a flow that they belong to, the question that they answer, and their building.
-//! The fields of an erased record are under `$.data`.
 
+use super::audit_fields::{field, field_in_ids};
 use super::rows::find_instance;
 use super::schema::{signed, unsigned};
 use rusqlite::{Connection, OptionalExtension, params};
 use spalla_shared::id::{GroupId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 
+/// A field of the record that has created the work item of a row of `audit`.
+macro_rules! of_question {
+    ($name:literal) => {
+        concat!(
+            concat!("(SELECT ", field!($name), " FROM audit AS asked INDEXED BY audit_by_subject "),
+            "WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created')",
+        )
+    };
+}
+
 /// The id of the instance that a row of `audit` belongs to, or null. An answer belongs to that of its question.
 macro_rules! instance_of_record {
     () => {
-        "CASE WHEN instr(audit.action, 'instance.') = 1 OR instr(audit.action, 'operator.') = 1 THEN substr(audit.subject, 1, \
-         instr(audit.subject || ' ', ' ') - 1) WHEN instr(audit.actor, 'flow:') = 1 THEN substr(audit.actor, 6) \
-         WHEN instr(audit.action, 'work-item.') = 1 THEN (SELECT coalesce(asked.data ->> 'instance', asked.data ->> '$.data.instance') \
-         FROM audit AS asked INDEXED BY audit_by_subject \
-         WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created') \
-         ELSE coalesce(audit.data ->> 'instance', audit.data ->> '$.data.instance') END"
+        concat!(
+            "CASE WHEN instr(audit.action, 'instance.') = 1 OR instr(audit.action, 'operator.') = 1 THEN substr(audit.subject, 1, \
+             instr(audit.subject || ' ', ' ') - 1) WHEN instr(audit.actor, 'flow:') = 1 THEN substr(audit.actor, 6) ",
+            concat!("WHEN instr(audit.action, 'work-item.') = 1 THEN ", of_question!("instance"), " ELSE ", field!("instance"), " END"),
+        )
     };
 }
 
@@ -31,8 +40,9 @@ macro_rules! instance_of_event {
 
 /// Takes the site six times, its running instances as JSON, and the site again.
 pub(super) const AT_BUILDING: &str = concat!(
-    "(subject = ? OR instr(subject, ? || '/') = 1 OR instr(subject, '/sites/' || ? || '/') = 1 OR instr(actor, 'device:' || ? || '/') = 1 \
-     OR coalesce(data ->> 'site', data ->> '$.data.site') = ? OR instr(data, '\"' || ? || '/') > 0 OR EXISTS (SELECT 1 FROM (SELECT ",
+    "(subject = ? OR instr(subject, ? || '/') = 1 OR instr(subject, '/sites/' || ? || '/') = 1 OR instr(actor, 'device:' || ? || '/') = 1 OR ",
+    field!("site"),
+    " = ? OR instr(data, '\"' || ? || '/') > 0 OR EXISTS (SELECT 1 FROM (SELECT ",
     instance_of_record!(),
     " AS id) AS own WHERE own.id IN (SELECT value FROM json_each(?)) OR (SELECT site FROM instances WHERE instances.id = own.id) = ?))"
 );
@@ -41,17 +51,17 @@ pub(super) const AT_BUILDING: &str = concat!(
 pub(super) const IN_CASE: &str = concat!(
     "seq IN (WITH ids AS (SELECT value AS id FROM json_each(?)), named AS MATERIALIZED ( \
      SELECT grp, seq, action, subject FROM ids CROSS JOIN audit WHERE subject >= id AND subject < id || '!' \
-     UNION ALL SELECT grp, seq, action, subject FROM audit WHERE instr(actor, 'flow:') = 1 AND actor IN (SELECT 'flow:' || id FROM ids) \
-     UNION ALL SELECT grp, seq, action, subject FROM audit WHERE instr(data, '\"instance\"') > 0 AND json_valid(data) \
-     AND data ->> 'instance' IN ids \
-     UNION ALL SELECT grp, seq, action, subject FROM audit WHERE instr(data, '\"credentialId\"') > 0 AND json_valid(data) \
-     AND data ->> 'credentialId' IN ids) \
-     SELECT seq FROM named \
+     UNION ALL SELECT grp, seq, action, subject FROM audit WHERE instr(actor, 'flow:') = 1 AND actor IN (SELECT 'flow:' || id FROM ids) ",
+    concat!("UNION ALL SELECT grp, seq, action, subject FROM audit WHERE ", field_in_ids!("instance")),
+    concat!(" UNION ALL SELECT grp, seq, action, subject FROM audit WHERE ", field_in_ids!("credentialId"), ") "),
+    "SELECT seq FROM named \
      UNION ALL SELECT answer.seq FROM named CROSS JOIN audit AS answer INDEXED BY audit_by_subject \
      WHERE named.action = 'work-item.created' AND answer.subject = named.subject \
      UNION ALL SELECT cause.seq FROM named CROSS JOIN audit AS cause \
      WHERE named.action = 'instance.started' AND cause.grp = named.grp AND cause.seq BETWEEN named.seq - 32 AND named.seq) \
-     AND (subject IN (SELECT value FROM json_each(?)) OR data ->> 'credentialId' IN (SELECT value FROM json_each(?)) OR coalesce(",
+     AND (subject IN (SELECT value FROM json_each(?)) OR ",
+    field!("credentialId"),
+    " IN (SELECT value FROM json_each(?)) OR coalesce(",
     instance_of_record!(),
     ", ",
     instance_of_event!(),
@@ -60,15 +70,17 @@ pub(super) const IN_CASE: &str = concat!(
 
 /// Leaves out the steps between what people and doors decide, and copies of declarations. An approval is also recorded as a vote, and
 /// events that are no alarm as the decision or step that follows from them.
-pub(super) const IS_BRIEF: &str = "(actor != 'group:mesh' AND action NOT IN ('effect.done', 'effect.withdrawn', 'instance.completed', \
+pub(super) const IS_BRIEF: &str = concat!(
+    "(actor != 'group:mesh' AND action NOT IN ('effect.done', 'effect.withdrawn', 'instance.completed', \
      'work-item.link-created', 'work-item.withdrawn', 'resource.allocated', 'resource.released', 'access.revoked', 'credential.issued', \
      'visit.message-sent', 'visit.ended', 'semantics.enabled', 'signing-key.added', 'device.restored') \
-     AND NOT (action = 'instance.started' AND instr(actor, 'user:') != 1 AND instr(actor, 'cloud:') != 1) \
-     AND NOT (action = 'work-item.completed' AND coalesce(data ->> 'choice', data ->> '$.data.choice') IS NOT NULL) \
-     AND NOT (action IN ('event.received', 'event.late') \
-     AND coalesce(data ->> 'type', data ->> '$.data.type') NOT IN ('spalla.device.forced', 'spalla.device.held', \
+     AND NOT (action = 'instance.started' AND instr(actor, 'user:') != 1 AND instr(actor, 'cloud:') != 1) ",
+    concat!("AND NOT (action = 'work-item.completed' AND ", field!("choice"), " IS NOT NULL) "),
+    concat!("AND NOT (action IN ('event.received', 'event.late') AND ", field!("type")),
+    " NOT IN ('spalla.device.forced', 'spalla.device.held', \
      'spalla.device.tampered', 'spalla.device.jammed', 'spalla.device.fire-suspected', 'spalla.device.fire-confirmed', \
-     'spalla.device.panic', 'spalla.device.burglary', 'spalla.device.medical', 'spalla.device.hazard', 'spalla.device.power-fault')))";
+     'spalla.device.panic', 'spalla.device.burglary', 'spalla.device.medical', 'spalla.device.hazard', 'spalla.device.power-fault')))"
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RecordRelations {
@@ -88,10 +100,9 @@ pub(super) fn relations(connection: &Connection, group: &GroupId, seq: u64) -> r
         instance_of_record!(),
         ", ",
         instance_of_event!(),
-        ") AS TEXT), CASE WHEN instr(action, 'work-item.') = 1 THEN \
-         (SELECT coalesce(asked.data ->> 'text', asked.data ->> '$.data.text') FROM audit AS asked \
-         INDEXED BY audit_by_subject WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created') END \
-         FROM audit WHERE grp = ?1 AND seq = ?2"
+        ") AS TEXT), CASE WHEN instr(action, 'work-item.') = 1 THEN ",
+        of_question!("text"),
+        " END FROM audit WHERE grp = ?1 AND seq = ?2"
     );
     let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Option<String>>(0)?, row.get::<_, Option<String>>(1)?));
     let (instance, question) =
@@ -128,6 +139,11 @@ mod tests {
 
     #[test]
     fn the_records_of_a_case_are_found_without_reading_the_trail() {
+        find_case(str::to_owned);
+        find_case(|data| format!(r#"{{"data":{data},"erased":"x"}}"#));
+    }
+
+    fn find_case(stored: fn(&str) -> String) {
         let folder = tempfile::tempdir().unwrap();
         let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
         let of_case = [
@@ -143,7 +159,7 @@ mod tests {
         connection.execute_batch("BEGIN").unwrap();
         let mut insert = connection.prepare("INSERT INTO audit VALUES ('mesh', ?, 1, 0, ?, ?, ?, ?, '', '')").unwrap();
         for (seq, (actor, action, subject, data)) in (1_i64..).zip(of_case.into_iter().chain(others)) {
-            insert.execute(params![seq, actor, action, subject, data]).unwrap();
+            insert.execute(params![seq, actor, action, subject, stored(data)]).unwrap();
         }
         let mut query = connection.prepare(&format!("SELECT seq FROM audit WHERE grp = 'mesh' AND {IN_CASE} ORDER BY seq DESC")).unwrap();
         let found: Vec<i64> = query.query_map([r#"["run","pass"]"#; 4], |row| row.get(0)).unwrap().map(Result::unwrap).collect();

@@ -1,6 +1,6 @@
 //! The database schema, and functions to open the file.
 
-use super::{HistoryError, sizes};
+use super::{HistoryError, indexes, sizes};
 use rusqlite::functions::{Context, FunctionFlags};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
@@ -125,20 +125,6 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) WITHOUT ROWID;
 ";
 
-/// Find what one person has started, the past alarms, and the oldest instance that still runs.
-const INSTANCE_INDEXES: &str = "
-CREATE INDEX IF NOT EXISTS instances_by_person ON instances (started_by, started_at, id) WHERE instr(started_by, 'user:') = 1;
-CREATE INDEX IF NOT EXISTS instances_by_flow ON instances (namespace || '/' || name, grp, started_at, id) WHERE ended_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS instances_running ON instances (started_at) WHERE ended_at IS NULL;
-";
-
-/// Find the records of a visit or an alarm: those that a flow has made, and those that name its instance or its pass.
-const CASE_INDEXES: &str = r#"
-CREATE INDEX IF NOT EXISTS audit_by_flow ON audit (actor) WHERE instr(actor, 'flow:') = 1;
-CREATE INDEX IF NOT EXISTS audit_by_instance ON audit (data ->> 'instance') WHERE instr(data, '"instance"') > 0 AND json_valid(data);
-CREATE INDEX IF NOT EXISTS audit_by_pass ON audit (data ->> 'credentialId') WHERE instr(data, '"credentialId"') > 0 AND json_valid(data);
-"#;
-
 pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let connection = Connection::open(path).map_err(file)?;
@@ -167,9 +153,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
         found => return Err(HistoryError::Format { path: path.into(), found }),
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
-    connection.execute_batch(INSTANCE_INDEXES).map_err(file)?;
-    connection.execute_batch(CASE_INDEXES).map_err(file)?;
-    connection.execute_batch(super::decision_indexes::INDEXES).map_err(file)?;
+    indexes::update(&connection).map_err(file)?;
     // Older builds ignore the column, so it needs no new format.
     if !has_sites(&connection).map_err(file)? {
         connection.execute_batch("ALTER TABLE instances ADD COLUMN site TEXT").map_err(file)?;

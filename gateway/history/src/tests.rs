@@ -548,3 +548,16 @@ async fn a_query_ends_when_its_caller_has_gone() {
     tokio::time::timeout(limit, wait_for(all)).await.expect("the query ends");
     assert!(reader.gaps(mesh()).await.is_ok(), "the next query is not interrupted");
 }
+
+#[test]
+fn a_copied_group_has_its_trail_and_counts_for_the_limits() {
+    let (from, to) = (tempfile::tempdir().expect("folder"), tempfile::tempdir().expect("folder"));
+    let (source, mut chain) = (open(from.path()), AuditChain::default());
+    (1..=5).for_each(|index| source.append(&mesh(), index, records(&mut chain, index)));
+    source.flush(&mesh(), 5).expect("flushes");
+    drop(source);
+    let target = to.path().join(FILE_NAME);
+    copy_groups(&from.path().join(FILE_NAME), &target, &[mesh()]).expect("copies");
+    assert_eq!(verify_audit(&target, &mesh()).expect("reads"), valid_trail(chain.seq, &chain));
+    sizes::assert_exact(&target);
+}

@@ -28,6 +28,9 @@ fn trail() -> (tempfile::TempDir, Connection) {
         let (holder, badge) = if seq % 2_000 < 1_000 { ("holder", "badge") } else { ("person", "numberId") };
         data[holder] = json!(format!("{}p{person}", if seq > 3_000 { "user:" } else { "" }));
         data[badge] = json!(format!("card-{person}"));
+        if seq % 3_000 < 1_500 {
+            data = json!({ "erased": "somebody else", "data": data });
+        }
         let (action, door) = (if seq % 3 == 0 { "access.denied" } else { "access.granted" }, format!("{}/door-{}", site(seq), seq % 7));
         insert.execute(params![seq, happened(seq + 5).millis(), action, door, data.to_string()]).unwrap();
     }

@@ -1,0 +1,52 @@
+//! The indexes that are no part of the format: each start creates those that are missing, and replaces those with another definition.
+
+use super::audit_fields::{field, has_field};
+use super::decision_indexes;
+use rusqlite::{Connection, OptionalExtension};
+
+/// The name, and what follows `ON`.
+pub type Index = (&'static str, &'static str);
+
+/// Find what one person has started, the past alarms, and the oldest instance that still runs.
+const OF_INSTANCES: [Index; 3] = [
+    ("instances_by_person", "instances (started_by, started_at, id) WHERE instr(started_by, 'user:') = 1"),
+    ("instances_by_flow", "instances (namespace || '/' || name, grp, started_at, id) WHERE ended_at IS NOT NULL"),
+    ("instances_running", "instances (started_at) WHERE ended_at IS NULL"),
+];
+
+/// Find the records of a visit or an alarm: those that a flow has made, and those that name its instance or its pass.
+const OF_CASES: [Index; 3] = [
+    ("audit_by_flow", "audit (actor) WHERE instr(actor, 'flow:') = 1"),
+    ("audit_by_instance", concat!("audit (", field!("instance"), ") WHERE ", has_field!("instance"))),
+    ("audit_by_pass", concat!("audit (", field!("credentialId"), ") WHERE ", has_field!("credentialId"))),
+];
+
+pub fn update(connection: &Connection) -> rusqlite::Result<()> {
+    for (name, definition) in OF_INSTANCES.into_iter().chain(OF_CASES).chain(decision_indexes::INDEXES) {
+        let wanted = format!("CREATE INDEX {name} ON {definition}");
+        let stored = connection.query_row("SELECT sql FROM sqlite_schema WHERE name = ?1", [name], |row| row.get(0)).optional()?;
+        if stored.as_ref() != Some(&wanted) {
+            connection.execute_batch(&format!("BEGIN IMMEDIATE; DROP INDEX IF EXISTS {name}; {wanted}; COMMIT;"))?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_index_with_another_definition_is_built_again() {
+        let folder = tempfile::tempdir().unwrap();
+        let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+        let read = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, rusqlite::types::Value>(0)).unwrap();
+        let schema = || (read("PRAGMA schema_version"), read("SELECT sql FROM sqlite_schema WHERE name = 'audit_by_pass'"));
+        let before = schema();
+        update(&connection).unwrap();
+        assert_eq!(schema(), before);
+        connection.execute_batch("DROP INDEX audit_by_pass; CREATE INDEX audit_by_pass ON audit (at)").unwrap();
+        update(&connection).unwrap();
+        assert_eq!(schema().1, before.1);
+    }
+}
