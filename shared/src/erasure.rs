@@ -36,6 +36,9 @@ pub struct Erasure {
     pub pseudonym: Arc<str>,
     /// What was recorded later is not erased: the person can be a visitor again.
     pub at: Timestamp,
+    /// In a site group, `at` is when the erasure has arrived there, and this is the `at` of the mesh group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mesh_at: Option<Timestamp>,
     pub salt: Arc<str>,
     /// Texts that belong to no one else. They are replaced wherever they occur, in any case of letters.
     pub marks: BTreeSet<Mark>,
@@ -85,6 +88,11 @@ pub fn forms_of_id(id: &str) -> impl Iterator<Item = String> {
 }
 
 impl Erasure {
+    /// The same in all groups.
+    pub fn decided_at(&self) -> Timestamp {
+        self.mesh_at.unwrap_or(self.at)
+    }
+
     /// One that names no one yet.
     pub fn empty(pseudonym: impl Into<Arc<str>>, salt: impl Into<Arc<str>>, at: Timestamp) -> Self {
         Self { pseudonym: pseudonym.into(), at, salt: salt.into(), ..Self::default() }

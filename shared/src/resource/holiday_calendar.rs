@@ -28,6 +28,7 @@ pub struct Holiday {
     pub title: Arc<str>,
 }
 
+const YEAR_LEN: usize = "2027".len();
 const YEARLY_LEN: usize = "12-25".len();
 
 impl Declaration for HolidayCalendar {
@@ -66,6 +67,12 @@ impl HolidayCalendar {
     pub fn includes(&self, date: &str) -> bool {
         self.holidays.iter().any(|holiday| holiday.includes(date))
     }
+
+    /// Whether it has holidays with a year, such as Easter, but none in or after the year of `date`.
+    pub fn has_run_out(&self, date: &str) -> bool {
+        let newest = self.holidays.iter().map(|holiday| &*holiday.date).filter(|first| first.len() != YEARLY_LEN).max();
+        newest.is_some_and(|newest| newest.get(..YEAR_LEN) < date.get(..YEAR_LEN))
+    }
 }
 
 impl Holiday {
@@ -78,5 +85,21 @@ impl Holiday {
         let (first, last) = (&*self.date, self.last());
         let date = date.get(date.len().saturating_sub(first.len())..).unwrap_or(date);
         if first <= last { first <= date && date <= last } else { first <= date || date <= last }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_calendar_runs_out_after_its_last_year() {
+        let cases: [(&[&str], bool); 4] =
+            [(&["12-25"], false), (&["12-25", "2027-03-29"], true), (&["2028-04-17", "2027-03-29"], false), (&[], false)];
+        for (dates, has_run_out) in cases {
+            let holidays = dates.iter().map(|date| Holiday { date: (*date).into(), ..Holiday::default() }).collect();
+            let calendar = HolidayCalendar { name: "england".into(), title: "".into(), holidays };
+            assert_eq!(calendar.has_run_out("2028-09-01"), has_run_out, "{dates:?}");
+        }
     }
 }

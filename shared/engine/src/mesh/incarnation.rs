@@ -38,8 +38,10 @@ impl State {
         // The replica may lack the end of the earlier logs, or be empty: each of them gets a generous number of indexes.
         let index = self.applied.saturating_add(INDEX_GAP).max(number.saturating_mul(INDEX_GAP << 8));
         let index = index.saturating_add(mesh.calls.restored_at.map_or(0, restore_gap));
-        if mesh.calls.restored_at.is_some_and(|at| self.clock < at) {
+        if let Some(restored_at) = mesh.calls.restored_at.filter(|at| self.clock < *at) {
             unlocking::expire_holds(self);
+            // A single gateway would take the step from an old backup for a fault of its clock.
+            self.clock = self.clock.max(Timestamp(restored_at.millis().saturating_sub_unsigned(OPENING_EXPIRY_MAX_MS)));
         }
         self.incarnation = number;
         self.switch_point = Some(SwitchPoint { index, audit_seq: self.audit.seq, copied: self.applied });
@@ -153,6 +155,14 @@ mod tests {
             State::new(GroupId::new("site:depot")).start_incarnation(1, &mesh)
         });
         assert!(first.abs_diff(second) > 1_000_000, "{first}, {second}");
+    }
+
+    #[test]
+    fn a_restored_site_continues_at_the_time_of_the_restore() {
+        let (mut mesh, mut site) = (mesh(), State::new(GroupId::new("site:depot")));
+        mesh.calls.restored_at = Some(Timestamp(1_798_000_000_000));
+        site.start_incarnation(1, &mesh);
+        assert_eq!(Some(site.clock), mesh.calls.restored_at);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::people::identity;
 use crate::state::State;
 use crate::state::roster::{Invitation, Member, Roster, VotingPolicy};
 use spalla_shared::id::{Actor, NodeId, SiteId};
-use spalla_shared::semantics::LARGE_MESHES;
+use spalla_shared::semantics::{GOVERNANCE, LARGE_MESHES};
 use spalla_shared::topic::is_level;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -143,6 +143,13 @@ fn join(context: &mut ApplyContext, token: &Arc<str>, site: &SiteId, address: &A
 fn remove(context: &mut ApplyContext, node: NodeId, keep_credentials: bool, by: &Actor) -> Reply {
     let roster = &mut context.state.roster;
     if roster.is_removed(node) {
+        // A restore or a recovery removes gateways, and keeps what they have signed.
+        let has_keys = context.state.identity.signing_keys.values().any(|key| key.node == node);
+        if has_keys && !keep_credentials && context.state.semantics >= GOVERNANCE {
+            identity::remove_signing_keys(context, node);
+            context.audit(by.clone(), "mesh.removed", format!("node:{node}"), Value::empty_object());
+            return Ok(Accepted::Member { node });
+        }
         return Ok(Accepted::Duplicate);
     }
     if roster.members.len() == 1 && roster.members.contains_key(&node) {

@@ -58,11 +58,13 @@ pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
         // Until now, this group has recorded the person: a site can have been cut off for days.
         stored.at = stored.at.max(context.now);
         erase_outside(context, &stored, Timestamp::MAX);
+        stored.mesh_at = context.state.group.site().map(|_| erasure.at);
     } else {
         released::erase(context, erasure, by);
     }
     if context.state.erasures.len() >= ERASURES_MAX {
-        let oldest = context.state.erasures.values().min_by_key(|known| known.at).map(|known| known.pseudonym.clone());
+        // All groups forget the same one. Otherwise, the mesh group would send it again.
+        let oldest = context.state.erasures.values().min_by_key(|known| known.decided_at()).map(|known| known.pseudonym.clone());
         oldest.map(|oldest| context.state.erasures.remove(&oldest));
     }
     context.state.erasures.insert(erasure.pseudonym.clone(), stored);

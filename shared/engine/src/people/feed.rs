@@ -228,7 +228,9 @@ impl Declared {
         changes.iter().for_each(|change| drop(state.skipped.remove(change.name())));
         let records = Arc::make_mut(&mut state.records);
         if records.len() + changes.len() > RECORDS_MAX {
-            records.retain(|_, known| !known.is_deleted);
+            // Otherwise, the feed would deactivate again whom an operator has brought back.
+            let is_back = |id: &str| is_governed && people.get(id).is_some_and(|person| person.is_active());
+            records.retain(|id, known| !known.is_deleted || known.is_deactivated && is_back(id));
         }
         if is_governed && self.is_people() {
             return changes.iter().for_each(|change| records::apply(self, context, change));

@@ -55,7 +55,7 @@ pub(crate) fn sweep(context: &mut ApplyContext) -> Reply {
     Ok(Accepted::Applied)
 }
 
-/// Returns whether anything was removed. The last position of a declared person stays.
+/// Returns whether anything was removed. The last position of an active person stays.
 fn remove_expired(state: &mut State, now: Timestamp) -> bool {
     let count = |state: &State| {
         let passages: usize = state.anti_passback.passages.values().map(|people| people.len()).sum();
@@ -63,17 +63,22 @@ fn remove_expired(state: &mut State, now: Timestamp) -> bool {
     };
     let before = count(state);
     let kept_ms = u64::from(state.visits_kept_days()) * DAY_MS;
-    let is_recent =
-        |is_inside: bool, at: Timestamp| now.since(at) < if is_inside { kept_ms.max(INSIDE_KEPT_MIN_MS) } else { EXIT_RETENTION_MS };
+    let inside_kept_ms = kept_ms.max(INSIDE_KEPT_MIN_MS);
     let people = &state.people;
-    let is_declared = |holder: &str| people.contains_key(holder.strip_prefix("user:").unwrap_or(holder));
-    state.presence.retain(|holder, seen| is_recent(seen.inside, seen.at) || is_declared(holder));
+    let stays = |holder: &str, is_inside: bool, at: Timestamp| match people.get(holder.strip_prefix("user:").unwrap_or(holder)) {
+        Some(person) if person.is_active() => true,
+        _ if !is_inside => now.since(at) < EXIT_RETENTION_MS,
+        // Without readers at the exits, everybody who has left the company was last seen inside.
+        Some(_) => now.since(at) < INSIDE_KEPT_MIN_MS,
+        None => now.since(at) < inside_kept_ms,
+    };
+    state.presence.retain(|holder, seen| stays(holder, seen.inside, seen.at));
     for passages in state.anti_passback.passages.values_mut() {
-        passages.retain(|holder, passage| is_recent(passage.inside == Some(true), passage.at) || is_declared(holder));
+        passages.retain(|holder, passage| stays(holder, passage.inside == Some(true), passage.at));
     }
     state.anti_passback.passages.retain(|_, passages| !passages.is_empty());
     state.anti_passback.openings.retain(|opening| now < opening.until);
-    state.roll_call.messages.retain(|_, message| is_recent(true, message.at));
+    state.roll_call.messages.retain(|_, message| now.since(message.at) < inside_kept_ms);
     state.dedupe_entries.retain(|_, seen| now < seen.expires_at);
     state.remove_expired_early_events(now);
     // An ended pass opens exits, and its flow may still revoke it.

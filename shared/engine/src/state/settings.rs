@@ -71,6 +71,12 @@ impl State {
         self.sites.keys().map(SiteId::new).chain(with_gateway.cloned()).chain(self.devices.keys().map(|device| device.site())).collect()
     }
 
+    /// The sites that pages list: those that are declared, have a gateway, or have devices and have lost their gateway.
+    pub fn listed_sites(&self) -> BTreeSet<SiteId> {
+        let with_devices = self.roster.incarnations.keys().filter(|site| self.devices_at(site).next().is_some());
+        self.sites.keys().map(SiteId::new).chain(self.nodes.values().map(|node| &node.site).chain(with_devices).cloned()).collect()
+    }
+
     /// The name of the site of a witness.
     pub const WITNESS: &str = "witness";
 

@@ -27,3 +27,4 @@ mod steps;
 mod sub_flows;
 mod traces;
 mod visits;
+mod years;

@@ -4,7 +4,7 @@ use super::DoorMode;
 use super::confirmation::{self, Doubt};
 use super::wanted::Door;
 use crate::state::State;
-use crate::state::door_mode::ModeOrder;
+use crate::state::door_mode::{Alert, Answer, ModeOrder};
 use spalla_shared::device::Cover;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::semantics::DOORS;
@@ -83,6 +83,12 @@ pub fn doors<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = DoorSu
             fire_cover: door.plan(DoorMode::Released).cover,
         }
     })
+}
+
+/// Doors of a site group that have not confirmed their return to normal operation in time. They can still be unlocked.
+pub fn count_not_back(site: &State) -> usize {
+    let returning = site.door_modes.doors.values().filter(|status| status.mode == DoorMode::Normal);
+    returning.filter(|status| status.alert == Alert::Raised || status.answer == Some(Answer::Failed)).count()
 }
 
 /// Since when the whole building of a site group is locked down, under any semantics version.

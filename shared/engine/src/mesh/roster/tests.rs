@@ -188,3 +188,16 @@ fn membership_changes_are_audited_without_the_token() {
     }
     assert!(!trail.contains(&*token('a')), "{trail}");
 }
+
+#[test]
+fn a_second_removal_ends_the_credentials_that_were_kept() {
+    let mut state = mesh();
+    state.semantics = spalla_shared::semantics::GOVERNANCE;
+    let command = crate::Command::Identity(crate::command::IdentityCommand::AddSigningKey { node: NodeId(2), key: "a".repeat(64).into() });
+    let entry = crate::Entry { index: state.applied + 1, at: Timestamp(0), command };
+    crate::apply(&mut state, &entry).reply.unwrap();
+    for (keep_credentials, keys) in [(true, 1), (true, 1), (false, 0)] {
+        send(&mut state, 1, MemberCommand::Remove { node: NodeId(2), keep_credentials, by: "user:anna".into() }).unwrap();
+        assert_eq!(state.identity.signing_keys.len(), keys);
+    }
+}

@@ -168,6 +168,13 @@ impl Plan {
     }
 
     fn check_activity(&mut self, groups: Groups, subject: &Subject) {
+        // First, because checking out also ends the flow of the visit.
+        let mut present = groups.visits().filter(|(_, visit)| visit.state.is_present());
+        if present.any(|(id, visit)| subject.visits.contains(id) || visit.host.as_ref() == Some(&subject.id)) {
+            let message =
+                "this person is inside as a visitor, or is the host of a visitor who is inside; first record that the visitor has left";
+            self.refuse("inside", message, Vec::new());
+        }
         // What the person has started or approved for somebody else can run for years, and continues with the pseudonym.
         let is_about = |instance: &Instance| {
             self.erasure.is_named_in(&Instance { started_by: Actor::system(), policy_history: None, ..instance.clone() })
@@ -181,12 +188,6 @@ impl Plan {
                 names.join(", ")
             );
             self.refuse("running", message, names);
-        }
-        let mut present = groups.visits().filter(|(_, visit)| visit.state.is_present());
-        if present.any(|(id, visit)| subject.visits.contains(id) || visit.host.as_ref() == Some(&subject.id)) {
-            let message =
-                "this person is inside as a visitor, or is the host of a visitor who is inside; first record that the visitor has left";
-            self.refuse("inside", message, Vec::new());
         }
         let changes = groups.mesh.pending_changes.values().filter(|change| self.erasure.is_named_in(*change)).count();
         if changes > 0 {

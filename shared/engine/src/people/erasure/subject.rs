@@ -37,6 +37,7 @@ pub struct Subject {
     pub names: BTreeSet<Arc<str>>,
     /// Addresses, and numbers of phones, cards and plates.
     pub details: BTreeSet<Arc<str>>,
+    pub is_active: bool,
     pub visits: BTreeSet<InstanceId>,
     pub last_visit_at: Option<Timestamp>,
 }
@@ -99,6 +100,7 @@ fn search(groups: Groups, text: &str) -> Vec<Subject> {
 /// With the visits that they have made under their own name and address.
 fn of_person(groups: Groups, person: &Person) -> Subject {
     let mut subject = Subject::new(SubjectKind::Person, person.id.clone());
+    subject.is_active = person.is_active();
     subject.names.extend(Some(person.name.clone()).filter(|name| !name.is_empty()));
     subject.details.extend(person.contact.values().chain(&person.cards).cloned());
     for (id, badge) in lookup::of_person(groups.mesh, &person.id) {
@@ -131,7 +133,7 @@ impl Subject {
 
     fn new(kind: SubjectKind, id: Arc<str>) -> Self {
         let (names, details, visits) = Default::default();
-        Self { kind, ids: BTreeSet::from([id.clone()]), id, names, details, visits, last_visit_at: None }
+        Self { kind, ids: BTreeSet::from([id.clone()]), id, names, details, is_active: false, visits, last_visit_at: None }
     }
 
     /// `known`: pairs of a name and an address. A visit with both is one of this human, whichever id it has.

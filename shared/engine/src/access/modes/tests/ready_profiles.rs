@@ -48,8 +48,19 @@ fn every_ready_door_profile_follows_lockdown_and_fire() {
 #[test]
 fn after_a_restore_every_door_leaves_a_mode_that_the_backup_does_not_know() {
     let (nothing, hold): (Action, Action) = (|_| (), |building| _ = building.hold_for_s(600));
-    let cases =
-        [(hold, nothing), (nothing, hold), (nothing, Building::confirm_fire), (nothing, LOCK_DOWN), (LOCK_DOWN, Building::confirm_fire)];
+    let hold_offline: Action = |building| {
+        building.restart_gateway();
+        _ = building.hold_for_s(600);
+    };
+    let connect: Action = |building| building.connect(DOOR);
+    let cases = [
+        (hold_offline, connect),
+        (hold, nothing),
+        (nothing, hold),
+        (nothing, Building::confirm_fire),
+        (nothing, LOCK_DOWN),
+        (LOCK_DOWN, Building::confirm_fire),
+    ];
     for profile in door_profiles() {
         for (case, (before_backup, after_backup)) in cases.into_iter().enumerate() {
             let mut building = Building::new(&profile);
