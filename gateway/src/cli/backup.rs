@@ -8,7 +8,7 @@ use serde_json::json;
 use spalla_api::mesh::backup::DownloadBackup;
 use spalla_node::backup::{self, BackupFile, RecoveryRequest};
 use spalla_node::config::Config;
-use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::id::{Actor, GroupId, SiteId};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -24,6 +24,9 @@ pub struct RestoreArgs {
     /// Backup file.
     #[arg(value_name = "FILE")]
     file: PathBuf,
+    /// The backup of another gateway, for the buildings that FILE lacks. Can be repeated.
+    #[arg(long, value_name = "OTHER")]
+    with: Vec<PathBuf>,
     /// Reason, recorded in the audit trail.
     #[arg(long)]
     reason: String,
@@ -99,9 +102,16 @@ pub async fn backup(client: &Client, args: &BackupArgs, json: bool) -> Result<Ex
     for entry in &manifest.groups {
         outln!("  group {}: up to log index {}", entry.group, entry.applied);
     }
+    if !manifest.missing_sites.is_empty() {
+        outln!("  not in this backup, so back up a gateway there too: {}", names(&manifest.missing_sites));
+    }
     outln!("  audit trail verified, {audit_records} records");
     outln!("The backup does not contain the mesh-ca folder: store it with the backup.");
     Ok(ExitCode::SUCCESS)
+}
+
+fn names<'a>(sites: impl IntoIterator<Item = &'a SiteId>) -> String {
+    sites.into_iter().map(SiteId::as_str).collect::<Vec<_>>().join(", ")
 }
 
 const CALLS_WAIT: &str = "Doors and life safety work as soon as the gateway runs. Flows that were running may have made calls that are lost from \
@@ -117,14 +127,17 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
     let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];
     let authority = args.ca.clone().map_or_else(|| backup::AuthorityFolder::Usual(usual.into()), backup::AuthorityFolder::Named);
     let config = Config::load(config)?;
-    let file = BackupFile::open(&args.file, args.key_file.as_deref())?;
-    let erasures = backup::KnownErasures::of(&file, args.key_file.as_deref())?;
+    let open = |path: &PathBuf| BackupFile::open(path, args.key_file.as_deref());
+    let backups = backup::BackupSet::new(open(&args.file)?, args.with.iter().map(open).collect::<Result<_, _>>()?)?;
+    let (file, missing) = (&backups.main, backups.missing_sites());
+    let erasures = backup::KnownErasures::of(file, args.key_file.as_deref())?;
     let request = RecoveryRequest { reason: args.reason.clone(), by };
-    let recovered = runtime()?.block_on(backup::restore(&config, &file, &erasures, &authority, request))?;
+    let recovered = runtime()?.block_on(backup::restore(&config, &backups, &erasures, &authority, request))?;
     if json {
         output::json(
             &json!({ "node": config.node, "index": recovered.at.index, "audit_records": recovered.audit_records, "erased": recovered.erased,
-                "erasures_until": erasures.until, "unreadable_backups": erasures.unreadable, "lost_secrets": recovered.lost_secrets, "manifest": file.manifest }),
+                "erasures_until": erasures.until, "unreadable_backups": erasures.unreadable, "lost_secrets": recovered.lost_secrets,
+                "missing_sites": missing, "manifest": file.manifest }),
         );
         return Ok(ExitCode::SUCCESS);
     }
@@ -155,6 +168,13 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
             "warning: secrets that cannot be decrypted without the folder mesh-ca of the old mesh: {}. Enter them again, or empty the data \
              folder and restore again with --ca",
             entered.join(", ")
+        );
+    }
+    if !missing.is_empty() {
+        outln!(
+            "warning: these buildings start without their lockdowns, passes, running flows and records in other access systems: {}. To keep \
+             them, empty the data folder and restore again, adding --with and a backup of a gateway there",
+            names(missing)
         );
     }
     outln!("warning: {ACCESS_RETURNS}");

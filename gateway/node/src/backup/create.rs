@@ -12,7 +12,7 @@ use spalla_engine::people::erasure::erase_before_restore;
 use spalla_history::disk::disk_space;
 use spalla_history::{FILE_NAME, History};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::GroupId;
+use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::resource::FileId;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -138,7 +138,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
         audit_seq: snapshot.state.audit.seq,
         audit_head: snapshot.state.audit.head.to_string(),
     };
-    let manifest = Manifest {
+    let mut manifest = Manifest {
         format: FORMAT,
         organisation: config.organisation.clone(),
         mesh: config.mesh.clone(),
@@ -148,8 +148,14 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
         semantics: snapshots.iter().map(|snapshot| snapshot.state.semantics).max().unwrap_or_default(),
         epoch: mesh.map_or(0, |mesh| mesh.state.roster.recoveries),
         groups: snapshots.iter().map(entry).collect(),
+        missing_sites: Vec::new(),
         parts,
     };
+    if let Some(GroupSnapshot { state, .. }) = mesh {
+        let has_group = |site: &SiteId| state.roster.incarnations.contains_key(site) && !state.is_witness(site.as_str());
+        let buildings = state.listed_sites().into_iter().filter(has_group);
+        manifest.missing_sites = buildings.filter(|site| !manifest.has(&GroupId::of_site(site))).collect();
+    }
     let keys = config.backup.public_keys().map_err(BackupError::Failed)?;
     if !keys.is_empty()
         && let Some(mesh) = manifest.groups.iter().find(|entry| entry.group == GroupId::mesh())

@@ -8,7 +8,7 @@ use age::x25519::Recipient;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{GroupId, NodeId};
+use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
@@ -43,7 +43,17 @@ pub struct Manifest {
     pub semantics: u32,
     pub epoch: u64,
     pub groups: Vec<GroupEntry>,
+    /// The buildings whose groups it lacks. Release 0.1.0 does not list them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_sites: Vec<SiteId>,
     pub parts: Vec<Part>,
+}
+
+impl Manifest {
+    /// A replica that has not received anything yet does not count.
+    pub(super) fn has(&self, group: &GroupId) -> bool {
+        self.groups.iter().any(|entry| entry.group == *group && entry.applied > 0)
+    }
 }
 
 /// The state of a group in the backup.
@@ -255,6 +265,7 @@ mod tests {
 
     fn manifest(parts: &[(&str, u64)]) -> Manifest {
         Manifest {
+            missing_sites: Vec::new(),
             format: FORMAT,
             organisation: "example".into(),
             mesh: "campus".into(),

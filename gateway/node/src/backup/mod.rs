@@ -15,6 +15,7 @@ mod file;
 mod restore;
 mod schedule;
 mod secrets;
+mod set;
 mod unfinished;
 
 pub use create::{create, remove_leftovers};
@@ -24,6 +25,7 @@ pub use file::{BackupFile, GroupEntry, Manifest};
 pub use restore::{RecoveredMesh, RecoveryRequest, check_audit, inspect, recover, restore};
 pub use schedule::ScheduledBackups;
 pub use secrets::AuthorityFolder;
+pub use set::BackupSet;
 pub use unfinished::refuse_unfinished_restore;
 
 use spalla_history::disk::format_size;

@@ -4,7 +4,7 @@
 use super::file::FILES;
 use super::secrets::{AuthorityFolder, BackupSecrets};
 use super::unfinished::{refuse_unfinished_restore, while_marked};
-use super::{BackupError, BackupFile, GroupEntry, KnownErasures};
+use super::{BackupError, BackupFile, BackupSet, GroupEntry, KnownErasures};
 use crate::config::Config;
 use crate::files::Folder;
 use spalla_broker::clock::wall_now;
@@ -14,7 +14,7 @@ use spalla_engine::Command;
 use spalla_engine::command::{CallsCommand, MemberCommand};
 use spalla_engine::mesh::incarnation::restore_gap;
 use spalla_engine::people::erasure::erase_before_restore;
-use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, verify_audit};
+use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, copy_groups, verify_audit};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -46,15 +46,16 @@ pub struct RecoveredMesh {
     pub lost_secrets: Vec<Arc<str>>,
 }
 
-/// Restores `backup` into the empty data folder of `config`, which must be the only gateway of its mesh.
+/// Restores `backups` into the empty data folder of `config`, which must be the only gateway of its mesh.
 pub async fn restore(
     config: &Config,
-    backup: &BackupFile,
+    backups: &BackupSet,
     erasures: &KnownErasures,
     authority: &AuthorityFolder,
     request: RecoveryRequest,
 ) -> Result<RecoveredMesh, BackupError> {
     request.check()?;
+    let backup = &backups.main;
     let others = config.peers.gateways.iter().filter(|gateway| gateway.node != config.node).count();
     if others > 0 {
         return Err(BackupError::Refused(format!(
@@ -82,7 +83,7 @@ pub async fn restore(
     let secrets = BackupSecrets::read(backup, authority)?;
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
     let fill = async {
-        extract_files(config, backup, [erasures.own.as_slice(), &erasures.later].concat()).await?;
+        extract_files(config, backups, [erasures.own.as_slice(), &erasures.later].concat()).await?;
         recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?, restore_gap(wall_now())).await
     };
     let recovered = while_marked(&config.data, Box::pin(fill)).await?;
@@ -91,29 +92,40 @@ pub async fn restore(
 
 /// Extracts the history and the snapshots of the groups. The voters of the site groups no longer exist: each site group continues from
 /// here in a new incarnation, as soon as its site has a gateway.
-async fn extract_files(config: &Config, backup: &BackupFile, erasures: Vec<Erasure>) -> Result<(), BackupError> {
-    let history = config.data.join(FILE_NAME);
+async fn extract_files(config: &Config, backups: &BackupSet, erasures: Vec<Erasure>) -> Result<(), BackupError> {
+    let (backup, groups, history) = (&backups.main, backups.groups_of_main(), config.data.join(FILE_NAME));
     backup.extract(FILE_NAME, &history)?;
-    let groups: Vec<GroupId> = backup.manifest.groups.iter().map(|entry| entry.group.clone()).collect();
     archive_groups(&history, &groups, &archive_suffix(backup.manifest.epoch + 1))?;
-    for entry in &backup.manifest.groups {
-        let part = config.data.join("restored.part");
-        backup.extract(entry.group.as_str(), &part)?;
-        let fail = |error| BackupError::File { path: part.clone(), error };
-        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?, &config.data);
-        let mut snapshot = snapshot.map_err(|error| BackupError::Refused(format!("{error:#}")))?.into();
-        if !erasures.is_empty() {
-            let erasures = erasures.clone();
-            snapshot = offline_recovery::edit_snapshot(&entry.group, snapshot, move |state| erase_before_restore(state, &erasures)).await?;
-        }
-        offline_recovery::restore_snapshot(&config.data, &entry.group, snapshot)?;
-        std::fs::remove_file(&part).map_err(fail)?;
+    extract_groups(config, backup, &groups, &erasures).await?;
+    for (further, groups) in &backups.further {
+        let folder = tempfile::tempdir_in(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
+        let other_history = folder.path().join(FILE_NAME);
+        further.extract(FILE_NAME, &other_history)?;
+        copy_groups(&other_history, &history, groups)?;
+        extract_groups(config, further, groups, &erasures).await?;
     }
     if backup.manifest.parts.iter().any(|part| part.name == FILES) {
         let part = config.data.join("restored.part");
         backup.extract(FILES, &part)?;
         let unpacked = Folder::new(&config.data).unpack(&part).and_then(|()| std::fs::remove_file(&part));
         unpacked.map_err(|error| BackupError::File { path: part, error })?;
+    }
+    Ok(())
+}
+
+async fn extract_groups(config: &Config, backup: &BackupFile, groups: &[GroupId], erasures: &[Erasure]) -> Result<(), BackupError> {
+    for group in groups {
+        let part = config.data.join("restored.part");
+        backup.extract(group.as_str(), &part)?;
+        let fail = |error| BackupError::File { path: part.clone(), error };
+        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?, &config.data);
+        let mut snapshot = snapshot.map_err(|error| BackupError::Refused(format!("{error:#}")))?.into();
+        if !erasures.is_empty() {
+            let erasures = erasures.to_vec();
+            snapshot = offline_recovery::edit_snapshot(group, snapshot, move |state| erase_before_restore(state, &erasures)).await?;
+        }
+        offline_recovery::restore_snapshot(&config.data, group, snapshot)?;
+        std::fs::remove_file(&part).map_err(fail)?;
     }
     Ok(())
 }
