@@ -96,6 +96,15 @@ for (const [person, role] of Object.entries(PEOPLE)) {
   });
 }
 
+for (const role of ["reception", "auditor", "guard", "operator"]) {
+  test(`links of the ${role} of one building`, async () => {
+    await demo.declare(`{ kind: person, id: ${role}@example.com, name: Pia Plant, roles: [ ${role}@plant ] }`);
+    const pages = await (await Reader.of(await demo.as(role))).walk({ starts: ["/"], to: /^(?!\/help)/ });
+    assert.ok(pages.length > 3, `only ${pages.map(({ address }) => address)}`);
+    assertClean(pages);
+  });
+}
+
 test("visits in every state", async () => {
   const pages = [];
   const readAt = async (id, state) => {

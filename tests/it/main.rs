@@ -53,6 +53,7 @@ mod pages;
 mod parser_fuzz;
 mod policies;
 mod provisioning;
+mod restored_doors;
 mod rolling_upgrade;
 mod rotation;
 mod safety;

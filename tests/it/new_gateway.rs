@@ -60,7 +60,15 @@ async fn a_replacement_keeps_the_lockdown_of_its_building() {
     })
     .await;
 
-    json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
+    let hq = &mesh.nodes[0].api;
+    until("the page of the buildings names the remedy", async || {
+        let page = hq.anonymous("GET", "/buildings").header("cookie", format!("spalla_session={}", hq.token)).send().await.ok()?;
+        page.text().await.ok()?.contains("If it is lost for good, remove it").then_some(())
+    })
+    .await;
+
+    let removed = json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await).to_string();
+    assert!(removed.contains("QR codes") && !removed.contains("no gateway left"), "{removed}");
     let modes = until("the building is loaded", async || {
         new.api.try_get("/door-modes/plant").await.filter(|modes| modes.body["freshness"]["stale"] == false)
     });
@@ -91,4 +99,19 @@ async fn nothing_counts_as_confirmed_in_a_building_that_is_known_to_be_silent() 
     let unconfirmed = hq.get("/door-modes/plant?only=unconfirmed").await;
     assert!(unconfirmed.is_stale() && unconfirmed.data()["total"] == 1, "{}", unconfirmed.text);
     assert!(hq.get("/muster/plant").await.is_stale());
+    for (path, pointer, expected) in [
+        ("/devices", "/totals/online", json!(0)),
+        ("/devices", "/data/0/is_gateway_silent", json!(true)),
+        ("/devices/plant/entrance", "/data/online", json!(false)),
+        ("/search?text=entrance", "/data/devices/0/online", json!(false)),
+        ("/overview", "/data/buildings/plant/devices_online", json!(0)),
+        ("/status", "/data/devices/online", json!(0)),
+    ] {
+        let answer = hq.get(path).await;
+        assert_eq!(answer.body.pointer(pointer), Some(&expected), "{path}: {}", answer.text);
+    }
+
+    let removed =
+        json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--keep-credentials", "--force", "--json"]).await).to_string();
+    assert!(removed.contains("plant has no gateway left") && !removed.contains("QR codes"), "{removed}");
 }

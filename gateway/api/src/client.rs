@@ -30,8 +30,13 @@ pub struct NoResponse {
 #[derive(Clone)]
 enum Transport {
     Http { http: reqwest::Client, base: String, timeout: Option<Duration> },
-    Local { router: Router, host: Option<HeaderValue>, from: Option<SocketAddr> },
+    Local { router: Router, host: Option<HeaderValue>, from: Option<SocketAddr>, optional: Option<OptionalPart> },
 }
+
+/// Marks a request for a part that a page leaves out if it is refused. The person has not asked for it, so the audit trail does not record
+/// the refusal. It is an extension, which no request from the network has.
+#[derive(Clone, Copy)]
+pub struct OptionalPart;
 
 impl Client {
     pub const USER_AGENT: &str = "spalla";
@@ -47,7 +52,7 @@ impl Client {
 
     /// Calls `router` on behalf of a browser, whose `Host` header and address these are.
     pub fn local(router: Router, host: Option<HeaderValue>, from: Option<SocketAddr>) -> Self {
-        Self { transport: Transport::Local { router, host, from }, token: None, headers: Vec::new() }
+        Self { transport: Transport::Local { router, host, from, optional: None }, token: None, headers: Vec::new() }
     }
 
     pub fn with_token(self, token: Option<String>) -> Self {
@@ -65,6 +70,14 @@ impl Client {
     pub fn with_timeout(mut self, limit: Duration) -> Self {
         if let Transport::Http { timeout, .. } = &mut self.transport {
             *timeout = Some(limit);
+        }
+        self
+    }
+
+    /// Marks its requests as [`OptionalPart`].
+    pub fn for_optional_parts(mut self) -> Self {
+        if let Transport::Local { optional, .. } = &mut self.transport {
+            *optional = Some(OptionalPart);
         }
         self
     }
@@ -120,13 +133,16 @@ impl Client {
                 (*response.status_mut(), *response.headers_mut()) = (status, headers);
                 response
             }
-            Transport::Local { router, host, from } => {
+            Transport::Local { router, host, from, optional } => {
                 let mut request = request.uri(target).body(Body::from(body)).map_err(invalid)?;
                 // The server has limited the request that causes this one.
                 axum::extract::DefaultBodyLimit::disable().apply(&mut request);
                 request.headers_mut().extend(host.clone().map(|host| (header::HOST, host)));
                 if let Some(from) = from {
                     request.extensions_mut().insert(*from);
+                }
+                if let Some(optional) = optional {
+                    request.extensions_mut().insert(*optional);
                 }
                 router.clone().oneshot(request).await.unwrap_or_else(|never: Infallible| match never {})
             }

@@ -21,7 +21,7 @@ pub mod records;
 pub mod resources;
 pub mod systems;
 
-pub use client::{Client, NoResponse};
+pub use client::{Client, NoResponse, OptionalPart};
 pub use endpoint::{Declaration, Endpoint, Outgoing, segment};
 pub use envelope::{Data, PAGE_LEN_MAX, Page, PageQuery, Read};
 pub use error::{ApiError, ErrorBody, RefusedResource};

@@ -367,7 +367,11 @@ async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column<DeviceRow>; 5] = [
         ("DEVICE", |device| cell(&device.id)),
         ("PROFILE", |device| cell(&device.profile)),
-        ("CONNECTED", |device| if device.online { format!("at gateway {}", cell(&device.node)) } else { "offline".into() }),
+        ("CONNECTED", |device| match (device.online, device.is_gateway_silent) {
+            (true, _) => format!("at gateway {}", cell(&device.node)),
+            (false, true) => format!("unknown: gateway {} does not answer", cell(&device.node)),
+            (false, false) => "offline".into(),
+        }),
         ("SINCE", |device| cell(&device.since)),
         ("OPENS", |device| cell(&device.opens)),
     ];

@@ -47,7 +47,7 @@ pub enum MeshCommand {
     ///
     /// Run this on the machine that has the mesh-ca folder: it signs the certificate of the new gateway.
     Join(JoinArgs),
-    /// Remove a gateway permanently. Its id is never reused.
+    /// Remove a gateway permanently. Its id is never reused, and the QR codes that it signed become invalid.
     Remove {
         /// Node id of the gateway.
         node: u64,

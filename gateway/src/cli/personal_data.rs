@@ -73,6 +73,10 @@ pub async fn erase(client: &Client, person: &str, also: &[String], yes: bool, js
         }
         let obstacles: Vec<&str> = preview.obstacles.iter().map(|obstacle| &*obstacle.message).collect();
         bail!(usage_error(match obstacles.as_slice() {
+            [] if preview.subject.as_ref().is_some_and(|subject| subject.is_active) =>
+                "nothing was erased yet. It cannot be undone: check \
+                the lines above, then add --yes. Deactivate a leaver first: otherwise an old list gives them their access again"
+                    .into(),
             [] => "nothing was erased yet. It cannot be undone: check the lines above, then add --yes".into(),
             obstacles => obstacles.join("\n"),
         }));

@@ -74,7 +74,7 @@ impl OpenAlarms {
             // It may have ended meanwhile.
             if alarm.may_answer == Some(true)
                 && let Some(site) = &alarm.site
-                && let Ok(details) = client.call(ShowAlarm { site: site.to_string(), id: alarm.id.clone() }).await
+                && let Ok(details) = client.call_optional(ShowAlarm { site: site.to_string(), id: alarm.id.clone() }).await
             {
                 all.colleagues.insert(alarm.id.to_string(), details.data.colleagues);
             }
@@ -191,7 +191,7 @@ pub async fn people_in(client: &Client, instances: &[InstanceItem]) -> BTreeMap<
         return BTreeMap::new();
     }
     let query = PersonQuery { limit: Some(ids.len()), ids: Some(Vec::from_iter(ids).join(",")), ..PersonQuery::default() };
-    let people = client.call(ListPeople { query }).await.map(|page| page.data).unwrap_or_default();
+    let people = client.call_optional(ListPeople { query }).await.map(|page| page.data).unwrap_or_default();
     people.into_iter().filter(|person| !person.name.is_empty()).map(|person| (format!("user:{}", person.id), person.name)).collect()
 }
 

@@ -31,6 +31,8 @@ struct Building<'a> {
     reachable: bool,
     /// It has this gateway, which has no contact with a leader of the mesh.
     is_cut_off: bool,
+    /// Its new gateway answers, but cannot get the data of the building from the old one.
+    is_halted: bool,
     /// The whole building has a lockdown, whatever its doors report.
     locked: bool,
     /// Its lockdowns and fire releases, as its gateways report them or as the replica here has them.
@@ -39,6 +41,7 @@ struct Building<'a> {
     /// `None`: they are not known, because the building does not answer, or this gateway is of release 0.1.0.
     figures: Option<&'a BuildingFigures>,
     alarms: usize,
+    doors_not_back: usize,
     /// The higher, the more urgent; 0 if all is good.
     trouble: usize,
 }
@@ -92,7 +95,7 @@ async fn connections(client: &Client, me: &Caller) -> Result<Vec<ConnectionRow>,
     if !me.permissions.contains(&Verb::Connections) || me.sites.iter().any(|site| site.is_off_limits) {
         return Ok(Vec::new());
     }
-    match client.call(ListConnections { query: PageQuery::default() }).await {
+    match client.call_optional(ListConnections { query: PageQuery::default() }).await {
         Ok(page) => Ok(page.data),
         Err(refusal) if refusal.status == 403 => Ok(Vec::new()),
         Err(refusal) => Err(refusal.into()),
@@ -129,7 +132,7 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let id = SiteId::new(&site.name);
     let overviews: Vec<&SiteOverview> = gateways.iter().filter_map(|gateway| gateway.report?.site_overview.as_ref()).collect();
     let reachable = gateways.iter().any(|gateway| gateway.reachable);
-    // The mesh still lists the devices of a dead gateway as connected.
+    let is_halted = reachable && overviews.is_empty() && gateways.iter().any(|gateway| !gateway.reachable);
     let figures = all.and_then(|all| all.buildings.get(&id)).filter(|_| reachable || gateways.is_empty());
     let is_locked_here = me.lockdowns.iter().any(|lockdown| lockdown.site.as_ref() == Some(&id));
     let locked = is_locked_here || overviews.iter().any(|overview| overview.is_locked);
@@ -143,11 +146,12 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let is_evacuated = me.evacuations.iter().any(|evacuation| evacuation.site == id);
     let alarms_here = me.open_alarms.iter().filter(|alarms| alarms.site == id).map(|alarms| alarms.count).sum();
     let alarms = overviews.iter().map(|overview| overview.open_alarms).fold(alarms_here, usize::max);
+    let doors_not_back = overviews.iter().map(|overview| overview.doors_not_back).max().unwrap_or(0);
     let weighted = [
         (usize::from(is_cut_off), 2_000_000_000),
-        (usize::from(!reachable), 1_000_000_000),
+        (usize::from(!reachable || is_halted), 1_000_000_000),
         (usize::from(locked || modes.is_some() || is_evacuated), 100_000_000),
-        (alarms, 100_000),
+        (alarms + doors_not_back, 100_000),
         (usize::from(gateways.iter().any(|gateway| !gateway.reachable)), 10_000),
         (figures.map_or(0, |figures| figures.devices_offline), 10),
         (figures.map_or(0, |figures| figures.overstayed), 1),
@@ -155,5 +159,5 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
         (usize::from(!site.is_local && overviews.is_empty()), 1),
     ];
     let trouble = weighted.into_iter().map(|(count, weight)| count.saturating_mul(weight)).fold(0, usize::saturating_add);
-    Building { site, gateways, reachable, is_cut_off, locked, modes, is_evacuated, figures, alarms, trouble }
+    Building { site, gateways, reachable, is_cut_off, is_halted, locked, modes, is_evacuated, figures, alarms, doors_not_back, trouble }
 }

@@ -24,6 +24,8 @@ use std::sync::OnceLock;
 
 /// Rows in one request for a list that a page needs whole. So many fit into the 512 KiB that a control plane forwards.
 pub const ROWS_PER_REQUEST: usize = 500;
+/// Nearly all that these permissions allow belongs to no building. If a role limits them, pages find them only in `limited_permissions`.
+const OF_WHOLE_MESH: [&str; 3] = ["mesh", "people", "connections"];
 
 /// One request of a browser.
 #[derive(Clone)]
@@ -46,6 +48,11 @@ impl Client {
     /// The message of a refusal is in the language of the page.
     pub async fn call<E: Endpoint>(&self, request: E) -> Result<E::Response, ApiRefusal> {
         self.api.call(request).await.map_err(|error| self.translate(error))
+    }
+
+    /// For a part that the page leaves out if the person may not see it. A refusal is not recorded as their attempt.
+    pub async fn call_optional<E: Endpoint>(&self, request: E) -> Result<E::Response, ApiRefusal> {
+        self.api.clone().for_optional_parts().call(request).await.map_err(|error| self.translate(error))
     }
 
     /// Calls another API that this server forwards to below the path `prefix`, as a control plane does for each mesh.
@@ -91,6 +98,10 @@ impl Client {
         // Pages offer buildings, and a witness is none.
         if let Some(sites) = me.get_mut("sites").and_then(Value::as_array_mut) {
             sites.retain(|site| site["is_witness"] != true);
+        }
+        let limited = me["limited_permissions"].as_array().cloned().unwrap_or_default();
+        if let Some(permissions) = me.get_mut("permissions").and_then(Value::as_array_mut) {
+            permissions.retain(|verb| !limited.contains(verb) || OF_WHOLE_MESH.iter().all(|name| verb != name));
         }
         // Pages start in the building of the gateway, unless the person works only in others.
         let (closed, own): (Vec<_>, Vec<_>) = me["sites"].as_array().into_iter().flatten().partition(|site| site["is_off_limits"] == true);

@@ -29,14 +29,14 @@ pub async fn read(client: &Client, site: &str, name: &str) -> Value {
     let id = format!("{site}/{name}");
     // A refused request would be recorded in the audit trail.
     let sees_events = client.me().await.is_ok_and(|me| me.permissions.contains(&Verb::Devices) || me.permissions.contains(&Verb::Open));
-    let curves = client.call(ShowDeviceCurves { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
-    let commands = client.call(ListDeviceCommands { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
+    let curves = client.call_optional(ShowDeviceCurves { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
+    let commands = client.call_optional(ListDeviceCommands { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
     let mut events = None;
     if sees_events {
-        events = client.call(ListDeviceEvents { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
+        events = client.call_optional(ListDeviceEvents { site: site.into(), name: name.into() }).await.ok().map(|read| read.data);
     }
     let query = DeviceQuery { site: Some(site.into()), ids: Some(id.clone()), ..DeviceQuery::default() };
-    let is_door = client.call(ListDevices { query }).await.is_ok_and(|found| found.data.iter().any(|device| device.is_door));
+    let is_door = client.call_optional(ListDevices { query }).await.is_ok_and(|found| found.data.iter().any(|device| device.is_door));
     let parameter = |wanted: &str| {
         let mut all = form_urlencoded::parse(client.address.split_once('?')?.1.as_bytes());
         all.find(|(name, _)| name == wanted).map(|(_, value)| value.into_owned())
@@ -44,7 +44,7 @@ pub async fn read(client: &Client, site: &str, name: &str) -> Value {
     let tested = match (parameter("tested").and_then(|index| index.parse::<u64>().ok()), parameter("opening")) {
         (Some(index), _) => events.iter().flatten().find(|event| event.index == Some(index)).map(|event| json!(event)),
         (None, Some(run)) => {
-            let run = client.call(ShowInstance { id: InstanceId::new(&run) }).await.ok().map(|read| read.data.instance);
+            let run = client.call_optional(ShowInstance { id: InstanceId::new(&run) }).await.ok().map(|read| read.data.instance);
             run.filter(|run| run.business_key.as_ref() == Some(&id)).map(|run| opening(&run))
         }
         (None, None) => None,

@@ -19,7 +19,6 @@ use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, ListDevicePropos
 use spalla_api::resources::apply::ListResources;
 use spalla_api::resources::library::{LibraryQuery, ListLibrary};
 use spalla_shared::resource::Direction;
-use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
 /// Devices on one page.
@@ -60,11 +59,8 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
         ..DeviceQuery::default()
     };
     let devices = client.call(ListDevices { query: devices }).await?;
-    // A refusal would be recorded as an attempt of this person.
-    let proposals = match client.me().await?.permissions.contains(&Verb::Devices) {
-        true => client.call(ListDeviceProposals { query: PageQuery::default() }).await.map(|found| found.data).unwrap_or_default(),
-        false => Vec::new(),
-    };
+    let proposals = client.call_optional(ListDeviceProposals { query: PageQuery::default() }).await;
+    let proposals = proposals.map(|found| found.data).unwrap_or_default();
     let tests = device_activity::tests_by_profile(&client, &devices.data).await;
     let values = json!({
         "devices": devices, "tests": tests, "proposals": proposals, "search": query.search, "online": query.online, "chosen_site": query.site,
@@ -80,7 +76,8 @@ async fn show(client: Client, Path((site, name)): Path<(String, String)>) -> Res
 async fn device_page(client: &Client, site: &str, name: &str, login: Value) -> Result<Response, PageError> {
     let device = client.call(ShowDevice { site: site.into(), name: name.into() }).await?.data;
     // A page with a password that is shown only once must not fail for these.
-    let checks = client.call(CheckDevice { site: site.into(), name: name.into() }).await.map(|read| read.data.covers).unwrap_or_default();
+    let checks =
+        client.call_optional(CheckDevice { site: site.into(), name: name.into() }).await.map(|read| read.data.covers).unwrap_or_default();
     let covers: Vec<_> = checks.into_iter().filter(|check| check.cover.is_some()).collect();
     let modes = if covers.is_empty() {
         DoorModes::default()

@@ -87,7 +87,7 @@ async fn passages(client: &Client, site: &str, only_refusals: bool) -> Option<Ve
     client.me().await.ok()?.permissions.iter().find(|verb| matches!(verb, Verb::Open | Verb::Audit))?;
     let (site, granted) = (Some(site.into()), only_refusals.then_some(false));
     let query = PassageQuery { site, granted, count: Some(false), limit: Some(PASSAGES_LEN), ..PassageQuery::default() };
-    Some(client.call(ListPassages { query }).await.ok()?.data)
+    Some(client.call_optional(ListPassages { query }).await.ok()?.data)
 }
 
 #[derive(Serialize)]
@@ -106,10 +106,10 @@ impl Door {
 
 /// How the opening of a door went. `None` if the person cannot see it, which must not hide the doors.
 async fn opening(client: &Client, site: &str, id: Option<InstanceId>) -> Option<Value> {
-    let instance = client.call(ShowInstance { id: id? }).await.ok()?.data.instance;
+    let instance = client.call_optional(ShowInstance { id: id? }).await.ok()?.data.instance;
     let door = instance.business_key.unwrap_or_default();
     let query = DeviceQuery { site: Some(site.into()), ids: Some(door.clone()), ..DeviceQuery::default() };
-    let found = client.call(ListDevices { query }).await.ok().and_then(|mut found| found.data.pop());
+    let found = client.call_optional(ListDevices { query }).await.ok().and_then(|mut found| found.data.pop());
     let name = found.map(|device| device.title).filter(|title| !title.is_empty()).unwrap_or(door);
     Some(json!({ "door": name, "status": instance.status, "problem": instance.problem, "output": instance.output }))
 }
@@ -199,7 +199,7 @@ impl DoorState {
     /// `door` was read with its states.
     fn of(door: &DeviceRow) -> Self {
         if !door.online {
-            return Self::Offline;
+            return if door.is_gateway_silent { Self::Unknown } else { Self::Offline };
         }
         let live = |name: &str| {
             let states = door.contact_states.iter().chain(door.states.iter().flatten());

@@ -66,7 +66,7 @@ async fn instances(client: Client, Query(query): Query<InstancesQuery>) -> Resul
 
 async fn instance(client: Client, Path(id): Path<InstanceId>) -> Result<Response, PageError> {
     let timeline = client.call(ShowInstanceTimeline { id: id.clone() }).await?.data;
-    let request = client.call(ShowMilestones { id: id.clone() }).await.ok().map(|read| read.data);
+    let request = client.call_optional(ShowMilestones { id: id.clone() }).await.ok().map(|read| read.data);
     let instance = client.call(ShowInstance { id }).await?.data;
     let flow = &instance.instance.flow;
     let title = titles(&client, flow.rsplit_once(':').map(|(name, _)| name)).await?.remove(flow);

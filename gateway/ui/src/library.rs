@@ -138,7 +138,7 @@ async fn form(
         json!({ "options": options(&starters.choices, &chosen), "chosen": chosen, "shown": starters.own.join("\n") })
     });
     let milestones =
-        client.call(ShowLibraryItem { name: view.flow.clone() }).await.map(|found| found.data.item.milestones).unwrap_or_default();
+        client.call_optional(ShowLibraryItem { name: view.flow.clone() }).await.map(|found| found.data.item.milestones).unwrap_or_default();
     // The fields have the settings, whose choices can be thousands.
     let view = FlowSettingsView { settings: Vec::new(), ..view.clone() };
     let values = json!({

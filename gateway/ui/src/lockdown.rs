@@ -46,7 +46,7 @@ async fn page(client: &Client, site: &str, reason: &str, refused: Value) -> Resu
         areas.retain(|area| area.doors.iter().any(|door| door.site().as_str() == site));
     }
     let query = DoorModeQuery { limit: Some(1), ..DoorModeQuery::default() };
-    let doors = client.call(ShowDoorModes { site: site.into(), query }).await.ok().map(|list| list.data);
+    let doors = client.call_optional(ShowDoorModes { site: site.into(), query }).await.ok().map(|list| list.data);
     client.page("pages/lockdown.html", json!({ "doors": doors, "site": site, "reason": reason, "areas": areas, "refused": refused })).await
 }
 

@@ -68,7 +68,7 @@ fn is_evacuated(me: &Caller, site: &str) -> bool {
 pub(super) async fn in_progress(client: &Client) -> Option<String> {
     let (me, site) = (client.me().await.ok()?, own_site(client).await.ok()?);
     let query = RollCallQuery { limit: Some(1), ..RollCallQuery::default() };
-    let list = client.call(ShowRollCall { site: site.clone(), query }).await.ok()?.data;
+    let list = client.call_optional(ShowRollCall { site: site.clone(), query }).await.ok()?.data;
     (list.may_mark && (list.started_at.is_some() || is_evacuated(&me, &site))).then(|| address(&site))
 }
 
@@ -109,7 +109,9 @@ async fn show(client: Client, Path(site): Path<String>, Query(filter): Query<Fil
     let is_calm = list.data.started_at.is_none() && !is_evacuated(&client.me().await?, &site);
     // A report that cannot be read must not hide the roll call.
     let last_report = match is_calm || client.address.contains("done=muster-finished") {
-        true => client.call(ListRollCallReports { site: site.clone(), query: PageQuery { limit: Some(1), after: None } }).await.ok(),
+        true => {
+            client.call_optional(ListRollCallReports { site: site.clone(), query: PageQuery { limit: Some(1), after: None } }).await.ok()
+        }
         false => None,
     };
     let rows: Vec<Row> = people.iter().map(|person| Row { person, shown: query.matches(person) }).collect();

@@ -72,7 +72,7 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
     let mut values = json!({ "policies": policies, "pending": pending(client).await });
     for (kind, verb) in COUNTED {
         let found = if permissions.contains(&verb) {
-            client.call(ListDocuments { kind: kind.into(), query: PageQuery::default() }).await.ok().map(|found| found.data)
+            client.call_optional(ListDocuments { kind: kind.into(), query: PageQuery::default() }).await.ok().map(|found| found.data)
         } else {
             None
         };
@@ -82,13 +82,13 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
     }
     if permissions.contains(&Verb::People) {
         values["roles"] = json!(client.call(ListRoles { query: PageQuery::default() }).await?.data.len());
-        values["tokens"] = json!(client.call(ListTokens { query: PageQuery::default() }).await.ok().map(|found| found.data));
+        values["tokens"] = json!(client.call_optional(ListTokens { query: PageQuery::default() }).await.ok().map(|found| found.data));
     }
-    values["history"] = json!(client.call(ShowHistory {}).await.ok().map(|found| found.data));
+    values["history"] = json!(client.call_optional(ShowHistory {}).await.ok().map(|found| found.data));
     if permissions.contains(&Verb::Mesh) {
-        values["mail"] = json!(client.call(ShowMail {}).await.ok().map(|found| found.data));
-        values["backups"] = json!(client.call(ListBackups {}).await.ok().map(|found| found.data));
-        values["ways"] = json!(client.call(ShowLoginWays {}).await.ok().map(|found| found.data));
+        values["mail"] = json!(client.call_optional(ShowMail {}).await.ok().map(|found| found.data));
+        values["backups"] = json!(client.call_optional(ListBackups {}).await.ok().map(|found| found.data));
+        values["ways"] = json!(client.call_optional(ShowLoginWays {}).await.ok().map(|found| found.data));
     }
     client.page("pages/settings.html", values).await
 }
@@ -100,7 +100,12 @@ pub async fn document(client: &Client, kind: &str, name: &str) -> Result<Value, 
 
 /// Empty if the resource cannot be read.
 pub async fn version(client: &Client, kind: &str, name: &str) -> String {
-    client.call(ShowResource { kind: kind.into(), name: name.into() }).await.ok().and_then(|found| found.version).unwrap_or_default()
+    client
+        .call_optional(ShowResource { kind: kind.into(), name: name.into() })
+        .await
+        .ok()
+        .and_then(|found| found.version)
+        .unwrap_or_default()
 }
 
 /// A change that waits for approval, for the macros of `parts/changes.html`.
@@ -124,7 +129,8 @@ struct ChangedResource {
 
 /// All changes that wait for approval. People without the permission to see them get none.
 pub async fn pending(client: &Client) -> Vec<PendingChange> {
-    let changes = client.call(ListPendingChanges { query: PageQuery::default() }).await.map(|found| found.data).unwrap_or_default();
+    let changes =
+        client.call_optional(ListPendingChanges { query: PageQuery::default() }).await.map(|found| found.data).unwrap_or_default();
     changes.into_iter().map(PendingChange::from).collect()
 }
 

@@ -61,7 +61,7 @@ pub(super) async fn page(client: &Client, site: &str, is_mine: bool) -> Result<O
 /// Whether a visitor of the person waits for their answer.
 pub(super) async fn is_host_asked(client: &Client) -> bool {
     let query = VisitQuery { state: given("waiting"), mine: true, limit: Some(COLUMN_LEN), ..VisitQuery::default() };
-    let waiting = client.call(ListVisits { query }).await.map(|page| page.data).unwrap_or_default();
+    let waiting = client.call_optional(ListVisits { query }).await.map(|page| page.data).unwrap_or_default();
     waiting.iter().filter_map(|visit| visit.journey.as_ref()).any(|journey| journey.asks_host)
 }
 

@@ -136,7 +136,11 @@ async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
     // The steps of a flow that keeps its visit by itself are those of its instance. Hosts cannot read them.
     let timeline = match visit.journey {
         Some(_) => Vec::new(),
-        None => client.call(ShowInstanceTimeline { id: visit.instance.as_str().into() }).await.map(|steps| steps.data).unwrap_or_default(),
+        None => client
+            .call_optional(ShowInstanceTimeline { id: visit.instance.as_str().into() })
+            .await
+            .map(|steps| steps.data)
+            .unwrap_or_default(),
     };
     let plan = visit.journey.as_ref().map(|journey| Plan {
         is_delivery: journey.kind == "delivery",
@@ -239,7 +243,7 @@ async fn pass(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
     let code = guest.pass.as_ref().and_then(|pass| qr::picture(pass.token.as_deref()?));
     // The banners of an open page are renewed from another one, which reads no code.
     let source = format!("/visits/{}", segment(&id));
-    let has_photo = client.call(ShowVisit { id: id.clone() }).await.is_ok_and(|found| found.data.has_photo);
+    let has_photo = client.call_optional(ShowVisit { id: id.clone() }).await.is_ok_and(|found| found.data.has_photo);
     let mut values =
         json!({ "id": id, "zone": guest.building.time_zone, "guest": guest, "code": code, "live_source": source, "has_photo": has_photo });
     values["system_codes"] = json!(response.system_codes);

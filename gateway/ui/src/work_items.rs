@@ -94,14 +94,14 @@ async fn change_at_older_gateway(client: &Client, id: &WorkItemId) -> Option<Pen
 
 /// What a person has asked for, if the API shows it to the caller.
 async fn request(client: &Client, item: &WorkItemRow) -> Option<RequestRow> {
-    let request = client.call(ShowMilestones { id: item.instance.clone()? }).await.ok()?.data;
+    let request = client.call_optional(ShowMilestones { id: item.instance.clone()? }).await.ok()?.data;
     request.started_by.is_some().then_some(request)
 }
 
 /// Of an alarm, or a door that someone has to look after.
 async fn device(client: &Client, item: &WorkItemRow) -> Option<DeviceRow> {
     let query = DeviceQuery { ids: Some(item.data["device"].as_str()?.into()), ..DeviceQuery::default() };
-    client.call(ListDevices { query }).await.ok()?.data.into_iter().next()
+    client.call_optional(ListDevices { query }).await.ok()?.data.into_iter().next()
 }
 
 /// The `doors` in the data that a flow has given the item. Whoever may not view them gets their ids.
@@ -112,7 +112,7 @@ async fn door_names(client: &Client, item: &WorkItemRow) -> Vec<String> {
         return Vec::new();
     }
     let query = DeviceQuery { ids: Some(ids.join(",")), limit: Some(DOORS_MAX), ..DeviceQuery::default() };
-    let known = client.call(ListDevices { query }).await.map(|page| page.data).unwrap_or_default();
+    let known = client.call_optional(ListDevices { query }).await.map(|page| page.data).unwrap_or_default();
     let title = |id: &str| known.iter().find(|door| door.id.as_str() == id && !door.title.is_empty()).map(|door| door.title.clone());
     ids.into_iter().map(|id| title(id).unwrap_or_else(|| id.to_owned())).collect()
 }
@@ -124,7 +124,7 @@ async fn roll_calls(client: &Client, item: &WorkItemRow) -> Vec<Value> {
     let (sites, missing) = (texts("rollCalls"), texts("missing"));
     let mut found = Vec::new();
     for site in sites.into_iter().take(ROLL_CALLS_MAX) {
-        let Ok(list) = client.call(ShowRollCall { site: site.clone(), query: RollCallQuery::default() }).await else { continue };
+        let Ok(list) = client.call_optional(ShowRollCall { site: site.clone(), query: RollCallQuery::default() }).await else { continue };
         let is_sought =
             |person: &MusterPerson| missing.contains(&person.id) || person.mark.as_ref().is_some_and(|mark| mark.state != "safe");
         let people: Vec<MusterPerson> = list.data.people.into_iter().filter(is_sought).collect();

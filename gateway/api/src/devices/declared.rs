@@ -126,6 +126,9 @@ pub struct DeviceDetails {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<DeviceDriver>,
     pub online: bool,
+    /// It was last connected to a gateway that does not answer. It is not `online`, but can still work in its building.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_gateway_silent: bool,
     pub attached: Option<DeviceSession>,
     /// Topic filters, for the configuration of the device.
     pub publishes: Vec<String>,

@@ -66,6 +66,9 @@ pub struct DeviceRow {
     /// It is a camera with a still picture.
     pub has_still: bool,
     pub online: bool,
+    /// It was last connected to a gateway that does not answer. It is not `online`, but can still work in its building.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_gateway_silent: bool,
     /// The gateway to which it is connected.
     pub node: Option<NodeId>,
     /// When it connected or disconnected.

@@ -91,6 +91,10 @@ pub struct NodeStatus {
     /// Whether expired audit records can only be deleted after their export.
     #[serde(default)]
     pub needs_export: bool,
+    /// When the first of its certificates expires, milliseconds since 1970.
+    #[serde(default)]
+    #[schema(value_type = Option<i64>)]
+    pub certificate_expires_at: Option<Timestamp>,
     /// Which history of each group it has. `None` if the history cannot be read, or if an older build does not report it.
     #[serde(default)]
     pub history: Option<Vec<ReportedHistory>>,
@@ -129,6 +133,9 @@ pub struct SiteOverview {
     pub open_alarms: usize,
     /// Whether the whole building has a lockdown. `modes` shows whether its doors are locked.
     pub is_locked: bool,
+    /// Doors that have not confirmed their return to normal operation in time.
+    #[serde(default)]
+    pub doors_not_back: usize,
     /// Absent unless a lockdown or a fire release is in force.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub modes: Option<spalla_shared::cloud_messages::ModeReport>,

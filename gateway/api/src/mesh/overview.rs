@@ -39,6 +39,9 @@ pub struct BuildingFigures {
     pub overstayed: usize,
     pub devices_online: usize,
     pub devices_offline: usize,
+    /// Its calendar has holidays with a year, but none for this year or, from December on, for the next.
+    #[serde(default)]
+    pub lacks_holidays: bool,
     pub today: HourFigures,
 }
 

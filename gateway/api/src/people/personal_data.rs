@@ -156,6 +156,9 @@ pub struct ErasureSubject {
     pub names: Vec<String>,
     /// Addresses and numbers.
     pub details: Vec<String>,
+    /// A person who was not deactivated. After an erasure, an old list would give them their access again.
+    #[serde(default)]
+    pub is_active: bool,
     /// Number of visits.
     pub visits: usize,
     /// Start of the latest visit, milliseconds since 1970.

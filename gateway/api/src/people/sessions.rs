@@ -125,6 +125,9 @@ pub struct Caller {
     pub role_titles: std::collections::BTreeMap<String, String>,
     /// What the caller may do at any site.
     pub permissions: Vec<Verb>,
+    /// Those of `permissions` that hold at some sites only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limited_permissions: Vec<Verb>,
     /// End of the session.
     pub expires_at: Option<Time>,
     /// Number of work items that the person can answer.
@@ -137,7 +140,7 @@ pub struct Caller {
     pub mesh: String,
     /// The site of this gateway.
     pub site: SiteId,
-    /// The declared sites, and those of gateways without a declaration.
+    /// The declared sites, those of gateways, and those that have devices and have lost their gateway.
     pub sites: Vec<KnownSite>,
     /// Of whole buildings. Like `door_modes`, without the buildings that are off limits.
     pub lockdowns: Vec<RunningLockdown>,

@@ -11,7 +11,7 @@ use axum::response::Response;
 use percent_encoding::percent_decode_str;
 use spalla_api::flows::instance_start::StartInstance;
 use spalla_api::people::sessions::LogOut;
-use spalla_api::{Access, Endpoint, Scope};
+use spalla_api::{Access, Endpoint, OptionalPart, Scope};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::access::blocks;
@@ -28,13 +28,14 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
         return Ok(next.run(request).await);
     }
     // Set by `cloud_requests`, never by a request from the network.
-    let principal = match request.extensions_mut().remove() {
+    let mut principal: Principal = match request.extensions_mut().remove() {
         Some(principal) => principal,
         None => {
             let token = token(&request)?;
             app.authenticator.authenticate(&token).await.map_err(|reason| unauthorized(&reason))?
         }
     };
+    principal.records_refusals = !request.method().is_safe() || request.extensions().get::<OptionalPart>().is_none();
     if !is_for_tablets(access, request.method(), &path) && principal.is_tablet(&app.group.state().read()) {
         principal.require(&app, Verb::View, &Place::Anywhere)?;
     }
@@ -119,7 +120,9 @@ impl Principal {
     /// As [`Self::require`], for callers that have locked the state of the mesh group.
     pub fn require_in(&self, app: &App, state: &spalla_engine::State, verb: Verb, place: &Place) -> Result<(), ApiError> {
         self.decide(state, verb, place).map(drop).map_err(|reason| {
-            app.denials.record(self.actor.clone(), ClientAuditAction::RequestDenied, &format!("{verb} {place}"));
+            if self.records_refusals {
+                app.denials.record(self.actor.clone(), ClientAuditAction::RequestDenied, &format!("{verb} {place}"));
+            }
             ApiError::new(ErrorCode::Forbidden, reason)
         })
     }

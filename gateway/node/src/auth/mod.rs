@@ -166,10 +166,10 @@ impl Authenticator {
                 reason: format!("{error}; log in again with `spalla login`"),
                 may_be_new: error == SessionError::Unknown,
             })?;
-            return Ok(Principal { actor: Actor::user(&session.person), kind: PrincipalKind::Person(session) });
+            return Ok(Principal::new(Actor::user(&session.person), PrincipalKind::Person(session)));
         }
         if *digest == *self.local_token.read() {
-            return Ok(Principal { actor: Actor::new(format!("local:{}", self.node)), kind: PrincipalKind::Local });
+            return Ok(Principal::new(Actor::new(format!("local:{}", self.node)), PrincipalKind::Local));
         }
         let hash = hex::encode(digest);
         if let Some(principal) = Principal::of_token(state, &hash, now) {

@@ -18,6 +18,8 @@ pub struct Principal {
     /// What the audit trail records.
     pub actor: Actor,
     pub kind: PrincipalKind,
+    /// Not in a request for an [`OptionalPart`](spalla_api::OptionalPart).
+    pub records_refusals: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -45,11 +47,15 @@ pub enum TokenProof {
 }
 
 impl Principal {
+    pub fn new(actor: Actor, kind: PrincipalKind) -> Self {
+        Self { actor, kind, records_refusals: true }
+    }
+
     /// The program that has the secret with this hash. `None`: no such token works at `now`.
     pub fn of_token(state: &State, hash: &str, now: Timestamp) -> Option<Self> {
         let token = state.identity.api_tokens.get(hash).filter(|token| token.expires_at > now && is_backed(state, token))?;
         let kind = token_kind(state, token, token.allows.clone(), TokenProof::Secret(hash.into()));
-        Some(Self { actor: Actor::new(format!("token:{}", token.name)), kind })
+        Some(Self::new(Actor::new(format!("token:{}", token.name)), kind))
     }
 
     /// An operator of the control plane may do what the API token [`CLOUD_TOKEN`] allows. The error says why they may do nothing.
@@ -71,7 +77,7 @@ impl Principal {
             return Err(format!("{name} has left the organisation of this mesh; another operator must send the request"));
         }
         let allows = token.allows.iter().copied().filter(|verb| !is_responder || RESPONDER_VERBS.contains(verb)).collect();
-        Ok(Self { actor, kind: token_kind(state, token, allows, TokenProof::ControlPlane { is_responder }) })
+        Ok(Self::new(actor, token_kind(state, token, allows, TokenProof::ControlPlane { is_responder })))
     }
 
     /// The same sender with the rights that they have in `state`. `None`: their session or token has ended.
@@ -171,7 +177,7 @@ impl Principal {
 /// Whether `by`, who has created a login code for `person`, could create it now: either of them can have got other roles since.
 pub(super) fn may_still_invite(state: &State, by: &Actor, person: &str, now: Timestamp) -> bool {
     let creator = match by.as_str().split_once(':') {
-        Some(("user", id)) => Some(Principal { actor: by.clone(), kind: PrincipalKind::Person(Session::start(id, 0, now)) }),
+        Some(("user", id)) => Some(Principal::new(by.clone(), PrincipalKind::Person(Session::start(id, 0, now)))),
         Some(("token", name)) => state.identity.token_named(name).and_then(|(hash, _)| Principal::of_token(state, hash, now)),
         Some(("cloud", name)) => Principal::of_cloud_operator(state, name, false, now).ok(),
         _ => return true,

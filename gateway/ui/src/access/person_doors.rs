@@ -81,7 +81,7 @@ impl PersonalRule {
 /// The form, for the page of a person. Null if it does not fit there, or this gateway or this caller cannot provide it.
 pub async fn inline(client: &Client, person: &str) -> Value {
     let query = DeviceQuery { kind: Some("door".into()), limit: Some(1), ..DeviceQuery::default() };
-    let fits = client.call(ListDevices { query }).await.is_ok_and(|doors| doors.total <= INLINE_DOORS_MAX);
+    let fits = client.call_optional(ListDevices { query }).await.is_ok_and(|doors| doors.total <= INLINE_DOORS_MAX);
     if fits { form(client, person).await.unwrap_or_default() } else { Value::Null }
 }
 

@@ -30,7 +30,7 @@ pub async fn of_person(client: &Client, person: &str) -> Result<Value, PageError
 
 /// Null if the connection is of another kind, or the caller does not manage people.
 pub async fn of_connection(client: &Client, name: &str) -> Result<Value, PageError> {
-    match client.call(summary(name)).await {
+    match client.call_optional(summary(name)).await {
         Err(refusal) if refusal.status == 403 || refusal.status == 404 => Ok(Value::Null),
         found => Ok(json!(found?.data)),
     }

@@ -2,11 +2,14 @@
 
 use super::{Building, Gateway};
 use serde::Serialize;
+use spalla_api::mesh::member_status::NodeStatus;
 use spalla_api::mesh::status::GatewayStatus;
 use spalla_api::systems::connections::ConnectionRow;
 
 /// As the first level of the gateway's own warning.
 const DISK_FREE_PERCENT_MIN: u64 = 20;
+/// Shorter than the 30 days before which automatic renewals usually happen.
+const CERTIFICATE_NOTICE_MS: u64 = 28 * 86_400_000;
 
 pub struct Sources<'a> {
     pub buildings: &'a [Building<'a>],
@@ -22,11 +25,14 @@ pub struct Sources<'a> {
 enum Kind {
     Emergency,
     Alarms,
+    NotBack,
     CutOff,
+    Halted,
     Unreachable,
     NoGateway,
     Gateway,
     Witness,
+    Certificate,
     Disk,
     Backup,
     Devices,
@@ -36,6 +42,7 @@ enum Kind {
     Cloud,
     Connection,
     Confirmation,
+    Holidays,
     Tokens,
     Export,
     Zone,
@@ -84,18 +91,23 @@ fn of_building(building: &Building, is_cut_off: bool) -> Vec<(Kind, usize)> {
     let reports = || building.gateways.iter().filter_map(|gateway| gateway.report);
     let silent = building.gateways.iter().filter(|gateway| !gateway.reachable).count();
     let figures = building.figures.cloned().unwrap_or_default();
+    let expires_soon = |report: &&NodeStatus| report.certificate_expires_at.is_some_and(|at| at < report.clock.plus(CERTIFICATE_NOTICE_MS));
     vec![
         (Kind::Emergency, (building.locked || building.modes.is_some() || building.is_evacuated).into()),
         (Kind::Alarms, building.alarms),
+        (Kind::NotBack, building.doors_not_back),
         (Kind::CutOff, building.is_cut_off.into()),
+        (Kind::Halted, building.is_halted.into()),
         (Kind::Unreachable, (silent > 0 && !building.reachable && !is_cut_off).into()),
         (Kind::NoGateway, building.gateways.is_empty().into()),
-        (Kind::Gateway, if building.reachable { silent } else { 0 }),
+        (Kind::Gateway, if building.reachable && !building.is_halted { silent } else { 0 }),
+        (Kind::Certificate, reports().filter(expires_soon).count()),
         (Kind::Disk, reports().filter(|report| report.disk_free < report.disk_size / 100 * DISK_FREE_PERCENT_MIN).count()),
         (Kind::Backup, reports().filter_map(|report| report.backups.as_ref()).filter(|stored| stored.problem.is_some()).count()),
         (Kind::Devices, figures.devices_offline),
         (Kind::Waiting, figures.waiting_long),
         (Kind::Overstayed, figures.overstayed),
+        (Kind::Holidays, figures.lacks_holidays.into()),
         (Kind::Export, reports().filter(|report| report.needs_export).count()),
         (Kind::Zone, building.site.time_zone.is_none().into()),
     ]

@@ -89,7 +89,7 @@ pub async fn page(client: &Client, guide: &Guide, door: &Door, outcome: Outcome)
     }
     // A page with a password that is shown only once must not fail for these.
     let declared = settings::document(client, "device", &format!("{}/{}", door.0, door.1)).await.unwrap_or_default();
-    let has_authority = client.call(ShowDeviceAuthority {}).await.is_ok_and(|authority| authority.data.pem.is_some());
+    let has_authority = client.call_optional(ShowDeviceAuthority {}).await.is_ok_and(|authority| authority.data.pem.is_some());
     let values = json!({
         "site": door.0, "here": address(door), "query": guide.query(), "devices": devices, "egress": declared["egress"],
         "listeners": listeners(client, &door.0).await, "has_authority": has_authority, "checks": checks(client, &rows).await?,
@@ -113,7 +113,7 @@ fn parameters(kind: &DeviceType, device: &DeviceDetails) -> Vec<(String, String)
 
 /// Where the devices of a building connect. Empty while none of its gateways answers.
 pub async fn listeners(client: &Client, site: &str) -> Vec<Value> {
-    let members = client.call(ShowMeshStatus {}).await.map(|status| status.data.members).unwrap_or_default();
+    let members = client.call_optional(ShowMeshStatus {}).await.map(|status| status.data.members).unwrap_or_default();
     let mut all = Vec::new();
     for member in members.iter().filter(|member| member.site.as_str() == site) {
         let own = member.address.rsplit_once(':').map_or(&*member.address, |(host, _)| host);
@@ -130,15 +130,16 @@ pub async fn listeners(client: &Client, site: &str) -> Vec<Value> {
 
 /// The connection of each device, and the last card at each reader.
 async fn checks(client: &Client, devices: &[DeviceRow]) -> Result<Vec<Value>, ApiRefusal> {
-    let sees_cards = client.me().await?.permissions.contains(&Verb::People);
+    let me = client.me().await?;
+    let sees_cards = me.permissions.contains(&Verb::People) || me.limited_permissions.contains(&Verb::People);
     let mut checks = Vec::new();
     for device in devices {
         let request =
             ShowPresentedCard { site: device.site.to_string(), name: device.id.name().into(), query: PresentedCardQuery::default() };
         // A lock without a reader of its own has no such answer.
-        let reader = if sees_cards { client.call(request).await.ok() } else { None };
+        let reader = if sees_cards { client.call_optional(request).await.ok() } else { None };
         let (reads_cards, card) = (reader.is_some(), reader.and_then(|reader| reader.data.card));
-        let details = client.call(ShowDevice { site: device.site.to_string(), name: device.id.name().into() }).await.ok();
+        let details = client.call_optional(ShowDevice { site: device.site.to_string(), name: device.id.name().into() }).await.ok();
         checks.push(json!({
             "title": device.title, "name": device.id.name(), "online": device.online, "reads_cards": reads_cards, "card": card,
             "problem": details.and_then(|details| details.data.telemetry?.problem),

@@ -96,7 +96,7 @@ async fn add(client: Client, Query(existing): Query<Existing>, Form(form): Form<
         Ok(invitation) => invitation,
         Err(refusal) => return page(&client, &form, json!({ "problem": steps::problem(refusal)? })).await,
     };
-    let members = client.call(ShowMeshStatus {}).await.map(|status| status.data.members).unwrap_or_default();
+    let members = client.call_optional(ShowMeshStatus {}).await.map(|status| status.data.members).unwrap_or_default();
     let is_unreachable =
         !is_local(host) && members.iter().any(|member| member.address.rsplit_once(':').is_some_and(|(host, _)| is_local(host)));
     let joining = json!({

@@ -1,6 +1,7 @@
 //! Finds devices and people in all buildings of the mesh, for operators who do not know the building.
 
 use super::muster::people_at;
+use crate::api::devices::reachability::Reachability;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use spalla_api::access::muster::MusterPerson;
@@ -28,6 +29,7 @@ async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchB
     }
     let limit = query.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
     let contains = |field: &str| folded(field).contains(&text);
+    let reachability = Reachability::of(&app).await;
     let (devices, sites) = {
         let state = app.group.state().read();
         let visible = principal.sites(&state, Verb::View);
@@ -41,7 +43,7 @@ async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchB
             id: entry.device.id.to_string(),
             site: entry.device.id.site().to_string(),
             title: entry.device.title.to_string(),
-            online: entry.attached.is_some(),
+            online: reachability.is_online(entry),
         };
         let devices: Vec<_> = state.devices.values().filter(is_found).take(limit).map(device).collect();
         let sites = state.nodes.values().map(|node| node.site.clone()).filter(|site| visible.contains(Some(site)));

@@ -1,5 +1,6 @@
 //! Devices: show one, add one with a generated password, and rotate or revoke a password. Never returns an existing password.
 
+use crate::api::devices::reachability::Reachability;
 use crate::api::people::passwords;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -105,13 +106,14 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
 
 async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<DeviceDetails>, ApiError> {
     let id = parse_device_id(&format!("{site}/{name}"))?;
-    let (device, attached) = {
+    let reachability = Reachability::of(&app).await;
+    let (device, attached, is_gateway_silent) = {
         let state = app.group.state().read();
         let entry = state
             .devices
             .get(&id)
             .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
-        (entry.device.clone(), entry.attached.clone())
+        (entry.device.clone(), entry.attached.clone(), reachability.is_gateway_silent(entry))
     };
     let (publishes, subscribes) = mqtt_topics(&app, &device);
     let login = match &device.bridge {
@@ -138,7 +140,8 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
         parameters: texts_by_name(&device.parameters),
         login,
         driver,
-        online: attached.is_some(),
+        online: attached.is_some() && !is_gateway_silent,
+        is_gateway_silent,
         attached: attached.map(|at| DeviceSession { node: at.node, session: at.session, since: at.since.into() }),
         publishes,
         subscribes,

@@ -2,6 +2,7 @@
 
 use super::alarms;
 use super::states::{States, states_of};
+use crate::api::devices::reachability::Reachability;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::devices::list::{DeviceRow, ListDevices};
@@ -30,6 +31,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
     let sites = principal.sites(&app.group.state().read(), Verb::View);
     let search = query.search.as_deref().map(folded);
     let ids: Option<BTreeSet<&str>> = query.ids.as_deref().map(|ids| ids.split(',').map(str::trim).collect());
+    let reachability = Reachability::of(&app).await;
     let mut totals = BTreeMap::from([("online", 0), ("offline", 0)]);
     let (mut rows, total, next, gateways) = {
         let state = group.state().read();
@@ -52,7 +54,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
         let of_site = query.site.as_ref().map(|site| format!("{site}/")).unwrap_or_default();
         let devices = state.devices.range(DeviceId::new(&*of_site)..).take_while(|(id, _)| id.as_str().starts_with(&of_site));
         for entry in devices.map(|(_, entry)| entry).filter(matches) {
-            let online = entry.attached.is_some();
+            let online = reachability.is_online(entry);
             *totals.entry(if online { "online" } else { "offline" }).or_default() += 1;
             if query.online.is_none_or(|wanted| wanted == online) {
                 found.push((entry.device.id.to_string(), entry));
@@ -60,7 +62,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
         }
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-        let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profiles.get(&entry.device.profile))).collect();
+        let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profiles.get(&entry.device.profile), &reachability)).collect();
         let contacts = page.iter().filter_map(|entry| state.devices.get(entry.device.contact.as_ref()?));
         let gateways: BTreeSet<(NodeId, DeviceId)> =
             page.iter().copied().chain(contacts).filter_map(|entry| Some((last_gateway(entry)?, entry.device.id.clone()))).collect();
@@ -105,7 +107,7 @@ fn is_kind(profile: &Profile, kind: &str) -> bool {
     }
 }
 
-fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>) -> DeviceRow {
+fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>, reachability: &Reachability) -> DeviceRow {
     let device = &entry.device;
     DeviceRow {
         id: device.id.clone(),
@@ -121,7 +123,8 @@ fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>) -> DeviceRow {
         contact: device.contact.clone(),
         watched_by: device.watched_by.clone(),
         has_still: device.still_url.is_some(),
-        online: entry.attached.is_some(),
+        online: reachability.is_online(entry),
+        is_gateway_silent: reachability.is_gateway_silent(entry),
         node: entry.attached.as_ref().map(|attached| attached.node),
         since: entry.changed_at.into(),
         has_password: device.has_password(),

@@ -12,6 +12,7 @@ pub mod floors;
 pub mod installation;
 pub mod list;
 pub mod proposals;
+pub mod reachability;
 pub mod remote;
 pub mod rewiring;
 pub mod sites;

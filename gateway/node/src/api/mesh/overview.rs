@@ -1,6 +1,7 @@
 //! The figures of today: one pass over visits and devices, and the passages of the history.
 
 use crate::api::access::visits::input;
+use crate::api::devices::reachability::Reachability;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use spalla_api::mesh::overview::{BuildingFigures, HourFigures, Overview, ShowOverview};
@@ -12,7 +13,7 @@ use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::TimeZoneRules;
 use spalla_shared::verb::Verb;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const HOUR_MS: i64 = 60 * 60 * 1000;
@@ -21,6 +22,7 @@ const DAY_QUARTERS_MAX: i64 = 25 * 4;
 const LONG_WAIT_MS: u64 = 10 * 60 * 1000;
 /// Records of a quarter of an hour can still be on their way into the history for this long after its end.
 const SETTLE_MS: i64 = 60 * 1000;
+const HOLIDAY_NOTICE_MS: u64 = 31 * 24 * HOUR_MS.unsigned_abs();
 
 pub fn routes() -> Routes {
     Routes::default().serve(show)
@@ -82,7 +84,7 @@ impl Day {
 
 async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Overview>, ApiError> {
     let now = app.group.now();
-    let mut days = days_with_devices(&app, &principal, now)?;
+    let mut days = days_with_devices(&app, &principal, &Reachability::of(&app).await, now)?;
     let mut hours = vec![HourFigures::default(); days.values().filter_map(|day| day.hour(now)).max().unwrap_or(0) + 1];
     let visits = app.visits().select(|_, visit| {
         let day = days.get(visit.site.as_ref()?)?;
@@ -109,20 +111,26 @@ async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Ov
     Ok(app.read(Overview { buildings, hours, has_passages: passages.is_ok() }))
 }
 
-fn days_with_devices(app: &App, principal: &Principal, now: Timestamp) -> Result<BTreeMap<SiteId, Day>, ApiError> {
+fn days_with_devices(
+    app: &App,
+    principal: &Principal,
+    reachability: &Reachability,
+    now: Timestamp,
+) -> Result<BTreeMap<SiteId, Day>, ApiError> {
     let mesh = app.group.state().read();
     let viewed = principal.sites(&mesh, Verb::View);
-    let sites: BTreeSet<SiteId> = mesh.sites.keys().map(SiteId::new).chain(mesh.nodes.values().map(|node| node.site.clone())).collect();
     let mut days = BTreeMap::new();
-    for site in sites.into_iter().filter(|site| viewed.contains(Some(site)) && !mesh.is_witness(site.as_str())) {
+    for site in mesh.listed_sites().into_iter().filter(|site| viewed.contains(Some(site)) && !mesh.is_witness(site.as_str())) {
         let rules = local_time::of_site(&mesh, &site).rules;
         let (start, end) = input::day("day", input::TODAY, &rules, now)?;
         days.insert(site, Day { rules, start, end, figures: BuildingFigures::default() });
     }
     for (site, Day { figures, .. }) in &mut days {
+        let calendar = mesh.sites.get(site.as_str()).and_then(|site| mesh.access_rules.calendars.get(site.calendar()?));
+        figures.lacks_holidays = calendar.is_some_and(|calendar| calendar.has_run_out(&now.plus(HOLIDAY_NOTICE_MS).to_rfc3339()));
         for device in mesh.devices_at(site) {
-            figures.devices_online += usize::from(device.attached.is_some());
-            figures.devices_offline += usize::from(device.attached.is_none());
+            figures.devices_online += usize::from(reachability.is_online(device));
+            figures.devices_offline += usize::from(!reachability.is_online(device));
         }
     }
     Ok(days)

@@ -1,5 +1,6 @@
 //! Status of this gateway: `/api/v1/status`, `/healthz`, `/readyz`, `/metrics`. Also reloads the TLS files of its listeners.
 
+use crate::api::devices::reachability::Reachability;
 use crate::api::people::tokens;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -22,6 +23,7 @@ pub fn routes() -> Routes {
 }
 
 async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<Read<GatewayStatus>, ApiError> {
+    let reachability = Reachability::of(&app).await;
     let (leadership, freshness) = (app.group.current_leadership(), app.group.freshness());
     // Both take locks of their own, so they are read before the state lock is taken.
     let groups = group_summaries(&app);
@@ -30,7 +32,7 @@ async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<
     let data = {
         let state = app.group.state().read();
         let count = |status| state.instances.values().filter(|instance| instance.status == status).count();
-        let online = state.devices.values().filter(|device| device.attached.is_some()).count();
+        let online = state.devices.values().filter(|device| reachability.is_online(device)).count();
         let nodes = state.nodes.iter().map(|(id, node)| StartedGateway {
             node: *id,
             site: node.site.clone(),

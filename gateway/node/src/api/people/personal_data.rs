@@ -163,6 +163,7 @@ fn subject_row(subject: &Subject) -> ErasureSubject {
         kind: kind.into(),
         names: texts(&subject.names),
         details: texts(&subject.details),
+        is_active: subject.is_active,
         visits: subject.visits.len(),
         last_visit_at: subject.last_visit_at,
     }

@@ -105,6 +105,11 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         person: principal.person().map(ToString::to_string),
         name: person.map(|person| person.name.to_string()),
         roles: person.map(|person| person.roles.iter().map(ToString::to_string).collect()),
+        limited_permissions: permissions
+            .iter()
+            .copied()
+            .filter(|verb| principal.decide(&state, *verb, &Place::Everywhere).is_err())
+            .collect(),
         permissions,
         expires_at,
         open_work_items,
@@ -131,10 +136,9 @@ fn own_sites(app: &App, principal: &Principal) -> Sites {
     if sites == Sites::none() { Sites::All } else { sites }
 }
 
-/// The declared sites, and those of gateways without a declaration. `local`: the sites of whose groups this gateway has a replica.
+/// `local`: the sites of whose groups this gateway has a replica.
 fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) -> Vec<KnownSite> {
-    let of_gateways = state.nodes.values().map(|node| node.site.to_string());
-    let names: BTreeSet<String> = state.sites.keys().map(ToString::to_string).chain(of_gateways).collect();
+    let names: Vec<String> = state.listed_sites().iter().map(ToString::to_string).collect();
     let site = |name: &String| {
         let declared = state.sites.get(name.as_str());
         KnownSite {

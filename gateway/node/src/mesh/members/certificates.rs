@@ -217,19 +217,23 @@ impl Members {
 /// Checks every hour when the first certificate of this gateway `expires`, and logs a warning every day from [`EXPIRY_NOTICE_MS`] before. Runs until
 /// dropped.
 pub async fn watch_expiry(config: Arc<Config>, expires: watch::Sender<Option<Timestamp>>) {
-    let devices = config.devices.tls.as_ref().map(|tls| &tls.files.certificate);
-    let api = config.api.tls.as_ref().map(|tls| &tls.certificate);
-    let files: Vec<_> = [&config.peers.certificate, &config.peers.ca].into_iter().chain(devices).chain(api).collect();
     let mut hourly = tokio::time::interval(Duration::from_secs(3_600));
     for hour in 0_u64.. {
         hourly.tick().await;
-        let first = files.iter().filter_map(|file| Some((certificate_renewal::expires_at(&read(file).ok()?).ok()?, file))).min();
+        let first = first_to_expire(&config);
         expires.send_replace(first.map(|(at, _)| at));
         if let Some((at, file)) = first.filter(|(at, _)| hour % 24 == 0 && is_soon(*at, wall_now())) {
             let (file, expires) = (file.display(), at.to_rfc3339());
             tracing::warn!(%file, expires, "a certificate expires soon; renew it with `spalla credentials rotate --ca` or `spalla mesh rotate`");
         }
     }
+}
+
+pub(super) fn first_to_expire(config: &Config) -> Option<(Timestamp, &Path)> {
+    let devices = config.devices.tls.as_ref().map(|tls| &tls.files.certificate);
+    let api = config.api.tls.as_ref().map(|tls| &tls.certificate);
+    let files = [&config.peers.certificate, &config.peers.ca].into_iter().chain(devices).chain(api);
+    files.filter_map(|file| Some((certificate_renewal::expires_at(&read(file).ok()?).ok()?, file.as_path()))).min()
 }
 
 fn is_soon(expires: Timestamp, now: Timestamp) -> bool {

@@ -1,4 +1,4 @@
-//! Which gateways do not answer the leader of the mesh. Only the leader knows that, so the others ask it, and only while pages are open.
+//! Which gateways do not answer the leader of the mesh. Only the leader knows that, so the others ask it, and only while requests need it.
 
 use super::status::ListMembers;
 use super::{Members, is_reachable};

@@ -106,6 +106,7 @@ impl Members {
                 voters_lock = self.withdraw_needed_vote(node).await?;
             }
         }
+        let consequences = self.consequences(request);
         let command = Command::Member(MemberCommand::Remove { node, keep_credentials: request.keep_credentials, by: request.by.clone() });
         self.group.propose(command).await?.reply?;
         drop(voters_lock);
@@ -121,12 +122,25 @@ impl Members {
                     "the removed gateway did not confirm in time that the latest changes of its site are replicated: they may be lost"
                         .to_owned()
                 });
-                let warnings: Vec<String> = even_voters.into_iter().chain(not_drained).chain(unique_history.warning()).collect();
+                let warnings: Vec<String> =
+                    consequences.into_iter().chain(even_voters).chain(not_drained).chain(unique_history.warning()).collect();
                 let warning = Some(warnings.join("; ")).filter(|text| !text.is_empty());
                 return Ok(RemovedMember { node, voters, done, warning });
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
+    }
+
+    /// What people will notice at the doors after the removal.
+    fn consequences(&self, request: &RemoveRequest) -> Vec<String> {
+        let mesh = self.group.state().read();
+        let Some(site) = mesh.roster.members.get(&request.node).map(|member| &member.site) else { return Vec::new() };
+        let is_last = mesh.roster.members.values().filter(|member| member.site == *site).count() == 1;
+        let doors = (is_last && mesh.devices_at(site).next().is_some())
+            .then(|| format!("the site {site} has no gateway left: its doors get no commands, and its alarms reach nobody"));
+        let codes =
+            (!request.keep_credentials).then(|| "the QR codes that it signed no longer open doors: send those passes again".to_owned());
+        doors.into_iter().chain(codes).collect()
     }
 
     /// A change of voters needs a majority of the old ones too, and a removed gateway stops. So if that majority needs `node`, as with two

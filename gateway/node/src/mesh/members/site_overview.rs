@@ -2,7 +2,7 @@
 
 use spalla_api::mesh::member_status::SiteOverview;
 use spalla_consensus::{GroupRef, Mesh};
-use spalla_engine::access::modes::summary::locked_since;
+use spalla_engine::access::modes::summary::{count_not_back, locked_since};
 use spalla_shared::cloud_messages::ModeReport;
 use spalla_shared::id::{GroupId, SiteId};
 
@@ -12,7 +12,13 @@ pub fn of(mesh: &Mesh, mesh_group: &GroupRef, site: &SiteId) -> Option<SiteOverv
     let site_group = mesh.groups().into_iter().find(|group| *group.id() == id && group.is_loaded())?;
     let open_alarms = count_running(mesh_group, &site_group, "alarm");
     let is_locked = locked_since(&site_group.state().read()).is_some();
-    Some(SiteOverview { open_alarms, is_locked, modes: crate::mode_report::of(&site_group).filter(ModeReport::is_in_force) })
+    let doors_not_back = count_not_back(&site_group.state().read());
+    Some(SiteOverview {
+        open_alarms,
+        is_locked,
+        doors_not_back,
+        modes: crate::mode_report::of(&site_group).filter(ModeReport::is_in_force),
+    })
 }
 
 fn count_running(mesh_group: &GroupRef, site_group: &GroupRef, form: &str) -> usize {

@@ -1,5 +1,6 @@
 //! Collects the status of the mesh from all gateways at once, and describes it in short texts for operators. Changes nothing.
 
+use super::certificates::first_to_expire;
 use super::{CONTACT_AGE_MAX_MS, Members, reported_history, site_overview};
 use crate::effects::mail_server;
 use crate::mesh::disk_alarm;
@@ -62,14 +63,16 @@ fn device_listeners(devices: &crate::config::Devices) -> Vec<DeviceListener> {
 
 impl Members {
     pub(super) async fn node_status(&self) -> NodeStatus {
-        let folder = self.config.data.clone();
+        let config = self.config.clone();
         // Reading a folder on a slow disk must not block this thread.
-        let measured = tokio::task::spawn_blocking(move || (folder_size(&folder), disk_space(&folder)));
+        let measured = tokio::task::spawn_blocking(move || {
+            (folder_size(&config.data), disk_space(&config.data), first_to_expire(&config).map(|(at, _)| at))
+        });
         let history = self.own_history().await;
         let stored = self.history.status(self.config.history.clone()).await;
         let needs_export = stored.is_ok_and(|stored| stored.kinds.iter().any(|kind| kind.needs_export));
         let measured = measured.await;
-        let (data_size, disk) = measured.unwrap_or_default();
+        let (data_size, disk, certificate_expires_at) = measured.unwrap_or_default();
         // Zero if the operating system does not report it.
         let DiskSpace { free: disk_free, size: disk_size } = disk.unwrap_or_default();
         let mesh = self.mesh.upgrade();
@@ -85,6 +88,7 @@ impl Members {
             disk_size,
             plain_mqtt_open: self.config.devices.is_plain_mqtt_open(),
             needs_export,
+            certificate_expires_at,
             history: history.map(|history| history.into_iter().map(reported_history::report).collect()),
             mail: Some(self.mail.source()),
             backups: self.backups.lock().clone(),

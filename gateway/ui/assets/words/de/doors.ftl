@@ -76,6 +76,7 @@ confirmed-locked_down = Abriegelung bestätigt
 confirmed-unlocked = Für alle entriegelt
 unconfirmed-released = Freigabe nicht bestätigt: { $why }
 unconfirmed-locked_down = Abriegelung nicht bestätigt: { $why }
+stale-unlocked = Vielleicht noch entriegelt: keine aktuelle Meldung
 unconfirmed-unlocked = Entriegelung nicht bestätigt: { $why }
 unconfirmed-normal = Normalbetrieb nicht bestätigt: { $why }
 doubt-uncovered = nur von Hand

@@ -68,8 +68,15 @@ need-alarms = { $count ->
    *[other] { $count } offene Alarme in { $place }
 }
 need-alarms-step = Stellen Sie sicher, dass sich der Wachdienst kümmert.
+need-not-back = { $count ->
+    [one] Eine Tür in { $place } hat die Rückkehr zum Normalbetrieb nicht bestätigt
+   *[other] { $count } Türen in { $place } haben die Rückkehr zum Normalbetrieb nicht bestätigt
+}
+need-not-back-step = Eine solche Tür ist vielleicht noch entriegelt oder lässt niemanden ein. Lassen Sie jemanden nachsehen.
 need-cut-off = { $place } ist von den anderen Gebäuden abgeschnitten
 need-cut-off-step = Prüfen Sie seine Netzwerkverbindung und ob die anderen Gateways Strom haben.
+need-halted = Das neue Gateway von { $place } öffnet noch keine Türen und löst keine Alarme aus
+need-halted-step = Starten Sie das alte Gateway wieder. Ist es endgültig verloren, entfernen Sie es.
 need-unreachable = { $place } antwortet nicht
 need-unreachable-step = Bitten Sie jemanden vor Ort, Strom und Netzwerk des Gateways zu prüfen.
 need-no-gateway = { $place } hat noch kein Gateway
@@ -81,6 +88,10 @@ need-gateway = { $count ->
 need-gateway-step = Prüfen Sie Strom und Netzwerk, bevor ein weiteres ausfällt.
 need-witness = Der Zeuge antwortet nicht
 need-witness-step = Starten Sie ihn neu. Ohne ihn stoppt der Ausfall eines Gebäudes alle Änderungen.
+need-certificate = Ein Zertifikat in { $place } läuft binnen vier Wochen ab
+need-certificate-step = Erneuern Sie es. Nach dem Ablauf können sich Geräte, Browser oder andere Gateways nicht mehr verbinden.
+need-holidays = Die Feiertage von { $place } laufen aus
+need-holidays-step = Tragen Sie die beweglichen ein, oder entfernen Sie die vergangenen. Sonst gelten sie an den Türen als Werktage.
 need-disk = Die Festplatte in { $place } läuft voll
 need-disk-step = Schaffen Sie Platz oder bewahren Sie weniger Verlauf auf.
 need-backup = Die geplante Sicherung in { $place } ist fehlgeschlagen

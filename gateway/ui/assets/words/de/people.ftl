@@ -132,6 +132,7 @@ erasure-shared-with = auch { $names }
 erasure-remaining = Nennt die Person und wird nicht geändert
 erasure-obstacle-needs-name = Der Name dieser Person ist nicht mehr bekannt und bliebe in den Einträgen stehen. Geben Sie oben Namen, Adressen und Kartennummern ein. Gibt es keine, wiederholen Sie dort den Benutzernamen.
 erasure-obstacle-of-others = Eine Ihrer Eingaben steht auch für { $names }. Lassen Sie sie weg.
+erasure-active = Diese Person ist nicht ausgeschieden. Falls sie geht, beenden Sie zuerst ihren Zutritt: Sonst lässt eine alte Liste sie wieder ein.
 erasure-obstacle-yourself = Sie können sich nicht selbst löschen. Bitten Sie eine andere Person, die Personen verwaltet.
 erasure-obstacle-in-use = Die Person kann noch nicht gelöscht werden: { $message }
 erasure-obstacle-needs-approval = Unter dem Vier-Augen-Prinzip kann eine Person mit Rollen nicht gelöscht werden. Entziehen Sie zuerst die Rollen.

@@ -11,6 +11,7 @@ form-hint-lines = Ein Eintrag je Zeile.
 form-hint-document = Als YAML oder JSON.
 work-complete = Erledigt
 work-visit = Besuch anzeigen
+work-needs-role = Das ist für Sie, aber keine Ihrer Rollen erlaubt Antworten in diesem Gebäude. Bitten Sie den Betrieb um eine Rolle wie Gastgeber.
 work-not-yours = Nur { $who } kann das beantworten.
 work-covers-holders = Für
 work-covers-areas = Bereiche

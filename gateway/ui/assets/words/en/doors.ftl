@@ -76,6 +76,7 @@ confirmed-locked_down = Lockdown confirmed
 confirmed-unlocked = Unlocked for everybody
 unconfirmed-released = Release not confirmed: { $why }
 unconfirmed-locked_down = Lockdown not confirmed: { $why }
+stale-unlocked = May still be unlocked: no current report
 unconfirmed-unlocked = Unlocking not confirmed: { $why }
 unconfirmed-normal = Return to normal not confirmed: { $why }
 doubt-uncovered = only by hand

@@ -68,8 +68,15 @@ need-alarms = { $count ->
    *[other] { $count } open alarms at { $place }
 }
 need-alarms-step = Make sure that a guard is on it.
+need-not-back = { $count ->
+    [one] A door at { $place } has not confirmed its return to normal
+   *[other] { $count } doors at { $place } have not confirmed their return to normal
+}
+need-not-back-step = Such a door may still be unlocked, or let nobody in. Send somebody to check.
 need-cut-off = { $place } is cut off from the other buildings
 need-cut-off-step = Check its network connection, and that the other gateways have power.
+need-halted = The new gateway of { $place } opens no doors and raises no alarms yet
+need-halted-step = Start the old gateway again. If it is lost for good, remove it.
 need-unreachable = { $place } does not answer
 need-unreachable-step = Ask somebody there to check the power and the network of the gateway.
 need-no-gateway = { $place } has no gateway yet
@@ -81,6 +88,10 @@ need-gateway = { $count ->
 need-gateway-step = Check power and network before another one fails.
 need-witness = The witness does not answer
 need-witness-step = Start it again. Without it, the failure of one building stops all changes.
+need-certificate = A certificate at { $place } expires within four weeks
+need-certificate-step = Renew it. Once it has expired, devices, browsers or other gateways can no longer connect.
+need-holidays = The holidays of { $place } run out
+need-holidays-step = Enter those whose date changes each year, or remove the past ones. Otherwise, doors treat them as working days.
 need-disk = The disk at { $place } is filling up
 need-disk-step = Free some space, or keep less history.
 need-backup = The scheduled backup at { $place } has failed

@@ -132,6 +132,7 @@ erasure-shared-with = also { $names }
 erasure-remaining = Mentions the person and is not changed
 erasure-obstacle-needs-name = The name of this person is no longer known, so records would keep it. Enter names, addresses and card numbers above. If there are none, repeat the user name there.
 erasure-obstacle-of-others = One of your entries also stands for { $names }. Leave it out.
+erasure-active = This person has not left. If they are leaving, end their access first: otherwise an old list lets them in again.
 erasure-obstacle-yourself = You cannot erase yourself. Ask somebody else who manages people.
 erasure-obstacle-in-use = The person cannot be deleted yet: { $message }
 erasure-obstacle-needs-approval = Under four-eyes control, a person with roles cannot be erased. Remove the roles first.

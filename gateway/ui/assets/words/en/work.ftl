@@ -11,6 +11,7 @@ form-hint-lines = One in each line.
 form-hint-document = As YAML or JSON.
 work-complete = Done
 work-visit = Show the visit
+work-needs-role = This is for you, but none of your roles lets you answer in this building. Ask an operator for a role such as Host.
 work-not-yours = Only { $who } can answer this.
 work-covers-holders = For
 work-covers-areas = Areas

@@ -1,0 +1,98 @@
+//! Doors after the restore of a mesh that has a past, or more buildings than one backup has.
+
+use crate::isolated_site::wait_replicas_equal;
+use crate::{PROGRAM, SITES};
+use serde_json::json;
+use spalla_shared::device::{CommandPayload, Format};
+use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
+use spalla_tests::mesh::json_output;
+use spalla_tests::{Mesh, until};
+
+#[tokio::test]
+async fn cards_open_at_any_site_however_often_the_lost_gateway_had_started() {
+    let mut old = Mesh::start(PROGRAM, &SITES[..2]).await;
+    let entrances = declare_entrances(&old, &[0, 1]).await;
+    old.nodes[0].api.declare(&card_holder("anna", 1001)).await;
+    for _ in 0..3 {
+        old.nodes[0].kill();
+        old.nodes[0].start();
+        old.wait_ready().await;
+    }
+    for (node, logins) in old.nodes.iter().zip(&entrances) {
+        Entrance::connect(&node.api, logins).await;
+        wait_replicas_equal(&old, &format!("site:{}", node.site)).await;
+    }
+    let (backup, authority) = (old.folder.path().join("mesh.backup").display().to_string(), old.ca_folder().display().to_string());
+    json_output(&old.nodes[0].cli_async(&["backup", "--out", &backup, "--json"]).await);
+    old.kill_all();
+
+    for (site, mut logins) in SITES.into_iter().zip(entrances) {
+        let mut new = Mesh::init(PROGRAM, &[site]);
+        json_output(&new.nodes[0].cli_async(&["restore", &backup, "--ca", &authority, "--reason", "fire", "--json"]).await);
+        new.start_all();
+        new.wait_ready().await;
+        let (api, port) = (&new.nodes[0].api, new.nodes[0].devices_port);
+        (logins.door.port, logins.reader.port) = (port, port);
+        let Entrance { reader, mut door } = Entrance::connect(api, &logins).await;
+
+        let page = until("the page of the buildings warns of the silent door", async || {
+            let page = api.anonymous("GET", "/buildings").header("cookie", format!("spalla_session={}", api.token)).send().await.ok()?;
+            page.text().await.ok().filter(|page| page.contains("has not confirmed its return to normal"))
+        })
+        .await;
+        assert!(page.contains("has no gateway yet") && !page.contains("All good"), "{page}");
+
+        let obey = async {
+            loop {
+                let command = door.next_command().await;
+                door.acknowledge(&command).await;
+                if Format::read::<CommandPayload>(&command.payload).expect("a command").1.name == "open" {
+                    break;
+                }
+            }
+        };
+        let present = until("the card opens the door", async || {
+            reader.publish_event("presented", &json!({ "card": "1001" })).await.ok();
+            tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+            None
+        });
+        tokio::select! { () = obey => {}, () = present => {} }
+    }
+}
+
+#[tokio::test]
+async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
+    let mut old = Mesh::start(PROGRAM, &["hq", "plant", "depot", "lab"]).await;
+    old.wait_converged().await;
+    let lab = &old.nodes[3];
+    declare_entrances(&old, &[3]).await;
+    let lock_down = ["door-mode", "lockdown", "lab", "--reason", "threat"];
+    until("the site has the flow `lockdown`", async || lab.cli_async(&lock_down).await.status.success().then_some(())).await;
+    let mut backups = Vec::new();
+    for node in &old.nodes {
+        let file = old.folder.path().join(format!("{}.backup", node.site)).display().to_string();
+        let made = json_output(&node.cli_async(&["backup", "--out", &file, "--json"]).await);
+        backups.push((file, made["manifest"]["missing_sites"].to_string().contains("lab")));
+    }
+    old.kill_all();
+    let (without_lab, _) = backups.iter().find(|(_, lacks_lab)| *lacks_lab).expect("a gateway without a replica of the site");
+    let mut restore = vec!["restore", without_lab, "--reason", "fire", "--json"];
+    let alone = json_output(&Mesh::init(PROGRAM, &["lab"]).nodes[0].cli_async(&restore).await);
+    assert!(alone["missing_sites"].to_string().contains("lab"), "{alone}");
+
+    let mut new = Mesh::init(PROGRAM, &["lab"]);
+    restore.extend(backups.iter().flat_map(|(file, _)| ["--with", file]));
+    assert_eq!(json_output(&new.nodes[0].cli_async(&restore).await)["missing_sites"], json!([]));
+    new.start_all();
+    new.wait_ready().await;
+    let api = &new.nodes[0].api;
+    let modes = until("the building decides", async || {
+        api.try_get("/door-modes/lab").await.filter(|modes| modes.body["freshness"]["stale"] == false)
+    });
+    assert!(modes.await.text.contains("threat"));
+    until("its audit trail is complete", async || {
+        let (digest, trail) = (api.try_get("/state/digest?group=site:lab").await?, api.try_get("/audit/verify?group=site:lab").await?);
+        (trail.data()["result"] == "verified" && trail.data()["head"] == digest.data()["audit_head"]).then_some(())
+    })
+    .await;
+}
