@@ -248,10 +248,11 @@ impl SiteGroupReconciler {
         let (own, members) = (self.members.node(), self.group.members());
         let draining_since = self.members.draining_since.borrow().filter(|_| is_sole_voter(own, &members));
         let successor = draining_since.and_then(|since| drain_successor(own, &self.site, roster, &members, since.elapsed()));
+        let hosts: Vec<NodeId> = self.group.state().read().nodes.keys().copied().collect();
         let change = match successor {
             Some(successor) => Some(MembershipChange::SetVoters(BTreeSet::from([successor]))),
             None if draining_since.is_none() && tenure.keeps_vote() => None,
-            None => next_site_change(own, &self.site, roster, &members, tenure.since.elapsed()),
+            None => next_site_change(own, &self.site, roster, &members, &hosts, tenure.since.elapsed()),
         };
         if let Some(change) = change.or_else(|| self.return_to_site(roster, &members)) {
             self.members.apply_change(&self.group, change, &members).await;
@@ -332,16 +333,18 @@ struct TargetMembers {
 }
 
 impl TargetMembers {
-    /// Existing replicas are kept if possible: moving one costs a snapshot.
-    fn of(site: &SiteId, roster: &Roster, members: &[Member], leading: Duration) -> Self {
+    /// Existing replicas are kept: a gateway never deletes one, and would go on showing its old state. `hosts`: the gateways that have
+    /// started one. A new incarnation does not have them as members.
+    fn of(site: &SiteId, roster: &Roster, members: &[Member], hosts: &[NodeId], leading: Duration) -> Self {
         let own: Vec<NodeId> = roster.members.iter().filter(|(_, member)| member.site == *site).map(|(node, _)| *node).collect();
         let is_elsewhere = |node: &NodeId| roster.members.get(node).is_some_and(|member| member.site != *site);
         let current = |voter: bool| members.iter().filter(move |member| member.voter == voter).map(|member| member.node);
-        let mut elsewhere: Vec<NodeId> = current(true).chain(current(false)).filter(is_elsewhere).collect();
+        let former = hosts.iter().copied().filter(|node| members.iter().all(|member| member.node != *node));
+        let mut elsewhere: Vec<NodeId> = current(true).chain(current(false)).chain(former).filter(is_elsewhere).collect();
         let gateways = roster.members.iter().map(|(node, member)| (*node, &member.site));
         let chosen = remote_replicas(site, gateways);
-        elsewhere.extend(chosen.iter().copied().filter(|node| !elsewhere.contains(node)).collect::<Vec<_>>());
-        elsewhere.truncate(chosen.len());
+        let lacking = chosen.len().saturating_sub(elsewhere.len());
+        elsewhere.extend(chosen.iter().copied().filter(|node| !elsewhere.contains(node)).take(lacking).collect::<Vec<_>>());
 
         let (voters, surplus) = own.split_at(own.len().min(VOTERS_MAX));
         let mut voters: BTreeSet<NodeId> = voters.iter().copied().collect();
@@ -362,8 +365,15 @@ impl TargetMembers {
 
 /// The next step of `own`, which has been the leader for `leading`. Votes change only when all future voters have caught up, so that a
 /// group does not depend on a gateway that is not ready; removed gateways lose their votes regardless.
-fn next_site_change(own: NodeId, site: &SiteId, roster: &Roster, members: &[Member], leading: Duration) -> Option<MembershipChange> {
-    let target = TargetMembers::of(site, roster, members, leading);
+fn next_site_change(
+    own: NodeId,
+    site: &SiteId,
+    roster: &Roster,
+    members: &[Member],
+    hosts: &[NodeId],
+    leading: Duration,
+) -> Option<MembershipChange> {
+    let target = TargetMembers::of(site, roster, members, hosts, leading);
     // A new gateway can lead the site group before it has caught up with the mesh group.
     if roster.predates(own) || target.voters.is_empty() {
         return None;

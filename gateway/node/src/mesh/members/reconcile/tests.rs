@@ -102,23 +102,23 @@ fn members(voters: &[u64], learners: &[u64], unreachable: &[u64]) -> Vec<Member>
 }
 
 fn next_of_hq(own: u64, roster: &Roster, members: &[Member]) -> Option<MembershipChange> {
-    next_site_change(NodeId(own), &"hq".into(), roster, members, Duration::MAX)
+    next_site_change(NodeId(own), &"hq".into(), roster, members, &[], Duration::MAX)
 }
 
 #[test]
 fn replicas_are_kept_and_lost_ones_are_replaced() {
     let all = auto_roster(&[(1, "hq"), (2, "plant"), (3, "depot"), (4, "lab"), (5, "store")]);
-    let fresh = TargetMembers::of(&"hq".into(), &all, &members(&[1], &[], &[]), Duration::MAX);
+    let fresh = TargetMembers::of(&"hq".into(), &all, &members(&[1], &[], &[]), &[], Duration::MAX);
     assert_eq!((fresh.voters, fresh.learners.len()), (set(&[1]), 2));
     for there in [[2, 3], [4, 5], [3, 5]] {
-        let kept = TargetMembers::of(&"hq".into(), &all, &members(&[1], &there, &[]), Duration::MAX);
+        let kept = TargetMembers::of(&"hq".into(), &all, &members(&[1], &there, &[]), &[], Duration::MAX);
         assert_eq!(kept.learners, set(&there));
         assert_eq!(next_of_hq(1, &all, &members(&[1], &there, &[])), None);
     }
     // Gateway 3 was removed.
     let fewer = auto_roster(&[(1, "hq"), (2, "plant"), (4, "lab"), (5, "store")]);
     let now = members(&[1], &[2, 3], &[3]);
-    let target = TargetMembers::of(&"hq".into(), &fewer, &now, Duration::MAX);
+    let target = TargetMembers::of(&"hq".into(), &fewer, &now, &[], Duration::MAX);
     assert!(target.learners.contains(&NodeId(2)) && target.learners.len() == 2, "{target:?}");
     assert!(matches!(next_of_hq(1, &fewer, &now), Some(MembershipChange::AddLearner(NodeId(4 | 5), _))));
     let new = target.learners.iter().find(|node| **node != NodeId(2)).unwrap().0;
@@ -142,7 +142,7 @@ fn second_gateway_of_a_site_votes_with_a_third_voter_once_all_have_caught_up() {
         "it became unreachable"
     );
     assert_eq!(next_of_hq(1, &two, &members(&[1, 2, 4], &[3], &[2, 3])), None);
-    let new = next_site_change(NodeId(1), &"hq".into(), &two, &members(&[1, 2, 4], &[3], &[2]), Duration::ZERO);
+    let new = next_site_change(NodeId(1), &"hq".into(), &two, &members(&[1, 2, 4], &[3], &[2]), &[], Duration::ZERO);
     assert_eq!(new, None, "a new leader may not have had contact with it yet");
     assert_eq!(next_of_hq(1, &two, &members(&[1], &[2, 3, 4], &[])), Some(MembershipChange::SetVoters(set(&[1, 2, 4]))));
     assert_eq!(next_of_hq(1, &two, &members(&[1, 2, 4], &[3], &[])), None);
@@ -206,4 +206,15 @@ fn draining_sole_voter_has_a_successor_that_votes_until_the_site_has_a_gateway()
     assert_eq!(next_of_hq(3, &come, &members(&[3], &[2, 4], &[])), Some(MembershipChange::SetVoters(set(&[3, 4]))));
     assert_eq!(next_of_hq(3, &come, &members(&[3, 4], &[2], &[])), Some(MembershipChange::TransferLeadership));
     assert_eq!(next_of_hq(4, &come, &members(&[3, 4], &[2], &[])), Some(MembershipChange::SetVoters(set(&[4]))));
+}
+
+#[test]
+fn a_new_incarnation_takes_back_every_replica_of_the_old_one() {
+    // Gateway 9 has replaced 1, and 2 has started the incarnation.
+    let all = auto_roster(&[(2, "plant"), (3, "depot"), (4, "lab"), (5, "store"), (9, "hq")]);
+    for hosts in [&[2, 3][..], &[2, 4], &[2, 5], &[2, 3, 4, 5]] {
+        let with_removed: Vec<NodeId> = [1].iter().chain(hosts).copied().map(NodeId).collect();
+        let target = TargetMembers::of(&"hq".into(), &all, &members(&[2], &[], &[]), &with_removed, Duration::MAX);
+        assert_eq!(target, TargetMembers { voters: set(&[9]), learners: set(hosts) });
+    }
 }
