@@ -19,6 +19,7 @@ use curve::Curve;
 use parking_lot::RwLock;
 use spalla_api::devices::activity::ReadingCurve;
 use spalla_api::devices::states::DeviceProblem;
+use spalla_broker::clock::wall_now;
 use spalla_shared::cloud_messages::Aggregate;
 use spalla_shared::device::Format;
 use spalla_shared::id::DeviceId;
@@ -67,6 +68,8 @@ struct Property {
     observed_at: Timestamp,
     received_at: Timestamp,
     stale_after_ms: u64,
+    /// Stale whatever `received_at` is, which cannot be compared with `fresh_since` after the clock was set back.
+    is_outdated: bool,
     windows: Windows,
     curve: Curve,
 }
@@ -86,7 +89,7 @@ impl Default for Telemetry {
 
 impl Telemetry {
     /// Records one reading and returns the previous value; null if there is none. Numbers are also added to the aggregation windows. A
-    /// reading that was observed before the stored one only counts in the windows.
+    /// reading that was observed before the stored one only counts in the windows, unless the clock was set back to before that one.
     pub fn record(
         &self,
         device: &DeviceId,
@@ -100,6 +103,9 @@ impl Telemetry {
         let mut devices = self.devices.write();
         let entry = entry_of(&mut devices, device).ok_or(RecordError::Devices)?;
         entry.last_seen = Some(received_at);
+        if entry.fresh_since > received_at && entry.fresh_since > wall_now().plus(1) {
+            entry.set_fresh_since(received_at);
+        }
         if !entry.properties.contains_key(property) && entry.properties.len() >= PROPERTIES_MAX {
             return Err(RecordError::Properties);
         }
@@ -108,6 +114,7 @@ impl Telemetry {
             observed_at: Timestamp(i64::MIN),
             received_at,
             stale_after_ms,
+            is_outdated: false,
             windows: Windows::default(),
             curve: Curve::default(),
         });
@@ -117,11 +124,12 @@ impl Telemetry {
         }
         stored.stale_after_ms = stale_after_ms;
         let previous = stored.value.clone();
-        if observed_at >= stored.observed_at {
+        if observed_at >= stored.observed_at || is_in_future(stored.observed_at, received_at) {
             let is_changed_state = is_state(&value) && value != stored.value;
             stored.value = value;
             stored.observed_at = observed_at;
             stored.received_at = received_at;
+            stored.is_outdated = false;
             if is_changed_state {
                 self.mark_changed(entry);
             }
@@ -143,7 +151,7 @@ impl Telemetry {
     pub fn record_online(&self, device: &DeviceId, online: bool, at: Timestamp) {
         if let Some(entry) = entry_of(&mut self.devices.write(), device) {
             if !online {
-                entry.fresh_since = at.plus(1);
+                entry.set_fresh_since(at.plus(1));
             }
             if entry.reported_online.replace(online) != Some(online) {
                 self.mark_changed(entry);
@@ -161,7 +169,7 @@ impl Telemetry {
     pub fn connected(&self, device: &DeviceId, session: u64, at: Timestamp) {
         if let Some(entry) = entry_of(&mut self.devices.write(), device) {
             if entry.was_connected && entry.session.is_none() {
-                entry.fresh_since = at;
+                entry.set_fresh_since(at);
             }
             entry.session = Some(session);
             entry.was_connected = true;
@@ -276,11 +284,25 @@ fn entry_of<'a>(devices: &'a mut BTreeMap<DeviceId, DeviceEntry>, device: &Devic
     Some(devices.entry(device.clone()).or_default())
 }
 
+/// Whether the clock was set back to before `stored`. The caller's `now` alone cannot show that: it was read before the lock was taken, so a
+/// concurrent report can be newer.
+fn is_in_future(stored: Timestamp, now: Timestamp) -> bool {
+    stored > now && stored > wall_now()
+}
+
 impl DeviceEntry {
+    fn set_fresh_since(&mut self, at: Timestamp) {
+        for stored in self.properties.values_mut() {
+            stored.is_outdated |= stored.received_at < self.fresh_since || is_in_future(stored.received_at, at);
+        }
+        self.fresh_since = at;
+    }
+
     fn reading(&self, stored: &Property, now: Timestamp) -> Reading {
         let is_offline = (self.was_connected && self.session.is_none()) || self.reported_online == Some(false);
         let is_fresh = now.since(stored.received_at) <= stored.stale_after_ms && stored.received_at >= self.fresh_since;
-        let quality = if is_fresh && !is_offline { Quality::Live } else { Quality::Stale };
+        let is_age_known = !stored.is_outdated && !is_in_future(stored.received_at, now);
+        let quality = if is_fresh && is_age_known && !is_offline { Quality::Live } else { Quality::Stale };
         Reading { value: stored.value.clone(), observed_at: stored.observed_at, received_at: stored.received_at, quality }
     }
 
@@ -346,6 +368,42 @@ mod tests {
         report(true, 1_700);
         telemetry.record_online(&device(), true, Timestamp(1_800));
         assert_eq!(quality(1_800), Quality::Live);
+    }
+
+    #[test]
+    fn readings_from_before_the_clock_was_set_back_are_stale_and_replaceable() {
+        for reconnects in [false, true] {
+            let (telemetry, now) = (Telemetry::default(), wall_now());
+            let ahead = now.plus(3_600_000);
+            let report =
+                |property: &str, value: &str, at| telemetry.record(&device(), property, Value::from(value), at, at, 5_000).unwrap();
+            let reconnect = |session: u64, at| {
+                telemetry.disconnected(&device(), session - 1);
+                telemetry.connected(&device(), session, at);
+            };
+            reconnect(1, ahead);
+            reconnect(2, ahead);
+            report("lock", "locked", ahead);
+            report("contact", "closed", ahead);
+            assert_eq!(telemetry.latest(&device(), "lock", now).quality, Quality::Stale);
+            if reconnects {
+                reconnect(3, now);
+            }
+            report("lock", "unlocked", now);
+            let reading = telemetry.latest(&device(), "lock", now);
+            assert_eq!((reading.value, reading.quality), (Value::from("unlocked"), Quality::Live));
+            assert_eq!(telemetry.latest(&device(), "contact", ahead).quality, Quality::Stale, "the clock has caught up");
+        }
+    }
+
+    #[test]
+    fn a_report_that_was_overtaken_does_not_replace_the_newer_one() {
+        let telemetry = Telemetry::default();
+        for at in [20_000, 19_999, 1] {
+            telemetry.record(&device(), "t", Value::Int(at), Timestamp(at), Timestamp(at), 1_000).unwrap();
+            let reading = telemetry.latest(&device(), "t", Timestamp(at));
+            assert_eq!((reading.value, reading.quality), (Value::Int(20_000), Quality::Live));
+        }
     }
 
     #[test]
