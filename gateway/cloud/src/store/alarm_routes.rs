@@ -10,6 +10,8 @@ use spalla_shared::time::Timestamp;
 const NOTICES_MAX: i64 = 100;
 /// An alarm that could not be sent for this long is not sent any more.
 const TRY_TIME_MAX_MS: i64 = 3_600_000;
+/// An alarm that arrives later than that waits for the rest of the backlog, which may end it.
+const BACKLOG_WAIT_MS: i64 = 60_000;
 
 /// Alarms that are open for `after_minutes` are sent to `url`. Several routes with growing times are an escalation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -72,11 +74,15 @@ impl Store {
 
     /// Alarms to send now. Each is returned once, also to several processes; [`Self::return_notice`] repeats it.
     pub async fn take_notices(&self, now: Timestamp) -> Result<Vec<Notice>> {
-        let values = values![now, NOTICES_MAX, now.0.saturating_sub(TRY_TIME_MAX_MS)];
+        let values = values![now, NOTICES_MAX, now.0.saturating_sub(TRY_TIME_MAX_MS), now.0.saturating_sub(BACKLOG_WAIT_MS)];
+        // `earlier`: a restored mesh sends old alarms again, in a new stream.
         let sql = "SELECT events.id, alarm_routes.id, url, meshes.organisation, name, site, kind, subject, at FROM events INDEX \
             JOIN meshes ON meshes.id = events.mesh JOIN alarm_routes ON alarm_routes.organisation = meshes.organisation \
             LEFT JOIN buildings ON buildings.id = events.building \
-            WHERE open = 1 AND at >= created_at AND at <= $1 - after_minutes * 60000 AND at > $3 - after_minutes * 60000 \
+            WHERE open = 1 AND at >= created_at AND at <= $1 - after_minutes * 60000 \
+            AND (at > $3 - after_minutes * 60000 OR (received_at > $3 AND received_at <= $4 AND NOT EXISTS \
+                (SELECT 1 FROM events AS earlier WHERE earlier.at = events.at AND earlier.id < events.id \
+                AND earlier.mesh = events.mesh AND earlier.kind = events.kind AND earlier.subject = events.subject))) \
             AND (label = '' OR labels LIKE '% ' || label || ' %') \
             AND NOT EXISTS (SELECT 1 FROM alarm_notices WHERE event = events.id AND route = alarm_routes.id) ORDER BY events.id LIMIT $2";
         let notice = |row: Row| Notice {
@@ -109,11 +115,5 @@ impl Store {
         let values = values![notice.event, notice.route];
         self.change(move |connection| connection.execute("DELETE FROM alarm_notices WHERE event = $1 AND route = $2", &values).map(drop))
             .await
-    }
-
-    /// Those of deleted events.
-    pub(crate) async fn delete_old_notices(&self) -> Result<()> {
-        let sql = "DELETE FROM alarm_notices WHERE event < (SELECT coalesce(min(id), 0) FROM events)";
-        self.change(move |connection| connection.execute(sql, &[]).map(drop)).await
     }
 }

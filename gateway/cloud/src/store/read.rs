@@ -159,7 +159,14 @@ impl Store {
     /// Deletes up to `max` events that were received before `before`, and returns their number.
     pub async fn delete_events(&self, before: Timestamp, max: usize) -> Result<usize> {
         let sql = "DELETE FROM events WHERE id IN (SELECT id FROM events ORDER BY id LIMIT $2) AND received_at < $1";
-        let deleted = self.change(move |connection| connection.execute(sql, &values![before, max])).await?;
+        // In the same transaction, because SQLite uses the ids above the highest remaining one again.
+        let notices = "DELETE FROM alarm_notices \
+            WHERE event < (SELECT min(id) FROM events) OR event > (SELECT coalesce(max(id), 0) FROM events)";
+        let delete = move |connection: &mut Connection| {
+            let deleted = connection.execute(sql, &values![before, max])?;
+            connection.execute(notices, &[]).map(|_| deleted)
+        };
+        let deleted = self.change(move |connection| connection.transaction(Access::Write, delete)).await?;
         Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
     }
 }

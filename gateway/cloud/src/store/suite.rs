@@ -422,3 +422,27 @@ async fn alarms_without_an_answer_escalate() {
         assert_eq!(store.alarm_routes(OLGA).await.expect("reads").len(), 2);
     }
 }
+
+#[tokio::test]
+async fn a_late_alarm_escalates_once_and_its_notice_is_deleted_with_it() {
+    for store in stores().await {
+        for (url, created_at) in [("guard", 2), ("newer than the alarm", 6)] {
+            let route = AlarmRoute { id: 0, organisation: "acme".into(), label: String::new(), after_minutes: 0, url: url.into() };
+            store.add_alarm_route(route, Timestamp(created_at)).await.expect("writes");
+        }
+        let late = 5 * HOUR_MS;
+        let alarm = |incarnation: &str| {
+            let header = BatchHeader { epoch: 1, acknowledged_seq: 0, after_seq: 0 };
+            let events = vec![event(1, EventClass::Alarm, "spalla.device.forced")];
+            report(None, late, Content::Events(Batch { incarnation: incarnation.into(), header, events }))
+        };
+        let sent = async |after_ms: i64| store.take_notices(Timestamp(late + after_ms)).await.expect("writes").len();
+        write(&store, [alarm("first")]).await;
+        assert_eq!((sent(0).await, sent(HOUR_MS).await, sent(60_000).await), (0, 0, 1));
+        write(&store, [alarm("restored")]).await;
+        assert_eq!(sent(60_000).await, 0);
+        store.delete_events(Timestamp(i64::MAX), 10).await.expect("writes");
+        write(&store, [alarm("third")]).await;
+        assert_eq!(sent(60_000).await, 1, "in SQLite, it has the id of the first one");
+    }
+}
