@@ -111,17 +111,20 @@ impl Driver {
     }
 
     /// Drops the connection and all requests of rumqttc. `Shared` knows which messages must be sent again.
+    /// `clean` keeps a message that waits for its packet id (`collision`), which would block all later requests.
     pub fn reset(&mut self) {
         match self {
             Self::V4(events) => {
                 events.clean();
                 events.pending.clear();
                 events.state.events.clear();
+                events.state.collision = None;
             }
             Self::V5(events) => {
                 events.clean();
                 events.pending.clear();
                 events.state.events.clear();
+                events.state.collision = None;
             }
         }
     }
@@ -282,5 +285,26 @@ fn qos_from_number(number: u8) -> Qos {
         0 => Qos::AtMostOnce,
         1 => Qos::AtLeastOnce,
         _ => Qos::ExactlyOnce,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reset_ends_a_collision_of_packet_ids() {
+        for version in [Version::V4, Version::V5] {
+            let (mut driver, _requests) = build(&ClientConfig { version, ..ClientConfig::new("localhost", 1, "test") }).unwrap();
+            match &mut driver {
+                Driver::V4(events) => events.state.collision = Some(rumqttc::Publish::new("t", rumqttc::QoS::AtLeastOnce, "x")),
+                Driver::V5(events) => events.state.collision = Some(v5_packets::Publish::default()),
+            }
+            driver.reset();
+            match &driver {
+                Driver::V4(events) => assert!(events.state.collision.is_none()),
+                Driver::V5(events) => assert!(events.state.collision.is_none()),
+            }
+        }
     }
 }

@@ -51,6 +51,7 @@ struct State {
 
 struct Subscription {
     qos: Qos,
+    is_granted: bool,
     result_tx: Option<ResultSender>,
 }
 
@@ -91,7 +92,7 @@ impl Shared {
         if state.closed {
             return Err(ClientError::Closed);
         }
-        state.subscriptions.insert(filter.to_owned(), Subscription { qos, result_tx: Some(result_tx) });
+        state.subscriptions.insert(filter.to_owned(), Subscription { qos, is_granted: false, result_tx: Some(result_tx) });
         if state.connected && self.requests.subscribe(filter, qos).is_ok() {
             state.submitted_filters.push_back(filter.to_owned());
         }
@@ -115,7 +116,7 @@ impl Shared {
         let to_renew: Vec<(String, Qos)> = state
             .subscriptions
             .iter()
-            .filter(|(_, subscription)| !session_present || subscription.result_tx.is_some())
+            .filter(|(_, subscription)| !session_present || !subscription.is_granted)
             .map(|(filter, subscription)| (filter.clone(), subscription.qos))
             .collect();
         for (filter, qos) in to_renew {
@@ -180,12 +181,15 @@ impl Shared {
     pub fn suback(&self, packet_id: u16, rejection: Option<String>) {
         let mut state = self.state.lock();
         let Some(filter) = state.sent_filters.remove(&packet_id) else { return };
-        let result_tx = state.subscriptions.get_mut(&filter).and_then(|subscription| subscription.result_tx.take());
-        if rejection.is_some() {
-            state.subscriptions.remove(&filter);
-        }
-        if let Some(result_tx) = result_tx {
+        let Some(subscription) = state.subscriptions.get_mut(&filter) else { return };
+        subscription.is_granted = rejection.is_none();
+        if let Some(result_tx) = subscription.result_tx.take() {
+            if rejection.is_some() {
+                state.subscriptions.remove(&filter);
+            }
             result_tx.send(rejection.map_or(Ok(()), |reason| Err(ClientError::Rejected(reason)))).ok();
+        } else if let Some(reason) = rejection {
+            tracing::warn!(filter, reason, "the MQTT server refused to renew a subscription; it is retried at the next connection");
         }
     }
 
@@ -207,5 +211,25 @@ impl Shared {
             state.unsubmitted.push_front(publish);
         }
         accepted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::{ClientConfig, driver};
+
+    #[test]
+    fn a_refused_renewal_is_retried_at_the_next_connection() {
+        let (mut driver, requests) = driver::build(&ClientConfig::new("localhost", 1, "test")).unwrap();
+        let shared = Shared::new(requests, watch::Sender::new(false), Duration::ZERO);
+        shared.subscribe("t", Qos::AtLeastOnce, oneshot::channel().0).unwrap();
+        for (session_present, rejection) in [(false, None), (false, Some("Failure".to_owned())), (true, None)] {
+            shared.connected(session_present);
+            assert_eq!(shared.state.lock().submitted_filters, ["t"]);
+            shared.subscribe_sent(1);
+            shared.suback(1, rejection);
+            shared.disconnected(&mut driver);
+        }
     }
 }

@@ -134,12 +134,12 @@ async fn forward_events(
     to: mpsc::Sender<LinkEvent>,
     disconnects: watch::Sender<u64>,
 ) {
-    let mut subscribed = false;
     loop {
         let event = tokio::select! {
             event = from.recv() => event,
             () = to.closed() => return client.disconnect().await,
         };
+        let is_new_connection = matches!(event, Some(ClientEvent::Connected { .. }));
         let forwarded = match event {
             None => return,
             Some(ClientEvent::Message(message)) => LinkEvent::Message(message),
@@ -147,18 +147,14 @@ async fn forward_events(
                 disconnects.send_modify(|count| *count += 1);
                 LinkEvent::Down(reason)
             }
-            // The client renews granted subscriptions by itself.
-            Some(ClientEvent::Connected { .. }) if subscribed => LinkEvent::Up,
+            // The client renews subscriptions by itself, but does not return the result.
             Some(ClientEvent::Connected { .. }) => match tokio::time::timeout(SUBSCRIBE_TIMEOUT, subscribe(&client, &filters)).await {
-                Ok(Ok(())) => {
-                    subscribed = true;
-                    LinkEvent::Up
-                }
+                Ok(Ok(())) => LinkEvent::Up,
                 Ok(Err(error)) => LinkEvent::Down(format!("the cloud broker rejected the subscriptions: {error}")),
                 Err(_) => LinkEvent::Down("the cloud broker did not answer the subscriptions in time".into()),
             },
         };
-        let not_subscribed = !subscribed && client.is_connected() && matches!(forwarded, LinkEvent::Down(_));
+        let not_subscribed = is_new_connection && client.is_connected() && matches!(forwarded, LinkEvent::Down(_));
         if to.send(forwarded).await.is_err() {
             return client.disconnect().await;
         }
