@@ -50,7 +50,7 @@ pub struct MqttAddress {
     /// `None`: the host of the request, with `port`.
     pub url: Option<String>,
     pub port: u16,
-    pub ca_pem: Option<String>,
+    pub ca_pem: parking_lot::Mutex<Option<String>>,
 }
 
 /// Nothing else checks the login: the handler of an endpoint that is not public must take the [`Session`].

@@ -15,8 +15,8 @@ use figment::Figment;
 use figment::providers::{Format, Toml};
 use spalla_api::Endpoint;
 use spalla_api::{Client, ErrorCode, NoResponse};
-use spalla_broker::server::{BrokerConfig, Limits, TlsListener};
-use spalla_broker::tls::ServerTls;
+use spalla_broker::server::{Broker, BrokerConfig, Limits, TlsListener};
+use spalla_broker::tls::{ClientTls, ServerTls};
 use spalla_service::limits::limit_bodies;
 use spalla_service::passwords::PasswordChecker;
 use spalla_service::proxy::Proxies;
@@ -30,6 +30,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Name of the database in the data folder.
 const FILE_NAME: &str = "cloud.db";
@@ -98,6 +99,8 @@ pub fn run(args: CloudArgs) -> Result<ExitCode> {
 }
 
 async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
+    // Also without TLS: the signal would end the process.
+    let sighup = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
     let store = args.store.open().await?;
     let first_password = match store.has_operators().await? {
         false => Some(operators::reset(&store, FIRST_OPERATOR).await?),
@@ -118,11 +121,15 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     let app = api::App {
         control_plane: control_plane.clone(),
         passwords: Arc::new(PasswordChecker::default()),
-        mqtt: Arc::new(api::MqttAddress { url: args.mqtt_url, port: mqtt.port(), ca_pem }),
+        mqtt: Arc::new(api::MqttAddress { url: args.mqtt_url, port: mqtt.port(), ca_pem: ca_pem.into() }),
         has_tls: tls.is_some(),
         single_sign_on: single_sign_on.map(Arc::new),
         public_url: public_url.into(),
     };
+    if let Some(tls) = tls.clone() {
+        let reloader = BrokerReloader { broker: control_plane.broker.clone(), address: mqtt, tls, ca: args.ca, mqtt: app.mqtt.clone() };
+        tasks.spawn_finite("reload of TLS files", Arc::new(reloader).run(sighup));
+    }
     let mesh_pages = meshes::MeshPages::new(app.clone());
     let api = api::router(app);
     let routes = limit_bodies(mesh_pages.add_to(api.clone().merge(crate::pages::router(api, tls.is_some()))), StartRollout::DECLARATION);
@@ -176,10 +183,43 @@ fn broker_config(args: &CloudArgs, limits: Limits) -> Result<(BrokerConfig, Opti
     let (Some(certificate), Some(key)) = (&args.certificate, &args.key) else {
         return Ok((BrokerConfig { tcp: Some(args.mqtt), limits, ..BrokerConfig::default() }, None));
     };
+    let (tls, ca) = read_tls(certificate, key, args.ca.as_deref())?;
+    Ok((BrokerConfig { tls: Some(TlsListener { address: args.mqtt, tls }), limits, ..BrokerConfig::default() }, Some(ca)))
+}
+
+fn read_tls(certificate: &Path, key: &Path, ca: Option<&Path>) -> Result<(ServerTls, String)> {
     let read = |path: &Path| std::fs::read(path).with_context(|| format!("cannot read {}", path.display()));
     let tls = ServerTls { certificates_pem: read(certificate)?, key_pem: read(key)?, ..ServerTls::default() };
-    let ca = String::from_utf8(read(args.ca.as_deref().unwrap_or(certificate))?).context("the CA certificate is not PEM")?;
-    Ok((BrokerConfig { tls: Some(TlsListener { address: args.mqtt, tls }), limits, ..BrokerConfig::default() }, Some(ca)))
+    let ca = String::from_utf8(read(ca.unwrap_or(certificate))?).context("the CA certificate is not PEM")?;
+    Ok((tls, ca))
+}
+
+/// Reloads the certificate of the broker, and the CA certificate for new logins. The HTTP server reloads its own.
+struct BrokerReloader {
+    broker: Broker,
+    address: SocketAddr,
+    tls: Tls,
+    ca: Option<PathBuf>,
+    mqtt: Arc<api::MqttAddress>,
+}
+
+impl BrokerReloader {
+    async fn run(self: Arc<Self>, mut sighup: Signal) {
+        while sighup.recv().await.is_some() {
+            let reloader = self.clone();
+            if let Err(error) = tokio::task::spawn_blocking(move || reloader.reload()).await.unwrap_or_else(|error| Err(error.into())) {
+                tracing::warn!(error = format!("{error:#}"), "certificate reload failed; the broker keeps its previous certificate");
+            }
+        }
+    }
+
+    fn reload(&self) -> Result<()> {
+        let (tls, ca) = read_tls(&self.tls.certificate, &self.tls.key, self.ca.as_deref())?;
+        ClientTls { ca_pem: ca.clone().into_bytes(), identity_pem: None }.load()?;
+        self.broker.reload_tls(self.address, &tls)?;
+        *self.mqtt.ca_pem.lock() = Some(ca);
+        Ok(())
+    }
 }
 
 /// Exchanges a code, which is a URL of the control plane, for the login of a mesh.

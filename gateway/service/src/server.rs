@@ -21,6 +21,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -80,6 +81,7 @@ impl Server {
     }
 }
 
+/// The files of `tls` are read again on SIGHUP.
 pub async fn serve_routes(
     address: SocketAddr,
     tls: Option<&Tls>,
@@ -89,7 +91,7 @@ pub async fn serve_routes(
 ) -> Result<Server, StartError> {
     let tcp = TcpListener::bind(address).await.map_err(|error| StartError::Bind { address, error })?;
     let address = tcp.local_addr().unwrap_or(address);
-    let acceptor = tls.map(tls_acceptor).transpose()?;
+    let acceptor = tls.map(reloading_acceptor).transpose()?;
     let (stop, mut stop_rx) = watch::channel(false);
     let shutdown = async move {
         let _ = stop_rx.wait_for(|stop| *stop).await;
@@ -192,6 +194,33 @@ impl Connection for TlsStream<TcpStream> {
     }
 }
 
+/// The current acceptor. Reloads end when the receiver is dropped.
+fn reloading_acceptor(tls: &Tls) -> Result<watch::Receiver<TlsAcceptor>, StartError> {
+    let mut sighup = signal(SignalKind::hangup()).map_err(|error| StartError::Tls(format!("cannot handle SIGHUP: {error}")))?;
+    let (acceptor_tx, acceptor_rx) = watch::channel(tls_acceptor(tls)?);
+    let tls = tls.clone();
+    tokio::spawn(async move {
+        loop {
+            tokio::select! {
+                () = acceptor_tx.closed() => return,
+                Some(()) = sighup.recv() => reload(tls.clone(), &acceptor_tx).await,
+            }
+        }
+    });
+    Ok(acceptor_rx)
+}
+
+async fn reload(tls: Tls, acceptor_tx: &watch::Sender<TlsAcceptor>) {
+    match tokio::task::spawn_blocking(move || tls_acceptor(&tls)).await {
+        Ok(Ok(acceptor)) => {
+            acceptor_tx.send_replace(acceptor);
+            tracing::info!("certificate of the HTTP listener reloaded");
+        }
+        Ok(Err(error)) => tracing::warn!(%error, "certificate reload failed; the previous certificate stays in use"),
+        Err(error) => tracing::error!(%error, "certificate reload task failed"),
+    }
+}
+
 fn tls_acceptor(tls: &Tls) -> Result<TlsAcceptor, StartError> {
     let read = |path: &Path| std::fs::read(path).map_err(|error| StartError::Tls(format!("cannot read {}: {error}", path.display())));
     let tls = ServerTls { certificates_pem: read(&tls.certificate)?, key_pem: read(&tls.key)?, ..ServerTls::default() };
@@ -208,7 +237,7 @@ struct TlsListener {
 }
 
 impl TlsListener {
-    fn start(tcp: TcpListener, acceptor: TlsAcceptor, address: SocketAddr) -> Self {
+    fn start(tcp: TcpListener, acceptor: watch::Receiver<TlsAcceptor>, address: SocketAddr) -> Self {
         let (ready_tx, ready_rx) = mpsc::channel(HANDSHAKES_MAX);
         let permits = Arc::new(Semaphore::new(HANDSHAKES_MAX));
         tokio::spawn(async move {
@@ -228,7 +257,7 @@ impl TlsListener {
                         continue;
                     }
                 };
-                let (acceptor, ready_tx) = (acceptor.clone(), ready_tx.clone());
+                let (acceptor, ready_tx) = (acceptor.borrow().clone(), ready_tx.clone());
                 tokio::spawn(async move {
                     if let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_TIME_MAX, acceptor.accept(stream)).await {
                         let _ = ready_tx.send((stream, from)).await;
@@ -289,6 +318,29 @@ mod tests {
         assert!(response.starts_with("HTTP/1.1 400") && response.contains("not complete within 10 s"), "{response}");
         server.abort();
     }
+
+    #[tokio::test]
+    async fn a_reload_takes_a_renewed_certificate_but_no_invalid_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let tls = Tls { certificate: folder.path().join("c.pem"), key: folder.path().join("k.pem") };
+        let issue = || {
+            let issued = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+            std::fs::write(&tls.certificate, issued.cert.pem()).unwrap();
+            std::fs::write(&tls.key, issued.signing_key.serialize_pem()).unwrap();
+            spalla_broker::tls::ClientTls { ca_pem: issued.cert.pem().into_bytes(), identity_pem: None }
+        };
+        issue();
+        let (acceptor_tx, acceptor_rx) = watch::channel(tls_acceptor(&tls).unwrap());
+        let tcp = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = tcp.local_addr().unwrap();
+        let _listener = TlsListener::start(tcp, acceptor_rx, address);
+        let connector = tokio_rustls::TlsConnector::from(issue().load().unwrap());
+        reload(tls.clone(), &acceptor_tx).await;
+        std::fs::write(&tls.key, "invalid").unwrap();
+        reload(tls, &acceptor_tx).await;
+        connector.connect("localhost".try_into().unwrap(), TcpStream::connect(address).await.unwrap()).await.unwrap();
+    }
+
     /// Browsers with HTTP/1.1 open only six connections, so the seventh page would wait for ever.
     #[tokio::test]
     async fn clients_with_tls_can_choose_http2() {
@@ -299,7 +351,7 @@ mod tests {
         std::fs::write(&tls.key, issued.signing_key.serialize_pem()).unwrap();
         let tcp = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = tcp.local_addr().unwrap();
-        let listener = TlsListener::start(tcp, tls_acceptor(&tls).unwrap(), address);
+        let listener = TlsListener::start(tcp, watch::channel(tls_acceptor(&tls).unwrap()).1, address);
         let server = tokio::spawn(serve_connections(
             listener,
             Proxies::default(),

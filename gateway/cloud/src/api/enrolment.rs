@@ -76,7 +76,7 @@ async fn claim(app: App, (uri, headers): (Uri, HeaderMap), ClaimMesh { body }: C
         }
     }
     tracing::info!(organisation, mesh, "mesh enrolled");
-    data(MeshLogin { url, username: username(&organisation, &mesh), password, ca: app.mqtt.ca_pem.clone() })
+    data(MeshLogin { url, username: username(&organisation, &mesh), password, ca: app.mqtt.ca_pem.lock().clone() })
 }
 
 /// The name and port under which the caller has reached this server. HTTP/2 has them in the address.

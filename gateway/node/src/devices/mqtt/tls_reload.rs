@@ -49,6 +49,9 @@ impl TlsReloader {
             Err(error) => return tracing::error!(%error, "cannot install the SIGHUP handler; reload certificates through the API"),
         };
         while sighup.recv().await.is_some() {
+            if self.tls.is_none() {
+                continue;
+            }
             let reloader = self.clone();
             match tokio::task::spawn_blocking(move || reloader.reload()).await {
                 Ok(Ok(report)) => tracing::info!(disconnected = report.disconnected, "certificates and revocation lists reloaded"),
