@@ -23,6 +23,7 @@ doors:
     | first(.results[].code | select(. < 0) | "code \(.)")
   # The code of a search is the number of its rows. Times count from 2000 in months of 31 days, on the display of the controller.
   # Places of `AccSupportFunList`: 2, it has a lockdown; 15, a right names one door, not a mask; 26, it also names the controller.
+  # `$now` is the start of a long poll and `age` is of its end, so a small `drift` is no error of the clock.
   functions: |
     def rows: if .code >= 0 and .code <= (.rows | length) then .rows else error("the controller cannot list a table, code \(.code)") end;
     def search($table; $filter): "DATA QUERY tablename=\($table),fielddesc=*,filter=\($filter)";
@@ -33,6 +34,7 @@ doors:
     def wall: .[:10] + "T" + (.[11:] + ":00")[:8] + "Z" | fromdate;
     def site_offset: . as $at | [ $offsets[] | select(.[0] <= $at) ][-1][1];
     def east: if .state.time then ((.state.time | wall) + .age - $now) / 900 | round * 900 else $now | site_offset end;
+    def drift: if .state.time then (.state.time | wall) + .age - $now - east | if abs > 30 then . else 0 end else 0 end;
     def offset($east): if $east == ($now | site_offset) then site_offset else $east end;
     def instant($east): . - (. - (. - 50400 | offset($east)) | offset($east));
     def packed($east): (. + offset($east)) as $wall | $wall | todate[:10] | split("-") | map(tonumber)
@@ -220,13 +222,13 @@ streams:
   events:
     transport: long-poll
     read:
-      steps: [ { request: { path: /events, query: '{ committed: .cursor }' }, keep: 'select(.rows) | { upload, rows, east: east }' } ]
+      steps: [ { request: { path: /events, query: '{ committed: .cursor }' }, keep: 'select(.rows) | { upload, rows, east: east, drift: drift }' } ]
       returns: >-
-        .east as $east | { cursor: .upload, more: (.upload != null), events: [ .rows[]
+        . as { $east, $drift } | { cursor: .upload, more: (.upload != null), events: [ .rows[]
           | (.event | tonumber? | if IN(0, 1, 2, 3, 14, 15, 16, 17, 18, 19, 203, 207, 208, 215, 216) then "admitted"
              elif IN(21, 22, 23, 24, 25, 27, 29, 30, 33, 34, 35, 38, 39, 41, 49, 53, 63, 73, 74) then "refused"
              elif . == 102 then "forced" elif . == 28 then "held" else empty end) as $name
-          | { door: .eventaddr, $name, id: "\(.time) \(.index) \(.event) \(.pin)", time: (.time | wall | instant($east))?, replayed: true,
+          | { door: .eventaddr, $name, id: "\(.time) \(.index) \(.event) \(.pin)", time: (.time | wall | instant($east) - $drift)?, replayed: true,
               data: ({ record: .pin, card: .cardno, direction: { "1": "out" }[.inoutstatus // ""] } | with_entries(select(.value != "0"))) } ] }
       examples:
         - exchanges:
@@ -240,3 +242,14 @@ streams:
             cursor: 4
             more: true
             events: [ { door: '1', name: admitted, id: '2026-01-01 00:00:00 21 0 901', time: 1767225600, replayed: true, data: { record: '901', direction: out } } ]
+        - exchanges:
+            - request: GET /events
+              response:
+                upload: 5
+                state: { time: '2025-12-31 23:53:10' }
+                age: 10
+                rows: [ { time: '2025-12-31 23:53:20', pin: '0', cardno: '0', eventaddr: '1', event: '102', index: '22' } ]
+          output:
+            cursor: 5
+            more: true
+            events: [ { door: '1', name: forced, id: '2025-12-31 23:53:20 22 102 0', time: 1767225600, replayed: true, data: { direction: null } } ]
