@@ -4,10 +4,12 @@
 use super::session::{EVENT_AGE_MAX_S, Session};
 use super::system::text_of;
 use futures::future::join_all;
+use parking_lot::Mutex;
 use spalla_broker::clock::wall_now;
 use spalla_drivers::multipart::Documents;
-use spalla_shared::connector::{Answer, CompiledStream, Next, STATUS_STREAM, Transport};
+use spalla_shared::connector::{Answer, CompiledStream, Next, OutgoingRequest, STATUS_STREAM, SequenceRun, Transport};
 use spalla_shared::value::Value;
+use spalla_systems::http::ResponseStream;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -19,6 +21,8 @@ const PAGES_MAX: u32 = 10_000;
 const PAGE_TIMEOUT: Duration = Duration::from_secs(120);
 /// A multipart response without a byte for this long is opened again.
 const SILENCE_MAX: Duration = Duration::from_secs(90);
+/// How long the events of a multipart response can have wrong times after a clock was set.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(10);
 
@@ -40,7 +44,7 @@ struct Reader<'a> {
     failures: u32,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
     async fn run(mut self) {
         loop {
             let result = if self.stream.transport == Transport::Multipart { self.listen().await } else { self.poll().await };
@@ -94,28 +98,55 @@ impl Reader<'_> {
         Err("the system keeps announcing another page".into())
     }
 
-    async fn listen(&mut self) -> Result<(), String> {
-        let (session, stream, until) = (self.session, self.stream, Instant::now() + PAGE_TIMEOUT);
-        let system = &session.system;
-        let mut run = system.start(&stream.read, &self.input(wall_now().millis() / 1_000));
-        let request = loop {
+    /// Runs the steps before the last one, whose request it returns. `None`: the sequence opens no stream.
+    async fn prepare(&self, until: Instant) -> Result<Option<(SequenceRun<'a>, OutgoingRequest)>, String> {
+        let system = &self.session.system;
+        let mut run = system.start(&self.stream.read, &self.input(wall_now().millis() / 1_000));
+        loop {
             match run.advance()? {
-                Next::Send { request, is_last: true, .. } => break request,
-                Next::Send { request, .. } => system.exchange(&mut run, &request, false, until).await.map_err(|error| error.to_string())?,
-                Next::Done(_) => return Ok(()),
+                Next::Send { request, is_last: true, .. } => return Ok(Some((run, request))),
+                Next::Send { request, .. } => {
+                    system.exchange(&mut run, &request, false, until).await.map_err(|error| error.to_string())?;
+                }
+                Next::Done(_) => return Ok(None),
             }
-        };
+        }
+    }
+
+    /// Keeps current what the earlier steps have read, such as the clock of the system. Never returns.
+    async fn refresh(&self, run: &Mutex<SequenceRun<'a>>) {
+        loop {
+            sleep(REFRESH_INTERVAL).await;
+            match self.prepare(Instant::now() + PAGE_TIMEOUT).await {
+                Ok(Some((fresh, _))) => *run.lock() = fresh,
+                other => tracing::debug!(connection = %self.session.system.connection.name, problem = other.err(), "stream not refreshed"),
+            }
+        }
+    }
+
+    async fn listen(&mut self) -> Result<(), String> {
+        let (system, until) = (&self.session.system, Instant::now() + PAGE_TIMEOUT);
+        let Some((run, request)) = self.prepare(until).await? else { return Ok(()) };
         let response = system.connections.open_stream(&system.connection, &system.connector, &request, until).await;
-        let mut response = response.map_err(|error| text_of(error.problem()))?;
+        let response = response.map_err(|error| text_of(error.problem()))?;
         if response.status != 200 || !response.content_type.starts_with("multipart/") {
             return Err(format!("the system responded with status {}, and not with a stream of events", response.status));
         }
         self.record_success();
+        let run = Mutex::new(run);
+        tokio::select! {
+            result = self.read_parts(response, &run) => result,
+            () = self.refresh(&run) => Ok(()),
+        }
+    }
+
+    async fn read_parts(&self, mut response: ResponseStream, run: &Mutex<SequenceRun<'a>>) -> Result<(), String> {
+        let (session, system) = (self.session, &self.session.system);
         let mut documents = Documents::default();
         while let Ok(chunk) = timeout(SILENCE_MAX, response.chunk()).await {
             let Some(chunk) = chunk.map_err(|error| text_of(error.problem()))? else { break };
             for body in documents.read(&chunk)? {
-                let mut run = run.clone();
+                let mut run = run.lock().clone();
                 let accepted = run.accept(&Answer { status: 200, headers: Value::Null, body }).map_err(|failure| failure.to_string());
                 match accepted.and_then(|()| run.advance()) {
                     Ok(Next::Done(part)) => session.report_events(items(&part, "events")).await?,
