@@ -147,6 +147,7 @@ async fn expire(store: Store, events_kept: Duration) {
             let before = Timestamp(now.0.saturating_sub(kept_ms));
             store.delete_old_usage(now).await?;
             store.delete_old_messages(now).await?;
+            store.delete_old_gateways(now).await?;
             store.delete_old_lockdowns(now).await?;
             store.delete_old_documents(before).await?;
             while store.delete_events(before, DELETED_MAX).await? == DELETED_MAX {}

@@ -15,6 +15,8 @@ use std::collections::HashMap;
 
 /// Events that one search examines. Older ones are found with the next page.
 const SEARCHED_MAX: i64 = 200_000;
+/// A gateway that is offline for this long counts as replaced.
+const GATEWAY_OFFLINE_MAX_MS: i64 = 30 * 24 * HOUR_MS;
 
 #[derive(Clone, Debug, Serialize)]
 pub struct StoredEvent {
@@ -154,6 +156,14 @@ impl Store {
             connection.execute(offline, &values![now]).map(drop)
         })
         .await
+    }
+
+    /// A building without a gateway online keeps all of them: they show since when it is unreachable.
+    pub(crate) async fn delete_old_gateways(&self, now: Timestamp) -> Result<()> {
+        let values = values![now.0.saturating_sub(GATEWAY_OFFLINE_MAX_MS)];
+        let sql = "DELETE FROM gateways WHERE online = 0 AND changed_at < $1 \
+            AND building IN (SELECT building FROM gateways WHERE online = 1)";
+        self.change(move |connection| connection.execute(sql, &values).map(drop)).await
     }
 
     /// Deletes up to `max` events that were received before `before`, and returns their number.

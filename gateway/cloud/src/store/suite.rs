@@ -199,6 +199,25 @@ async fn buildings_show_their_newest_summary_and_connection() {
 }
 
 #[tokio::test]
+async fn a_replaced_gateway_is_deleted_after_30_days() {
+    for store in stores().await {
+        let state = |node, online, version: &str| {
+            let state = NodeState { online, at: Timestamp(0), role: String::new(), version: version.into(), certificate_expires_at: None };
+            report(Some("hq"), 10, Content::Gateway(NodeId(node), state))
+        };
+        let versions_after = async |days: i64| {
+            store.delete_old_gateways(Timestamp(days * 24 * HOUR_MS)).await.expect("writes");
+            store.fleet(OLGA).await.expect("reads").buildings.remove(0).versions
+        };
+        write(&store, [state(1, true, "1"), state(1, false, "1")]).await;
+        assert_eq!(versions_after(31).await, ["1"], "the building is unreachable");
+        write(&store, [state(2, true, "2")]).await;
+        assert_eq!(versions_after(29).await, ["1", "2"]);
+        assert_eq!(versions_after(31).await, ["2"]);
+    }
+}
+
+#[tokio::test]
 async fn a_code_gives_one_login_to_one_mesh_within_its_time() {
     for store in stores().await {
         let member = |mesh: &str| Member { organisation: "acme".into(), mesh: mesh.into(), claimed_at: Timestamp(5) };
