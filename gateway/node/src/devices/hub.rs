@@ -159,10 +159,12 @@ impl Gateway for Port {
     }
 
     fn problem(&self, device: &DeviceId, trouble: Option<Trouble>) {
-        if let Some(trouble) = &trouble {
-            tracing::warn!(%device, problem = %trouble.text, "device does not work");
+        let problem = trouble.map(|Trouble { code, text }| DeviceProblem { code: code.into(), text });
+        if self.hub.telemetry.set_problem(device, problem.clone())
+            && let Some(problem) = problem
+        {
+            tracing::warn!(%device, problem = %problem.text, "device does not work");
         }
-        self.hub.telemetry.set_problem(device, trouble.map(|Trouble { code, text }| DeviceProblem { code: code.into(), text }));
     }
 
     fn now(&self) -> Timestamp {

@@ -160,10 +160,9 @@ impl Telemetry {
         }
     }
 
-    pub fn set_problem(&self, device: &DeviceId, problem: Option<DeviceProblem>) {
-        if let Some(entry) = entry_of(&mut self.devices.write(), device) {
-            entry.problem = problem;
-        }
+    /// Returns whether it differs from the previous one.
+    pub fn set_problem(&self, device: &DeviceId, problem: Option<DeviceProblem>) -> bool {
+        entry_of(&mut self.devices.write(), device).is_none_or(|entry| std::mem::replace(&mut entry.problem, problem) != entry.problem)
     }
 
     pub fn connected(&self, device: &DeviceId, session: u64, at: Timestamp) {
@@ -435,6 +434,14 @@ mod tests {
         telemetry.disconnected(&device(), 1);
         assert_eq!(changed(0), [(2, "hq/door".to_owned()), (3, "hq/sensor-1".to_owned())]);
         assert_eq!(*telemetry.state_changed().borrow(), 3);
+    }
+
+    #[test]
+    fn a_repeated_problem_is_no_change() {
+        let telemetry = Telemetry::default();
+        let set =
+            |text: Option<&str>| telemetry.set_problem(&device(), text.map(|text| DeviceProblem { code: "x".into(), text: text.into() }));
+        assert_eq!([Some("a"), Some("a"), Some("b"), None, Some("b")].map(set), [true, false, true, true, true]);
     }
 
     #[test]
