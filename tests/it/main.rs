@@ -39,6 +39,7 @@ mod isolated_site;
 mod large_deploys;
 mod library;
 mod listeners;
+mod many_sites;
 mod membership;
 mod mesh;
 mod mesh_settings;

@@ -224,10 +224,12 @@ pub async fn run(client: &Client, command: AccessCommand, json: bool) -> Result<
             let (site, name) = split(&door)?;
             let request = |limit, after| ListPeopleOfDoor { site: site.clone(), name: name.clone(), query: when.query(limit, after) };
             output::list(&client.all(request).await?, json, &ENTITLEMENTS, when.hint());
+            output::warn_of_sites_elsewhere(&client.sites_elsewhere(Some(&site)).await, "passes");
         }
         AccessCommand::Doors { person, when } => {
             let request = |limit, after| ListDoorsOfPerson { person: person.clone(), query: when.query(limit, after) };
             output::list(&client.all(request).await?, json, &ENTITLEMENTS, when.hint());
+            output::warn_of_sites_elsewhere(&client.sites_elsewhere(None).await, "passes");
         }
         AccessCommand::Passages(args) => passages(client, args, json).await?,
         AccessCommand::Preview { file, delete } => preview(client, &file, delete, json).await?,

@@ -8,6 +8,7 @@ use futures::TryStreamExt;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use spalla_api::content::Raw;
+use spalla_api::people::sessions::{SiteElsewhere, WhoAmI};
 use spalla_api::{ApiError, Endpoint, ErrorCode, PAGE_LEN_MAX, Page};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -134,6 +135,12 @@ impl Client {
     /// All pages of a list, as one. `page` makes the request from its `limit` and `after`.
     pub async fn all<T, E: Endpoint<Response = Page<T>>>(&self, page: impl Fn(Option<usize>, Option<String>) -> E) -> Result<Page<T>> {
         self.api.all(|after| page(Some(PAGE_LEN_MAX), after)).await.map_err(refusal)
+    }
+
+    /// The buildings that lists lack; with `only`, at most that one. Empty if the gateway does not report them.
+    pub async fn sites_elsewhere(&self, only: Option<&str>) -> Vec<SiteElsewhere> {
+        let sites = self.call(WhoAmI {}).await.map(|me| me.data.sites_elsewhere).unwrap_or_default();
+        sites.into_iter().filter(|site| only.is_none_or(|only| site.name.as_str() == only)).collect()
     }
 
     /// Reads the response as another type than the declared one: as it was sent, or only the part that all versions have.

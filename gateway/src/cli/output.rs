@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{Data, Page, Read};
 use spalla_shared::freshness::Freshness;
 use std::borrow::Cow;
@@ -154,6 +155,14 @@ pub fn json(value: &impl Serialize) {
 pub fn warn_if_stale(freshness: &Freshness) {
     if freshness.stale {
         eprintln!("warning: the gateway has no contact with a leader; the data may be outdated (applied index {})", freshness.applied);
+    }
+}
+
+/// Names the buildings whose data the gateway lacks. `what`: the kind of data.
+pub fn warn_of_sites_elsewhere(sites: &[SiteElsewhere], what: &str) {
+    if !sites.is_empty() {
+        let names: Vec<String> = sites.iter().map(|site| cell(&site.name)).collect();
+        eprintln!("warning: not searched for {what}: {}. This gateway has no replica; use a gateway there", names.join(", "));
     }
 }
 

@@ -12,6 +12,7 @@ use std::process::ExitCode;
 pub async fn show(client: &Client, person: &str, also: &[String], json: bool) -> Result<ExitCode> {
     let body = client.call(ExportPersonalData { person: person.into(), query: Identifiers { also: also.join(";") } }).await?;
     let data = &body.data;
+    output::warn_of_sites_elsewhere(&data.sites_elsewhere, "personal data");
     if json {
         output::json(data);
         return Ok(ExitCode::SUCCESS);
@@ -54,8 +55,10 @@ pub async fn show(client: &Client, person: &str, also: &[String], json: bool) ->
     for record in &history.audit {
         outln!("audit        {} {} {} {}", cell(&record["seq"]), cell(&record["actor"]), cell(&record["action"]), cell(&record["subject"]));
     }
-    if !data.complete {
+    if !data.complete && data.sites_elsewhere.is_empty() {
         outln!("There are more records than one answer can hold.");
+    } else if !data.complete {
+        outln!("This is incomplete: some buildings were not searched.");
     }
     outln!("--json prints all records. Workbooks and backups are not included.");
     Ok(ExitCode::SUCCESS)
@@ -94,6 +97,7 @@ pub async fn erase(client: &Client, person: &str, also: &[String], yes: bool, js
 }
 
 fn print_preview(preview: &ErasurePreview) {
+    output::warn_of_sites_elsewhere(&preview.sites_elsewhere, "running flows that name the person");
     for (title, subject) in
         preview.subject.iter().map(|subject| ("who", subject)).chain(preview.matches.iter().map(|found| ("match", found)))
     {

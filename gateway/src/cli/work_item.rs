@@ -58,7 +58,14 @@ pub async fn run(client: &Client, command: WorkItemCommand, json: bool) -> Resul
                 }),
                 ("SINCE", |item| cell(&item.created_at)),
             ];
-            output::list(&items, json, &columns, "no open work items");
+            let elsewhere = if query.group.is_none() { client.sites_elsewhere(None).await } else { Vec::new() };
+            output::warn_of_sites_elsewhere(&elsewhere, "work items");
+            output::list(
+                &items,
+                json,
+                &columns,
+                if elsewhere.is_empty() { "no open work items" } else { "no open work items at this gateway" },
+            );
         }
         WorkItemCommand::Complete { id, choice, answers, comment } => {
             let answers = answers.map(|text| json_argument("answers", &text)).transpose()?;

@@ -135,7 +135,7 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let is_halted = reachable && overviews.is_empty() && gateways.iter().any(|gateway| !gateway.reachable);
     let figures = all.and_then(|all| all.buildings.get(&id)).filter(|_| reachable || gateways.is_empty());
     let is_locked_here = me.lockdowns.iter().any(|lockdown| lockdown.site.as_ref() == Some(&id));
-    let locked = is_locked_here || overviews.iter().any(|overview| overview.is_locked);
+    let locked = is_locked_here || me.lockdowns_elsewhere.contains(&id) || overviews.iter().any(|overview| overview.is_locked);
     // A replica here is out of date while the building is cut off.
     let modes = match overviews.is_empty() {
         true => me.door_modes.iter().find(|modes| modes.site == id).map(|modes| json!(modes)),

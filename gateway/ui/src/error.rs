@@ -20,6 +20,11 @@ impl ApiRefusal {
         Self { status: code.status(), code, message: message.into(), details: Value::Null }
     }
 
+    /// The buildings to ask, if the gateway has refused because it lacks their data.
+    pub fn sites_elsewhere(&self) -> Option<&Value> {
+        self.details.get("sites_elsewhere")
+    }
+
     /// For the macro `problem` of the templates, which adds a link to the manual.
     pub fn problem(&self) -> Value {
         json!({ "message": self.message, "code": self.code.name() })

@@ -33,7 +33,12 @@ pub async fn show(client: Client, request: Request, next: Next) -> Response {
         }
     };
     let status = response.status();
-    let values = json!({ "status": status.as_u16(), "code": code.name(), "message": message, "address": client.address });
+    let mut values = json!({ "status": status.as_u16(), "code": code.name(), "message": message, "address": client.address });
+    if let Some(PageError::Api(refusal)) = response.extensions().get()
+        && let Some(sites) = refusal.sites_elsewhere()
+    {
+        values["sites_elsewhere"] = sites.clone();
+    }
     match client.public_page("pages/error.html", values).await {
         Ok(page) => {
             let mut response = (status, page).into_response();

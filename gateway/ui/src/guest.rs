@@ -54,6 +54,6 @@ async fn pass(client: Client, Path(token): Path<String>) -> Result<Response, Pag
         Err(refusal) => return Err(refusal.into()),
     };
     // A pass for tomorrow is shown, so that people can save it.
-    let code = if matches!(&*state, "valid" | "not-yet") { qr::picture(&token) } else { None };
+    let code = if matches!(&*state, "valid" | "not-yet" | "unconfirmed") { qr::picture(&token) } else { None };
     client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": { "state": state } })).await
 }

@@ -1,6 +1,7 @@
 //! A warden's message to everybody on the roll call, and the page behind its link, which needs no login.
 
 use super::client::Client;
+use super::error::ApiRefusal;
 use super::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path};
@@ -37,12 +38,21 @@ async fn send(client: Client, Path(site): Path<String>, Form(body): Form<SafeMes
 
 /// Changes nothing: mail scanners open every link.
 async fn show(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    let link = client.call_if_served(ShowSafeLink { token }).await?.map(|link| link.data);
-    client.public_page("pages/safe.html", json!({ "link": link })).await
+    match client.call_if_served(ShowSafeLink { token }).await {
+        Ok(link) => client.public_page("pages/safe.html", json!({ "link": link.map(|link| link.data) })).await,
+        Err(refusal) => not_reached(&client, refusal, false).await,
+    }
 }
 
 async fn answer(client: Client, Path(token): Path<String>, Form(body): Form<SafeAnswer>) -> Result<Response, PageError> {
     // The page says that the link has ended.
-    client.call_if_served(AnswerSafeLink { token: token.clone(), body }).await?;
-    Ok(Redirect::to(&format!("/safe/{}", segment(&token))).into_response())
+    match client.call_if_served(AnswerSafeLink { token: token.clone(), body }).await {
+        Ok(_) => Ok(Redirect::to(&format!("/safe/{}", segment(&token))).into_response()),
+        Err(refusal) => not_reached(&client, refusal, true).await,
+    }
+}
+
+async fn not_reached(client: &Client, refusal: ApiRefusal, has_answered: bool) -> Result<Response, PageError> {
+    let Some(sites) = refusal.sites_elsewhere() else { return Err(refusal.into()) };
+    client.public_page("pages/safe.html", json!({ "sites_elsewhere": sites, "has_answered": has_answered })).await
 }

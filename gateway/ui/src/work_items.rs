@@ -53,7 +53,7 @@ async fn show(client: Client, Path(id): Path<WorkItemId>) -> Result<Response, Pa
 /// `None`: it was answered or withdrawn.
 async fn find(client: &Client, id: &WorkItemId) -> Result<Option<WorkItemResponse>, ApiRefusal> {
     let mut found = match client.call(ShowWorkItem { id: id.clone() }).await {
-        Err(refusal) if refusal.status == 404 => return Ok(None),
+        Err(refusal) if refusal.status == 404 && refusal.sites_elsewhere().is_none() => return Ok(None),
         found => found?,
     };
     // An older gateway leaves it out.

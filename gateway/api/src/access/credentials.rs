@@ -60,15 +60,18 @@ pub struct CheckedCredential {
     pub kind: String,
     pub valid_from: Time,
     pub valid_until: Time,
-    /// valid, not-yet, expired or revoked
+    /// valid, not-yet, expired, revoked, or unconfirmed: genuine, but only a gateway of its building knows whether it is revoked
     pub state: String,
     /// The visit to which the pass belongs.
     pub visit: Option<InstanceId>,
+    /// The buildings that may have issued or revoked the pass without the knowledge of this gateway.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites_elsewhere: Vec<crate::people::sessions::SiteElsewhere>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PassValidity {
-    /// valid, not-yet, expired or revoked
+    /// valid, not-yet, expired, revoked, or unconfirmed: genuine, but only a gateway of its building knows whether it is revoked
     pub state: String,
     pub valid_from: Time,
     pub valid_until: Time,

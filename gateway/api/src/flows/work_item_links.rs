@@ -77,6 +77,9 @@ pub struct LinkedWorkItem {
     pub time_zone: String,
     /// The building of the visit is locked down since this time: the visitor cannot come in.
     pub locked_since: Option<Time>,
+    /// The building of the visit is locked down and not evacuated. Also at a gateway that does not know since when.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_locked_down: bool,
     /// The building of the visit has a fire release or an evacuation.
     #[serde(default)]
     pub is_evacuated: bool,

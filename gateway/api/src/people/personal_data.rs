@@ -73,8 +73,11 @@ pub struct PersonalData {
     /// Running instances whose data names the person.
     pub running: Vec<PersonalInstance>,
     pub history: PersonalHistory,
-    /// False if the history has more records than one response takes.
+    /// False if the history has more records than one response takes, or if there are `sites_elsewhere`.
     pub complete: bool,
+    /// Buildings that were not searched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites_elsewhere: Vec<crate::people::sessions::SiteElsewhere>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -146,6 +149,9 @@ pub struct ErasurePreview {
     pub remaining: Vec<String>,
     /// Nothing is erased while there is one.
     pub obstacles: Vec<ErasureObstacle>,
+    /// Buildings that were not searched for obstacles, such as running flows. The erasure applies there too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites_elsewhere: Vec<crate::people::sessions::SiteElsewhere>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -142,6 +142,12 @@ pub struct Caller {
     pub site: SiteId,
     /// The declared sites, those of gateways, and those that have devices and have lost their gateway.
     pub sites: Vec<KnownSite>,
+    /// Lists at this gateway lack the work items and passes of these buildings. Without those that are off limits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites_elsewhere: Vec<SiteElsewhere>,
+    /// Those of `sites_elsewhere` that have reported a lockdown of the whole building. What their doors confirm is not known.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lockdowns_elsewhere: Vec<SiteId>,
     /// Of whole buildings. Like `door_modes`, without the buildings that are off limits.
     pub lockdowns: Vec<RunningLockdown>,
     /// The sites with a lockdown or a fire release, also of an area, of whose groups this gateway has a replica.
@@ -181,6 +187,15 @@ pub struct KnownSite {
     /// The roles of the caller are limited to other buildings.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_off_limits: bool,
+    /// Base URL of a gateway there, if it accepts remote connections.
+    pub gateway: Option<String>,
+}
+
+/// A building that has a gateway, and no loaded replica at this one.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct SiteElsewhere {
+    pub name: SiteId,
+    pub title: String,
     /// Base URL of a gateway there, if it accepts remote connections.
     pub gateway: Option<String>,
 }

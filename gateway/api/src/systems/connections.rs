@@ -70,6 +70,9 @@ pub struct ConnectionRow {
     pub open_calls: usize,
     pub last_response_at: Option<Time>,
     pub problem: Option<ConnectionProblem>,
+    /// Buildings of an access control system whose unconfirmed changes are missing from `problem`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites_elsewhere: Vec<crate::people::sessions::SiteElsewhere>,
     pub feeds: Vec<FeedStatus>,
     #[serde(default)]
     pub alarms: Vec<ConnectionAlarmRow>,

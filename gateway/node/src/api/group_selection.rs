@@ -3,6 +3,7 @@
 
 use super::App;
 pub(super) use spalla_api::flows::GroupQuery;
+use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
@@ -20,6 +21,13 @@ pub(super) fn group_id(query: &GroupQuery) -> Result<Option<GroupId>, ApiError> 
         (None, Some(site)) => Ok(Some(GroupId::of_site(&SiteId::new(site)))),
         (None, None) => Ok(None),
     }
+}
+
+/// An error that names the buildings to ask, also in its details.
+pub(super) fn ask_elsewhere(code: ErrorCode, problem: &str, sites: &[SiteElsewhere]) -> ApiError {
+    let titles: Vec<&str> = sites.iter().map(|site| &*site.title).collect();
+    let place = if titles.is_empty() { "its building".into() } else { titles.join(" or ") };
+    ApiError::new(code, format!("{problem}; use a gateway of {place}")).with_details(serde_json::json!({ "sites_elsewhere": sites }))
 }
 
 impl App {
@@ -74,6 +82,32 @@ impl App {
     /// All groups with a replica on this gateway.
     pub(super) fn local_groups(&self) -> Vec<GroupRef> {
         self.members.mesh.upgrade().map(|mesh| mesh.groups()).unwrap_or_default()
+    }
+
+    /// The buildings that have a gateway, and no loaded replica at this one. No state may be locked.
+    pub(super) fn sites_elsewhere(&self, is_wanted: impl Fn(&SiteId) -> bool) -> Vec<SiteElsewhere> {
+        let local: BTreeSet<SiteId> =
+            self.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect();
+        let mesh = self.group.state().read();
+        let sites: BTreeSet<&SiteId> = mesh.nodes.values().map(|node| &node.site).collect();
+        let describe = |site: &SiteId| {
+            let title = mesh.sites.get(site.as_str()).map(|site| &*site.title).filter(|title| !title.is_empty());
+            let mut others = mesh.nodes.iter().filter(|(id, node)| node.site == *site && **id != self.config.node);
+            let gateway = others.find_map(|(_, node)| node.api.as_deref()).map(str::to_owned);
+            SiteElsewhere { name: site.clone(), title: title.unwrap_or(site.as_str()).into(), gateway }
+        };
+        sites
+            .into_iter()
+            .filter(|site| !local.contains(*site) && !mesh.is_witness(site.as_str()) && is_wanted(site))
+            .map(describe)
+            .collect()
+    }
+
+    /// Those of [`Self::sites_elsewhere`] that have reported a lockdown of the whole building. No state may be locked.
+    pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
+        let reported = self.group.state().read().site_lockdowns.clone();
+        let locked = self.sites_elsewhere(|site| reported.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building));
+        locked.into_iter().map(|site| site.name).collect()
     }
 
     /// The group in which a flow starts: the mesh group, or the group of this gateway's site for a flow with site scope.

@@ -41,6 +41,13 @@ pub struct SeenInstance {
     pub sees_data: bool,
 }
 
+/// The sites at which the caller may do anything. Somebody without any permission works in all of them, and must see their lockdowns.
+pub fn own_sites(app: &App, principal: &Principal) -> Sites {
+    let mesh = app.group.state().read();
+    let sites = Verb::ALL.into_iter().map(|verb| principal.sites(&mesh, verb)).fold(Sites::none(), Sites::or);
+    if sites == Sites::none() { Sites::All } else { sites }
+}
+
 impl Sight {
     /// Must not be called while the state of the mesh group is locked.
     pub fn of(app: &App, principal: &Principal) -> Self {

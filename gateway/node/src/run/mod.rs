@@ -356,6 +356,7 @@ async fn serve(
         started: Instant::now(),
     };
     let routes = api::router(app.clone(), interface.pages);
+    tasks.spawn("forwarded roll call links", api::access::muster_links::serve_forwarded(app.clone()));
     tasks.spawn("pictures of alarms", api::devices::alarms::take_pictures(app.clone()));
     tasks.spawn_on(requests, "requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
     let proxies = spalla_service::proxy::Proxies::new(&config.api.trusted_proxies, config.api.url.as_deref());

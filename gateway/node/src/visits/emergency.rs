@@ -9,10 +9,14 @@ use spalla_shared::id::SiteId;
 /// whose fire release counts also without an evacuation. No state may be locked.
 pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Option<&'static str> {
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
-    for group in groups.iter().filter(|group| group.id().site().as_ref() == Some(site)) {
-        if !group.is_loaded() {
-            is_locked_down |= mesh.state().read().site_lockdowns.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building);
-        }
+    let replica = groups.iter().find(|group| group.id().site().as_ref() == Some(site));
+    if replica.is_none_or(|group| !group.is_loaded()) {
+        let mesh = mesh.state().read();
+        // A site without a gateway could never report the end.
+        is_locked_down = mesh.site_lockdowns.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building)
+            && mesh.nodes.values().any(|node| node.site == *site);
+    }
+    if let Some(group) = replica {
         let state = group.state().read();
         for order in state.door_modes.orders.iter().filter(|order| order.site == *site) {
             is_evacuated |= order.mode == DoorMode::Released;

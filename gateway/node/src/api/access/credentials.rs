@@ -1,11 +1,13 @@
 //! The tokens of credentials: to show them, and to check one that somebody presents. The log contains none of them: they are signed on request.
 
 use super::visits::rights::Rights;
+use crate::api::sight::own_sites;
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::auth::credential_token::Verified;
 use crate::mesh::secrets::badge_key::{Secret, is_short_code};
 use spalla_api::access::credentials::{CheckCredential, CheckedCredential, CredentialToken, PassValidity, ReadCredentialToken, ShowPass};
+use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::access::badges::lookup;
 use spalla_engine::access::visit::hours::Hours;
@@ -86,17 +88,19 @@ async fn check(
     let may_show = |visit: &Visit| {
         principal.decide(&app.group.state().read(), Verb::Passes, &visit.site.clone().map_or(Place::Everywhere, Place::Site)).is_ok()
     };
-    let Checked { verified, state, visit } = match pass_of_short_code(&app, &presented.token).filter(|(.., visit)| may_show(visit)) {
-        Some((Credential { id, holder, kind, valid_from, valid_until, .. }, ..)) => {
-            check_state(&app, Verified { credential: id, holder: holder.to_string(), kind: kind.to_string(), valid_from, valid_until })
-        }
-        None => read_token(&app, presented.token.trim())?,
-    };
+    let Checked { verified, state, visit, mut sites_elsewhere } =
+        match pass_of_short_code(&app, &presented.token).filter(|(.., visit)| may_show(visit)) {
+            Some((Credential { id, holder, kind, valid_from, valid_until, .. }, ..)) => {
+                check_state(&app, Verified { credential: id, holder: holder.to_string(), kind: kind.to_string(), valid_from, valid_until })
+            }
+            None => read_token(&app, presented.token.trim())?,
+        };
+    sites_elsewhere.retain(|site| own_sites(&app, &principal).contains(Some(&site.name)));
     let rights = Rights::of(&app, &principal);
     let visit = visit.filter(|id| app.visits().find(id).is_some_and(|visit| rights.sees(&visit)));
     let Verified { credential, holder, kind, valid_from, valid_until } = verified;
     let (valid_from, valid_until) = (valid_from.into(), valid_until.into());
-    Ok(Data { data: CheckedCredential { credential, holder, kind, valid_from, valid_until, state: state.into(), visit } })
+    Ok(Data { data: CheckedCredential { credential, holder, kind, valid_from, valid_until, state: state.into(), visit, sites_elsewhere } })
 }
 
 async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidity>, ApiError> {
@@ -107,9 +111,10 @@ async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidit
 
 struct Checked {
     verified: Verified,
-    /// valid, not-yet, expired or revoked.
+    /// valid, not-yet, expired, revoked or unconfirmed.
     state: &'static str,
     visit: Option<InstanceId>,
+    sites_elsewhere: Vec<SiteElsewhere>,
 }
 
 fn read_token(app: &App, token: &str) -> Result<Checked, ApiError> {
@@ -121,20 +126,27 @@ fn read_token(app: &App, token: &str) -> Result<Checked, ApiError> {
 fn check_state(app: &App, mut verified: Verified) -> Checked {
     let now = app.group.now();
     let visit = visit_of(app, &verified.credential);
-    // A credential that the mesh no longer knows opens nothing.
-    let credential = find(app, &verified.credential).or_else(|| visit.as_ref()?.1.pass_credential());
-    let Some(credential) = credential.filter(|credential| credential.revoked_at.is_none()) else {
-        return Checked { verified, state: "revoked", visit: visit.map(|(id, _)| id) };
-    };
-    // The visit may have been moved since the code was made.
-    (verified.valid_from, verified.valid_until) = (credential.valid_from, credential.valid_until);
+    let known = find(app, &verified.credential);
+    let sites_elsewhere = app.sites_elsewhere(|site| {
+        known.is_none() && visit.as_ref().is_none_or(|(_, visit)| !visit.state.has_ended() && visit.site.as_ref() == Some(site))
+    });
+    match known.or_else(|| visit.as_ref()?.1.pass_credential()).filter(|credential| credential.revoked_at.is_none()) {
+        // The visit may have been moved since the code was made.
+        Some(credential) => (verified.valid_from, verified.valid_until) = (credential.valid_from, credential.valid_until),
+        // A credential that no group knows any longer opens nothing.
+        None if sites_elsewhere.is_empty() => {
+            return Checked { verified, state: "revoked", visit: visit.map(|(id, _)| id), sites_elsewhere };
+        }
+        None => {}
+    }
     let is_between_days = visit.as_ref().is_some_and(|(_, visit)| is_between_days(app, visit, now));
     let state = match () {
-        () if now >= credential.valid_until => "expired",
-        () if now < credential.valid_from || is_between_days => "not-yet",
+        () if now >= verified.valid_until => "expired",
+        () if now < verified.valid_from || is_between_days => "not-yet",
+        () if !sites_elsewhere.is_empty() => "unconfirmed",
         () => "valid",
     };
-    Checked { verified, state, visit: visit.map(|(id, _)| id) }
+    Checked { verified, state, visit: visit.map(|(id, _)| id), sites_elsewhere }
 }
 
 fn is_between_days(app: &App, visit: &Visit, now: Timestamp) -> bool {

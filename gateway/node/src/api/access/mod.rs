@@ -9,7 +9,7 @@ pub mod door_modes;
 mod entitlements;
 pub mod evacuation;
 pub mod muster;
-mod muster_links;
+pub mod muster_links;
 mod muster_reports;
 mod passages;
 mod preview;

@@ -7,25 +7,31 @@
 //! ```
 
 use super::muster::{commit, own_row, whole_list};
+use crate::api::group_selection::ask_elsewhere;
 use crate::api::systems::mail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::safe_link::{SafeLink, address_hash};
 use crate::visits::people_inside::Known;
+use async_trait::async_trait;
+use bytes::Bytes;
 use futures::StreamExt;
 use lettre::Address;
+use serde::{Deserialize, Serialize};
 use spalla_api::access::muster::{MusterPerson, NotReachedPerson};
 use spalla_api::access::muster_links::{AnswerSafeLink, SafeLinkView, SafeLinksSent, SafeMessage, SendSafeLinks, ShowSafeLink};
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_engine::State;
 use spalla_engine::access::muster::IDLE_MAX_MS;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::state::muster::{MarkState, NotReached};
-use spalla_shared::id::{Actor, GroupId, SiteId};
+use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::time::Timestamp;
 use spalla_systems::mail::{Letter, Mailer, address_of, is_refusal};
 use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -40,6 +46,9 @@ const PAUSE_MS: u64 = 60_000;
 /// So long after a message, a corrected address gets it too. Later, its instructions would mislead.
 const FOLLOW_TIME_MAX: Duration = Duration::from_secs(60 * 60);
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
+/// For each gateway to which a link is forwarded. The person waits, and may need help.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub fn routes() -> Routes {
     Routes::default().serve(send).serve(show).serve(answer)
@@ -173,22 +182,83 @@ async fn send_one(
 }
 
 async fn show(app: App, ShowSafeLink { token }: ShowSafeLink) -> Result<Data<SafeLinkView>, ApiError> {
-    view(&app, &verify(&app, &token)?)
+    use_link(&app, &UseLink { token, answer: None }).await
 }
 
 async fn answer(app: App, AnswerSafeLink { token, body }: AnswerSafeLink) -> Result<Data<SafeLinkView>, ApiError> {
-    let link = verify(&app, &token)?;
-    let state = MarkState::parse(&body.state).filter(|state| *state != MarkState::Missing);
+    use_link(&app, &UseLink { token, answer: Some(body.state) }).await
+}
+
+/// Reads or answers a link. A repetition changes nothing.
+#[derive(Serialize, Deserialize)]
+struct UseLink {
+    token: String,
+    answer: Option<String>,
+}
+
+impl Request for UseLink {
+    const METHOD: &'static str = "muster.link";
+    type Response = Result<SafeLinkView, (ErrorCode, String)>;
+}
+
+/// Weak, so that the mesh does not keep the API alive at shutdown.
+struct LinkService(Weak<App>);
+
+#[async_trait]
+impl Service for LinkService {
+    async fn call(&self, _peer: NodeId, _method: &str, body: Bytes) -> Result<Bytes, RpcError> {
+        let app = self.0.upgrade().ok_or_else(|| RpcError::Rejected("the gateway is stopping".into()))?;
+        let handle = async |request: UseLink| match use_link_here(&app, &request).await {
+            Err(error) if error.status.is_server_error() => Err(RpcError::Failed(error.message)),
+            result => Ok(result.map(|view| view.data).map_err(|error| (error.code, error.message))),
+        };
+        rpc::respond(&body, handle).await
+    }
+}
+
+/// Serves the links that gateways without a replica forward, until it is dropped.
+pub async fn serve_forwarded(app: App) {
+    let app = Arc::new(app);
+    if let Some(mesh) = app.members.mesh.upgrade() {
+        mesh.register(UseLink::METHOD, Arc::new(LinkService(Arc::downgrade(&app))));
+    }
+    std::future::pending::<()>().await;
+}
+
+async fn use_link(app: &App, request: &UseLink) -> Result<Data<SafeLinkView>, ApiError> {
+    let site = SafeLink::verify(&request.token, &app.group.state().read()).ok_or_else(invalid)?.site;
+    if app.loaded_group(&GroupId::of_site(&site)).is_ok() {
+        return use_link_here(app, request).await;
+    }
+    let gateways: Vec<NodeId> = app.group.state().read().nodes.iter().filter(|(_, node)| node.site == site).map(|(id, _)| *id).collect();
+    for node in gateways.into_iter().filter(|node| *node != app.config.node) {
+        let Some(mesh) = app.members.mesh.upgrade() else { break };
+        if !mesh.can_reach(node, CONNECT_TIMEOUT).await {
+            continue;
+        }
+        match rpc::send(request, |method, body| mesh.call(node, method, body, FORWARD_TIMEOUT)).await {
+            Ok(result) => return result.map(|data| Data { data }).map_err(|(code, message)| ApiError::new(code, message)),
+            Err(error) => tracing::debug!(%node, %error, "cannot forward a roll call link"),
+        }
+    }
+    let problem = "the building does not respond, so assume that no answer was recorded";
+    Err(ask_elsewhere(ErrorCode::NoQuorum, problem, &app.sites_elsewhere(|other| *other == site)))
+}
+
+async fn use_link_here(app: &App, UseLink { token, answer }: &UseLink) -> Result<Data<SafeLinkView>, ApiError> {
+    let link = verify(app, token)?;
+    let Some(answer) = answer else { return view(app, &link) };
+    let state = MarkState::parse(answer).filter(|state| *state != MarkState::Missing);
     let state = state.ok_or_else(|| ApiError::invalid("invalid `state`; use safe or needs-help"))?;
-    let before = view(&app, &link)?;
+    let before = view(app, &link)?;
     if before.data.state == state.as_str() {
         return Ok(before);
     }
     let at = app.local_group(&GroupId::of_site(&link.site))?.now();
     let mark =
         NewMark { id: format!("{:032x}", rand::random::<u128>()).into(), person: link.person.clone(), name: None, state: Some(state), at };
-    commit(&app, link.site.as_str(), MusterCommand::Mark { marks: vec![mark], by: Actor::user(&link.person) }).await?;
-    view(&app, &link)
+    commit(app, link.site.as_str(), MusterCommand::Mark { marks: vec![mark], by: Actor::user(&link.person) }).await?;
+    view(app, &link)
 }
 
 fn is_drill(app: &App, site: &SiteId) -> bool {
@@ -202,7 +272,7 @@ fn invalid() -> ApiError {
 /// A link ends with its roll call, after the time for which a mark counts, and when its address is replaced: a stranger may have it.
 fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let link = SafeLink::verify(token, &app.group.state().read()).ok_or_else(invalid)?;
-    let group = app.local_group(&GroupId::of_site(&link.site))?;
+    let group = app.loaded_group(&GroupId::of_site(&link.site)).map_err(|error| ApiError::new(ErrorCode::NoQuorum, error.message))?;
     let finished_at = group.state().read().roll_call.last_finished_at;
     let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
     // One lock at a time.

@@ -6,7 +6,7 @@
 //! POST /links/TOKEN {choice}          -> the answer of the person
 //! ```
 
-use super::work_items;
+use super::work_items::{self, last_record};
 use crate::api::access::visits::rows as visits;
 use crate::api::access::watch_list;
 use crate::api::people::sessions;
@@ -25,8 +25,7 @@ use spalla_engine::Command;
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::people::{identity, lifecycle};
-use spalla_history::AuditFilter;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -111,6 +110,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
             let locked_since = locked.map(|lockdown| lockdown.since);
             let emergency = site.as_ref().and_then(|site| crate::visits::emergency_at(&app.group, &app.local_groups(), site));
             let is_evacuated = visit.is_some() && emergency == Some("evacuation");
+            let is_locked_down = visit.is_some() && emergency == Some("lockdown");
             let watch_list = watch_list::entries_of(&app.group.state().read(), &item, site.as_ref(), Some(&link.person));
             let work_item = work_items::row(&app.group.state().read(), group.id(), site, item);
             let time_zone = visit.as_ref().map_or(own_zone, |visit| visit.time_zone.clone());
@@ -123,6 +123,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                 time_zone,
                 locked_since,
                 is_evacuated,
+                is_locked_down,
                 answer,
             }
         }
@@ -133,7 +134,10 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                     ("answered", Some(named(&record.actor, choice, record.at)))
                 }
                 Some(_) => ("withdrawn", None),
-                None => return Err(invalid_link()),
+                None => {
+                    require_known(&app, &link).await?;
+                    return Err(invalid_link());
+                }
             };
             LinkedWorkItem {
                 person,
@@ -144,6 +148,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                 time_zone: own_zone,
                 locked_since: None,
                 is_evacuated: false,
+                is_locked_down: false,
                 answer,
             }
         }
@@ -154,6 +159,9 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
 async fn answer(app: App, AnswerWorkItemLink { token, body }: AnswerWorkItemLink) -> Result<Data<WorkItemAnswered>, ApiError> {
     let (link, open) = verify(&app, &token)?;
     let too_late = || ApiError::new(ErrorCode::Conflict, "this was answered or withdrawn in the meantime; nothing was changed");
+    if open.is_none() {
+        require_known(&app, &link).await?;
+    }
     // `apply` recognises a repeated answer, but it would also accept one to a work item that this replica does not have yet.
     if open.is_none() && !may_repeat(&app, &link).await? {
         return Err(too_late());
@@ -164,6 +172,14 @@ async fn answer(app: App, AnswerWorkItemLink { token, body }: AnswerWorkItemLink
         StatusCode::NOT_FOUND => too_late(),
         _ => error,
     })
+}
+
+async fn require_known(app: &App, link: &WorkItemLink) -> Result<(), ApiError> {
+    let may_approve = |site: &SiteId| {
+        let (mesh, place) = (app.group.state().read(), Place::Site(site.clone()));
+        mesh.people.get(&link.person).is_some_and(|person| permission::decide(&mesh, &person.roles, Verb::Approve, &place).is_ok())
+    };
+    work_items::require_known(app, &link.work_item, may_approve).await
 }
 
 /// Whether the person may approve at all, or has completed the work item.
@@ -208,16 +224,4 @@ fn find(app: &App, id: &WorkItemId) -> Option<(GroupRef, Question)> {
         };
         Some((group, question))
     })
-}
-
-/// The newest record about a work item in the audit trail.
-async fn last_record(app: &App, id: &WorkItemId) -> Result<Option<spalla_history::AuditRow>, ApiError> {
-    for group in app.local_groups() {
-        let filter = AuditFilter { group: Some(group.id().clone()), subject: Some(id.to_string()), limit: 1, ..AuditFilter::default() };
-        let page = app.history.audit(filter).await.map_err(|error| ApiError::internal(error.to_string()))?;
-        if let Some(record) = page.rows.into_iter().next() {
-            return Ok(Some(record));
-        }
-    }
-    Ok(None)
 }

@@ -3,9 +3,10 @@
 use super::versions;
 use crate::api::access::visits::rows::{self as visits, recipient_name};
 use crate::api::access::watch_list;
+use crate::api::group_selection::ask_elsewhere;
 use crate::api::pagination::{self, TimeKey};
 use crate::api::resources::{change_effect, pending_changes};
-use crate::api::sight::Sight;
+use crate::api::sight::{Sight, own_sites};
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::declare::change_control;
@@ -14,12 +15,13 @@ use spalla_api::flows::work_items::{
     CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemAnswered, WorkItemCompletion, WorkItemCovers, WorkItemResponse, WorkItemRow,
     WorkItemVote,
 };
-use spalla_api::{ApiError, Data, Page};
+use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::approval::Covers;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Accepted, Command, local_time};
+use spalla_history::AuditFilter;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
@@ -87,6 +89,9 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
         let item = state.work_items.get(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
         Some((group.id().clone(), state.building_of_work_item(&item), item))
     });
+    if found.is_none() {
+        require_known(&app, &id, |site| own_sites(&app, &principal).contains(Some(site))).await?;
+    }
     let mesh = app.group.state().read();
     let (group, site, item) = found.ok_or_else(|| {
         ApiError::not_found("this was answered or withdrawn in the meantime; list open work items with `spalla work-item list`")
@@ -183,7 +188,11 @@ async fn complete(
 ) -> Result<Data<WorkItemAnswered>, ApiError> {
     require_approve(&app, &principal, &id)?;
     super::remote_answers::require_answerer(&app, &principal, &id)?;
-    answer(&app, id, (principal.actor, false), body).await
+    let answered = answer(&app, id.clone(), (principal.actor.clone(), false), body).await;
+    if answered.as_ref().is_err_and(|error| error.code == ErrorCode::NotFound) {
+        require_known(&app, &id, |site| own_sites(&app, &principal).contains(Some(site))).await?;
+    }
+    answered
 }
 
 /// Whose work item it is, `apply` decides. It also recognises a repeated answer to one that is no longer open.
@@ -227,4 +236,30 @@ pub(crate) async fn answer(
     let key = format!("{id}/{by}/{key}");
     let (receipt, accepted) = propose_to(&group, Command::WorkItem { id, action, by, key: key.into() }).await?;
     Ok(Data { data: WorkItemAnswered { index: receipt.index, duplicate: accepted == Accepted::Duplicate, changed: None } })
+}
+
+/// For a work item that is not open here: fails if it may be open in a building without a replica at this gateway.
+pub(super) async fn require_known(app: &App, id: &WorkItemId, may_name: impl Fn(&SiteId) -> bool) -> Result<(), ApiError> {
+    let mut sites = app.sites_elsewhere(|_| true);
+    if sites.is_empty() || last_record(app, id).await?.is_some() {
+        return Ok(());
+    }
+    sites.retain(|site| may_name(&site.name));
+    Err(ask_elsewhere(
+        ErrorCode::NotFound,
+        "this gateway cannot show or answer this work item, which may be open in another building",
+        &sites,
+    ))
+}
+
+/// The newest record about a work item in the audit trail.
+pub(super) async fn last_record(app: &App, id: &WorkItemId) -> Result<Option<spalla_history::AuditRow>, ApiError> {
+    for group in app.local_groups() {
+        let filter = AuditFilter { group: Some(group.id().clone()), subject: Some(id.to_string()), limit: 1, ..AuditFilter::default() };
+        let page = app.history.audit(filter).await.map_err(|error| ApiError::internal(error.to_string()))?;
+        if let Some(record) = page.rows.into_iter().next() {
+            return Ok(Some(record));
+        }
+    }
+    Ok(None)
 }

@@ -34,7 +34,15 @@ async fn stream(app: App, (principal, headers): (Principal, HeaderMap), StreamCh
     })?;
     let mut beat = tokio::time::interval(BEAT_INTERVAL);
     beat.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    let mut follower = Follower { app: app.clone(), feed, beat, seen: BTreeMap::new(), pending: VecDeque::new(), outages: None };
+    let mut follower = Follower {
+        app: app.clone(),
+        feed,
+        beat,
+        seen: BTreeMap::new(),
+        pending: VecDeque::new(),
+        outages: None,
+        lockdowns_elsewhere: Vec::new(),
+    };
     follower.start_after(last.or(query.after));
     let changes = futures::stream::unfold(follower, |mut follower| async move {
         let change = follower.next().await?;
@@ -49,7 +57,7 @@ enum Change {
     Topics(Vec<(Option<SiteId>, Topic)>),
     Feed(Arc<FeedEvent>),
     Beat(BeatEvent),
-    /// `outages` of `/whoami` may be different now.
+    /// `outages` or `lockdowns_elsewhere` of `/whoami` may be different now.
     Outages,
 }
 
@@ -100,6 +108,7 @@ struct Follower {
     pending: VecDeque<Change>,
     /// At the last beat.
     outages: Option<Outages>,
+    lockdowns_elsewhere: Vec<SiteId>,
 }
 
 impl Follower {
@@ -153,8 +162,9 @@ impl Follower {
 
     fn report_outages(&mut self) {
         let outages = super::outages::of(&self.app, &Sites::All);
-        if outages != self.outages {
-            self.outages = outages;
+        let lockdowns = self.app.lockdowns_elsewhere();
+        if outages != self.outages || lockdowns != self.lockdowns_elsewhere {
+            (self.outages, self.lockdowns_elsewhere) = (outages, lockdowns);
             self.pending.push_back(Change::Outages);
         }
     }

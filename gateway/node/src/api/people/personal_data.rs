@@ -66,7 +66,8 @@ async fn export(
         history.find_person(&identity, RECORDS_MAX).map(|records| (visits, passes, work_items, running, records))
     });
     let (visits, passes, work_items, running, records) = found.await?.map_err(|error| ApiError::internal(error.to_string()))?;
-    let is_complete = records.len() < RECORDS_MAX;
+    let sites_elsewhere = app.sites_elsewhere(|_| true);
+    let is_complete = records.len() < RECORDS_MAX && sites_elsewhere.is_empty();
     let (mut audit, mut instances, mut traces) = (Vec::new(), Vec::new(), Vec::new());
     for record in records {
         match record {
@@ -92,7 +93,19 @@ async fn export(
     let person = state.people.get(person.as_str()).map(|person| declared_person(person, true));
     let history = PersonalHistory { instances, traces, audit };
     Ok(Data {
-        data: PersonalData { person, badges, login, last_seen, passes, visits, work_items, running, history, complete: is_complete },
+        data: PersonalData {
+            person,
+            badges,
+            login,
+            last_seen,
+            passes,
+            visits,
+            work_items,
+            running,
+            history,
+            complete: is_complete,
+            sites_elsewhere,
+        },
     })
 }
 
@@ -101,12 +114,12 @@ async fn preview(
     principal: Principal,
     PreviewErasure { person, query }: PreviewErasure,
 ) -> Result<Data<ErasurePreview>, ApiError> {
-    Ok(Data { data: preview_of(&plan_of(&app, &principal, &person, &query).await?) })
+    Ok(Data { data: preview_of(&app, &plan_of(&app, &principal, &person, &query).await?) })
 }
 
 async fn erase(app: App, principal: Principal, ErasePerson { person, body }: ErasePerson) -> Result<Data<ErasedPerson>, ApiError> {
     let plan = plan_of(&app, &principal, &person, &body).await?;
-    let erased = Some(preview_of(&plan));
+    let erased = Some(preview_of(&app, &plan));
     let erasure = plan.into_erasure(&app.group.state().read()).map_err(|obstacle| ApiError::new(ErrorCode::Conflict, obstacle.message))?;
     let pseudonym = erasure.pseudonym.to_string();
     let receipt = app.group.propose(Command::Erase { erasure, by: principal.actor.clone() }).await?;
@@ -138,7 +151,7 @@ async fn with_groups<T: Send + 'static>(app: &App, read: impl FnOnce(Groups) -> 
     found.await.map_err(|error| ApiError::internal(error.to_string()))
 }
 
-fn preview_of(plan: &Plan) -> ErasurePreview {
+fn preview_of(app: &App, plan: &Plan) -> ErasurePreview {
     let obstacle = |Obstacle { kind, names, message }: Obstacle| ErasureObstacle { kind: kind.into(), names, message };
     ErasurePreview {
         subject: plan.subject.as_ref().map(subject_row),
@@ -147,6 +160,7 @@ fn preview_of(plan: &Plan) -> ErasurePreview {
         shared: plan.shared.iter().map(|(text, with)| SharedText { text: text.to_string(), with: with.clone() }).collect(),
         remaining: plan.remaining.clone(),
         obstacles: plan.obstacles.iter().cloned().map(obstacle).collect(),
+        sites_elsewhere: app.sites_elsewhere(|_| true),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::api::access::door_modes::site_modes;
 use crate::api::flows::versions;
 use crate::api::resources::organisation::brand_of;
-use crate::api::sight::Sight;
+use crate::api::sight::{Sight, own_sites};
 use crate::api::{App, Routes, pagination, propose};
 use crate::auth::{Login, LoginError, Principal, PrincipalKind};
 use axum::Extension;
@@ -90,6 +90,8 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let local: BTreeSet<SiteId> =
         app.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect();
     let open_work_items = principal.person().map(|_| open_work_items(&app, &sight));
+    let lockdowns_elsewhere = app.lockdowns_elsewhere().into_iter().filter(|site| own_sites.contains(Some(site))).collect();
+    let sites_elsewhere = app.sites_elsewhere(|site| own_sites.contains(Some(site)));
     let state = app.group.state().read();
     let person = principal.person().and_then(|person| state.people.get(person));
     let expires_at = if let PrincipalKind::Person(session) = &principal.kind { Some(session.expires_at.into()) } else { None };
@@ -119,6 +121,8 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         mesh: app.config.mesh.clone(),
         site: app.config.site.clone(),
         sites: sites(&state, &local, &own_sites),
+        lockdowns_elsewhere,
+        sites_elsewhere,
         lockdowns,
         door_modes,
         outages,
@@ -127,13 +131,6 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         urgent_alarm,
     };
     Ok(Data { data })
-}
-
-/// The sites at which the caller may do anything. Somebody without any permission works in all of them, and must see their lockdowns.
-fn own_sites(app: &App, principal: &Principal) -> Sites {
-    let mesh = app.group.state().read();
-    let sites = Verb::ALL.into_iter().map(|verb| principal.sites(&mesh, verb)).fold(Sites::none(), Sites::or);
-    if sites == Sites::none() { Sites::All } else { sites }
 }
 
 /// `local`: the sites of whose groups this gateway has a replica.

@@ -58,8 +58,8 @@ pub fn routes() -> Routes {
     Routes::default().serve(show)
 }
 
-/// The first and the last day, the time zone, and the buildings.
-type Selection = (Date, Date, String, BTreeSet<String>);
+/// The first and the last day, the time zone, the buildings, and those of them without a replica here.
+type Selection = (Date, Date, String, BTreeSet<String>, BTreeSet<SiteId>);
 
 /// The reports that were asked for last, oldest first, so that a further request reads only the records that were added.
 #[derive(Default)]
@@ -108,8 +108,10 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     let start = |day: Date| Timestamp(day.to_zoned(zone.clone()).map_or(0, |start| start.timestamp().as_millisecond()));
     let records = (start(from), start(until.saturating_add(1.day())).plus(LATE_MS));
     let _permit = RUNNING.acquire().await.ok();
-    let selection: Selection = (from, until, time_zone.clone(), sites.clone());
-    let (earlier, empty) = (app.report_cache.take(&selection), Tally::new(from, until, zone.clone(), sites));
+    let without_trail: BTreeSet<SiteId> =
+        app.sites_elsewhere(|site| sites.contains(site.as_str())).into_iter().map(|site| site.name).collect();
+    let selection: Selection = (from, until, time_zone.clone(), sites.clone(), without_trail.clone());
+    let (earlier, empty) = (app.report_cache.take(&selection), Tally { without_trail, ..Tally::new(from, until, zone.clone(), sites) });
     let counted = app.history.fold_period(records, COUNTED, earlier, empty, Tally::add).await;
     let (mark, tally) = counted.map_err(|error| ApiError::internal(error.to_string()))?;
     let mesh = app.group.state().read();
@@ -159,6 +161,8 @@ fn ranked(counts: &BTreeMap<String, u64>) -> Vec<ActivityCount> {
 
 struct Tally {
     zone: TimeZone,
+    /// Buildings whose own trail is not here, or ends where a former replica did.
+    without_trail: BTreeSet<SiteId>,
     /// Hashes of what was counted.
     seen: HashSet<u64>,
     hasher: RandomState,
@@ -176,6 +180,7 @@ impl Tally {
         let line = |label: String| ActivityLine { label, ..ActivityLine::default() };
         Self {
             zone,
+            without_trail: BTreeSet::new(),
             seen: HashSet::new(),
             hasher: RandomState::new(),
             totals: ActivityLine::default(),
@@ -195,7 +200,12 @@ impl Tally {
         // Other groups record an alarm as an event that its building has recorded as `door.forced` or `door.held`.
         let is_elsewhere = row.group.site().is_none_or(|site| !subject.starts_with(&format!("{site}/")));
         let is_of_door = matches!(text("type"), Some("spalla.device.forced" | "spalla.device.held"));
-        if is_event && is_elsewhere && is_of_door && text("id").is_some_and(is_made_by_gateway) {
+        let lacks_trail = subject.split_once('/').is_some_and(|(site, _)| self.without_trail.iter().any(|own| own.as_str() == site));
+        let is_repeated = match lacks_trail {
+            true => !is_elsewhere && row.action.starts_with("door."),
+            false => is_event && is_elsewhere && is_of_door && text("id").is_some_and(is_made_by_gateway),
+        };
+        if is_repeated {
             return;
         }
         let action = if is_event { text("type").unwrap_or_default() } else { &row.action };

@@ -4,11 +4,13 @@ use crate::api::devices::declared::texts_by_name;
 use crate::api::{App, Routes, pagination, propose};
 use crate::auth::Principal;
 use crate::effects::Activity;
+use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::systems::connections::{
     CheckConnection, ConfirmFeedDeletions, ConnectionAlarmRow, ConnectionCheck, ConnectionDetails, ConnectionOperation, ConnectionProblem,
     ConnectionRow, FeedLoss, FeedProblem, FeedReceipt, FeedStatus, ListConnections, OperationExample, RunFeed, ShowConnection, SkippedRow,
 };
 use spalla_api::{ApiError, Data, Page, Read, Time};
+use spalla_engine::access::provisioning::system::doors_of;
 use spalla_engine::mesh::connection_alarms;
 use spalla_engine::state::connection_alarm::Cause;
 use spalla_engine::state::feed::feed_key;
@@ -34,6 +36,7 @@ struct Seen {
     activity: BTreeMap<Arc<str>, Activity>,
     /// An access control system can answer every read, and still refuse records.
     unwritten: BTreeMap<Arc<str>, (Timestamp, Arc<str>)>,
+    sites_elsewhere: Vec<SiteElsewhere>,
 }
 
 impl Seen {
@@ -45,7 +48,7 @@ impl Seen {
                 unwritten.extend(problem_of(ledger).map(|problem| (name.clone(), (now, problem))));
             }
         }
-        Self { activity, unwritten }
+        Self { activity, unwritten, sites_elsewhere: app.sites_elsewhere(|_| true) }
     }
 }
 
@@ -101,7 +104,10 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
     // The alarm itself ends a few seconds later.
     let is_accepted = activity.and_then(|activity| activity.login).is_some_and(|(_, is_refused)| !is_refused);
     let alarms = alarms.filter(|(alarm, _)| !(is_accepted && alarm.cause == Cause::LoginRefused));
+    let has_doors =
+        |site: &&SiteElsewhere| connection.access.is_some() && doors_of(state, &connection.name).any(|door| door.site() == site.name);
     ConnectionRow {
+        sites_elsewhere: seen.sites_elsewhere.iter().filter(has_doors).cloned().collect(),
         name: connection.name.to_string(),
         title: connection.title.to_string(),
         connector: connection.connector.to_string(),

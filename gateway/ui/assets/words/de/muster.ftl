@@ -64,6 +64,9 @@ safe-is-safe = Sie sind als sicher eingetragen.
 safe-stay = Bleiben Sie bis zur Entwarnung an einem sicheren Ort.
 safe-needs-help = Die Liste zeigt, dass Sie Hilfe brauchen.
 safe-call = Das ist kein Notruf. Wählen Sie jetzt den Notruf.
+safe-unreachable = Die Zählung ist nicht erreichbar
+safe-not-recorded = Gehen Sie davon aus, dass Ihre Antwort NICHT gespeichert wurde.
+safe-unreachable-help = Melden Sie sich persönlich bei einem Brandschutzhelfer. Wenn Sie Hilfe brauchen, wählen Sie den Notruf.
 safe-over = Dieser Link gilt nicht mehr
 safe-over-help = Die Zählung ist beendet, oder der Link ist unvollständig oder zurückgezogen. Melden Sie sich im Notfall persönlich bei einem Brandschutzhelfer.
 

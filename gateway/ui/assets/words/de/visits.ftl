@@ -101,6 +101,7 @@ scan-check = Prüfen
 scan-valid = Dieser Ausweis ist gültig
 scan-not-yet = Dieser Ausweis ist noch nicht gültig
 scan-expired = Dieser Ausweis ist abgelaufen
+scan-unconfirmed = Dieser Ausweis kann hier nicht geprüft werden
 scan-revoked = Dieser Ausweis wurde entzogen
 scan-unknown = Das ist keiner unserer Ausweise
 visit-kind = Art des Besuchs

@@ -64,6 +64,9 @@ safe-is-safe = You are marked as safe.
 safe-stay = Stay in a safe place until the all-clear.
 safe-needs-help = The roll call shows that you need help.
 safe-call = This does not call the emergency services. Call them now.
+safe-unreachable = The roll call cannot be reached
+safe-not-recorded = Assume that your answer was NOT recorded.
+safe-unreachable-help = Report to a fire warden in person. If you need help, call the emergency services.
 safe-over = This link no longer works
 safe-over-help = Its roll call is over, or the link is incomplete or withdrawn. If there is an emergency, report to a fire warden in person.
 

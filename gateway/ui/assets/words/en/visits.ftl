@@ -101,6 +101,7 @@ scan-check = Check
 scan-valid = This pass is valid
 scan-not-yet = This pass is not valid yet
 scan-expired = This pass has expired
+scan-unconfirmed = This pass cannot be checked here
 scan-revoked = This pass was withdrawn
 scan-unknown = This is not one of our passes
 visit-kind = Kind of visit
