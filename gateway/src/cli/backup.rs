@@ -24,7 +24,7 @@ pub struct RestoreArgs {
     /// Backup file.
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// The backup of another gateway, for the buildings that FILE lacks. Can be repeated.
+    /// The backup of another gateway, for the buildings that FILE lacks. Can be repeated. FILE must be the newest.
     #[arg(long, value_name = "OTHER")]
     with: Vec<PathBuf>,
     /// Reason, recorded in the audit trail.
@@ -137,7 +137,7 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
         output::json(
             &json!({ "node": config.node, "index": recovered.at.index, "audit_records": recovered.audit_records, "erased": recovered.erased,
                 "erasures_until": erasures.until, "unreadable_backups": erasures.unreadable, "lost_secrets": recovered.lost_secrets,
-                "missing_sites": missing, "manifest": file.manifest }),
+                "missing_sites": missing, "further_sites": backups.further_sites(), "manifest": file.manifest }),
         );
         return Ok(ExitCode::SUCCESS);
     }
@@ -169,6 +169,9 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
              folder and restore again with --ca",
             entered.join(", ")
         );
+    }
+    for (site, taken_at) in backups.further_sites() {
+        outln!("warning: {site} returns to {taken_at}: repeat its later lockdowns, and the cancellations and check-outs of its visits");
     }
     if !missing.is_empty() {
         outln!(

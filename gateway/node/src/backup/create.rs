@@ -154,7 +154,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     if let Some(GroupSnapshot { state, .. }) = mesh {
         let has_group = |site: &SiteId| state.roster.incarnations.contains_key(site) && !state.is_witness(site.as_str());
         let buildings = state.listed_sites().into_iter().filter(has_group);
-        manifest.missing_sites = buildings.filter(|site| !manifest.has(&GroupId::of_site(site))).collect();
+        manifest.missing_sites = buildings.filter(|site| manifest.applied(&GroupId::of_site(site)) == 0).collect();
     }
     let keys = config.backup.public_keys().map_err(BackupError::Failed)?;
     if !keys.is_empty()

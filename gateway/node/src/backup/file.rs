@@ -50,9 +50,9 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// A replica that has not received anything yet does not count.
-    pub(super) fn has(&self, group: &GroupId) -> bool {
-        self.groups.iter().any(|entry| entry.group == *group && entry.applied > 0)
+    /// The newest log index of the group; 0 if the backup has nothing of it.
+    pub(super) fn applied(&self, group: &GroupId) -> u64 {
+        self.groups.iter().find(|entry| entry.group == *group).map_or(0, |entry| entry.applied)
     }
 }
 

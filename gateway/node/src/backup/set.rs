@@ -12,17 +12,12 @@ pub struct BackupSet {
 }
 
 impl BackupSet {
-    /// A group that `main` lacks comes from the backup that has most of its log.
+    /// Each site group comes from the backup that has most of its log.
     pub fn new(main: BackupFile, further: Vec<BackupFile>) -> Result<Self, BackupError> {
+        check_fit(&main, &further)?;
         let mut newest: BTreeMap<GroupId, (u64, usize)> = BTreeMap::new();
         for (number, file) in further.iter().enumerate() {
-            if let Some(problem) = mismatch(&main.manifest, &file.manifest) {
-                let (file, main) = (file.origin().display(), main.origin().display());
-                return Err(BackupError::Refused(format!(
-                    "{file} does not fit {main}: {problem}; use backups of one mesh from the same day"
-                )));
-            }
-            for entry in file.manifest.groups.iter().filter(|entry| entry.applied > 0 && !main.manifest.has(&entry.group)) {
+            for entry in file.manifest.groups.iter().filter(|entry| entry.applied > main.manifest.applied(&entry.group)) {
                 let known = newest.entry(entry.group.clone()).or_default();
                 *known = (entry.applied, number).max(*known);
             }
@@ -42,8 +37,32 @@ impl BackupSet {
         self.main.manifest.missing_sites.iter().filter(|site| !self.is_further(&GroupId::of_site(site))).collect()
     }
 
+    /// The buildings from the further backups, each with the time to which it returns.
+    pub fn further_sites(&self) -> BTreeMap<SiteId, &str> {
+        let mut sites = BTreeMap::new();
+        for (file, groups) in &self.further {
+            sites.extend(groups.iter().filter_map(GroupId::site).map(|site| (site, &*file.manifest.taken_at)));
+        }
+        sites
+    }
+
     fn is_further(&self, group: &GroupId) -> bool {
         self.further.iter().any(|(_, groups)| groups.contains(group))
+    }
+}
+
+/// The mesh group must be the newest: a building could otherwise know gateways, erasures and relayed items that it does not.
+fn check_fit(main: &BackupFile, further: &[BackupFile]) -> Result<(), BackupError> {
+    let refuse = |file: &BackupFile, why: &str| {
+        Err(BackupError::Refused(format!("{} does not fit {}: {why}", file.origin().display(), main.origin().display())))
+    };
+    if let Some((file, problem)) = further.iter().find_map(|file| Some((file, mismatch(&main.manifest, &file.manifest)?))) {
+        return refuse(file, &format!("{problem}; use backups of one mesh from the same day"));
+    }
+    let progress = |file: &BackupFile| file.manifest.applied(&GroupId::mesh());
+    match further.iter().max_by_key(|file| progress(file)).filter(|file| progress(file) > progress(main)) {
+        Some(newest) => refuse(newest, "it is newer; restore this file, and name the others with --with"),
+        None => Ok(()),
     }
 }
 
