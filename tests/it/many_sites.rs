@@ -81,8 +81,9 @@ async fn work_items_and_passes_are_not_called_gone(plant: &Api, lab: &Node) {
     for refused in [answered, lab.api.get(&link).await, lab.api.get(&format!("/work-items/{id}")).await] {
         assert!(refused.status == 404 && names_plant(&refused.body["error"]["details"]), "{}", refused.text);
     }
-    assert_page(&lab.api, page, "It may still be open").await;
-    assert_page(&lab.api, &format!("/my-work/{id}"), "It may still be open").await;
+    assert_page(&lab.api, page, "has recorded no answer").await;
+    assert_page(&lab.api, "/doors/plant/entrance", "Use the gateway of").await;
+    assert_page(&lab.api, &format!("/my-work/{id}"), "has recorded no answer").await;
     assert_page(&lab.api, "/my-work", "More work may be waiting").await;
 
     let shown = plant.get(&format!("/instances/{instance}")).await;

@@ -40,7 +40,7 @@ async fn cards_open_at_any_site_however_often_the_lost_gateway_had_started() {
             page.text().await.ok().filter(|page| page.contains("has not confirmed its return to normal"))
         })
         .await;
-        assert!(page.contains("has no gateway yet") && !page.contains("All good"), "{page}");
+        assert!(page.contains("has no gateway yet") && page.contains("Repeat dismissals") && !page.contains("All good"), "{page}");
 
         let obey = async {
             loop {
@@ -74,13 +74,19 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
         let made = json_output(&node.cli_async(&["backup", "--out", &file, "--json"]).await);
         backups.push((file, made["manifest"]["missing_sites"].to_string().contains("lab")));
     }
+    let without_lab = &old.nodes[backups.iter().position(|(_, lacks_lab)| *lacks_lab).expect("a gateway without a replica of the site")];
+    without_lab.api.declare(&card_holder("anna", 1001)).await;
+    old.wait_converged().await;
+    let newest = old.folder.path().join("newest.backup").display().to_string();
+    json_output(&without_lab.cli_async(&["backup", "--out", &newest, "--json"]).await);
     old.kill_all();
-    let (without_lab, _) = backups.iter().find(|(_, lacks_lab)| *lacks_lab).expect("a gateway without a replica of the site");
-    let mut restore = vec!["restore", without_lab, "--reason", "fire", "--json"];
+    let mut restore = vec!["restore", &newest, "--reason", "fire", "--json"];
     let alone = json_output(&Mesh::init(PROGRAM, &["lab"]).nodes[0].cli_async(&restore).await);
     assert!(alone["missing_sites"].to_string().contains("lab"), "{alone}");
 
     let mut new = Mesh::init(PROGRAM, &["lab"]);
+    let refused = new.nodes[0].cli_async(&["restore", &backups[3].0, "--with", &newest, "--reason", "fire"]).await;
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("it is newer") && !new.nodes[0].data.exists(), "{refused:?}");
     restore.extend(backups.iter().flat_map(|(file, _)| ["--with", file]));
     assert_eq!(json_output(&new.nodes[0].cli_async(&restore).await)["missing_sites"], json!([]));
     new.start_all();

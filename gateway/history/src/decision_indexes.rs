@@ -3,7 +3,6 @@
 //! SQLite uses the index of an expression only if a query repeats it exactly, so both are made from the same macros.
 
 use super::audit_fields::{field, field_in_ids, has_field};
-use super::indexes::Index;
 
 /// Includes the notes with which the ready flows end an opening by hand that has, or may have, taken place.
 macro_rules! is_decision {
@@ -49,7 +48,7 @@ macro_rules! with_field {
 }
 
 /// With its last three columns, `audit_by_origin` answers a count without reading a record.
-pub const INDEXES: [Index; 5] = [
+pub const INDEXES: [(&str, &str); 5] = [
     ("audit_by_origin", concat!("audit (grp, ", origin!(), ", seq, action, subject, ", happened!(), ") WHERE ", is_decision!())),
     ("audit_by_holder", field_index!("holder")),
     ("audit_by_person", field_index!("person")),

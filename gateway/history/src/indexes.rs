@@ -5,7 +5,7 @@ use super::decision_indexes;
 use rusqlite::{Connection, OptionalExtension};
 
 /// The name, and what follows `ON`.
-pub type Index = (&'static str, &'static str);
+type Index = (&'static str, &'static str);
 
 /// Find what one person has started, the past alarms, and the oldest instance that still runs.
 const OF_INSTANCES: [Index; 3] = [

@@ -81,6 +81,7 @@ async fn show(client: Client) -> Result<Response, PageError> {
         status: &status.data,
         connections: &connections,
         incidents: incidents.data.len(),
+        was_restored: overview.as_ref().is_some_and(|overview| overview.was_restored),
     });
     let values = json!({
         "needs": needs, "today": overview.as_ref().map(today), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,

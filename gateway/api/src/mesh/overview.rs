@@ -25,6 +25,9 @@ pub struct Overview {
     pub hours: Vec<HourFigures>,
     /// False: this gateway cannot read its history, and `admitted` and `refused` are 0.
     pub has_passages: bool,
+    /// The mesh was restored or recovered in the last three days.
+    #[serde(default)]
+    pub was_restored: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]

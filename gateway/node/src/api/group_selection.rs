@@ -51,16 +51,18 @@ impl App {
         if let Some(group) = self.local_groups().into_iter().find(|group| group.id() == id) {
             return Ok(group);
         }
+        let elsewhere = self.sites_elsewhere(|site| GroupId::of_site(site) == *id);
         let members = &self.group.state().read().roster.members;
         let is_at_site = |node: &NodeId| members.get(node).map(|member| GroupId::of_site(&member.site)).as_ref() == Some(id);
         let nodes: Vec<String> = members.keys().filter(|node| is_at_site(node)).map(ToString::to_string).collect();
-        Err(ApiError::not_found(if nodes.is_empty() {
+        let error = ApiError::not_found(if nodes.is_empty() {
             let sites: BTreeSet<&SiteId> = members.values().map(|member| &member.site).collect();
             let groups: Vec<String> = sites.into_iter().map(|site| GroupId::of_site(site).to_string()).collect();
             format!("group `{id}` does not exist; existing groups: mesh, {}", groups.join(", "))
         } else {
             format!("this gateway has no replica of group `{id}`; send the request to gateway {}", nodes.join(" or "))
-        }))
+        });
+        Err(if elsewhere.is_empty() { error } else { error.with_details(serde_json::json!({ "sites_elsewhere": elsewhere })) })
     }
 
     /// As [`Self::local_group`], where an empty state would give a wrong answer.

@@ -17,6 +17,7 @@ pub struct Sources<'a> {
     pub status: &'a GatewayStatus,
     pub connections: &'a [ConnectionRow],
     pub incidents: usize,
+    pub was_restored: bool,
 }
 
 /// In the order of their urgency.
@@ -29,9 +30,11 @@ enum Kind {
     CutOff,
     Halted,
     Unreachable,
+    Restored,
     NoGateway,
     Gateway,
     Witness,
+    Holidays,
     Certificate,
     Disk,
     Backup,
@@ -42,7 +45,6 @@ enum Kind {
     Cloud,
     Connection,
     Confirmation,
-    Holidays,
     Tokens,
     Export,
     Zone,
@@ -58,7 +60,7 @@ pub struct Need<'a> {
 }
 
 pub fn list<'a>(sources: &Sources<'a>) -> Vec<Need<'a>> {
-    let Sources { buildings, witnesses, status, connections, incidents } = *sources;
+    let Sources { buildings, witnesses, status, connections, incidents, was_restored } = *sources;
     // The building that is cut off cannot tell whether the others work.
     let is_cut_off = status.leader.is_none();
     let mut needs = Vec::new();
@@ -78,6 +80,7 @@ pub fn list<'a>(sources: &Sources<'a>) -> Vec<Need<'a>> {
     }
     let of_mesh = [
         (Kind::Witness, witnesses.iter().filter(|witness| !witness.reachable && !is_cut_off).count()),
+        (Kind::Restored, was_restored.into()),
         (Kind::Incidents, incidents),
         (Kind::Cloud, (status.gateway.get("cloud_connected") == Some(&0)).into()),
         (Kind::Tokens, status.token_warnings.len()),

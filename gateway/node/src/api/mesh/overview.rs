@@ -22,6 +22,7 @@ const DAY_QUARTERS_MAX: i64 = 25 * 4;
 const LONG_WAIT_MS: u64 = 10 * 60 * 1000;
 /// Records of a quarter of an hour can still be on their way into the history for this long after its end.
 const SETTLE_MS: i64 = 60 * 1000;
+const RESTORE_NOTICE_MS: u64 = 3 * 24 * HOUR_MS.unsigned_abs();
 const HOLIDAY_NOTICE_MS: u64 = 31 * 24 * HOUR_MS.unsigned_abs();
 
 pub fn routes() -> Routes {
@@ -108,7 +109,8 @@ async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Ov
         });
     }
     let buildings = days.into_iter().map(|(site, day)| (site, day.figures)).collect();
-    Ok(app.read(Overview { buildings, hours, has_passages: passages.is_ok() }))
+    let was_restored = app.group.state().read().calls.restored_at.is_some_and(|at| now.since(at) < RESTORE_NOTICE_MS);
+    Ok(app.read(Overview { buildings, hours, has_passages: passages.is_ok(), was_restored }))
 }
 
 fn days_with_devices(

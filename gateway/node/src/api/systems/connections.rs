@@ -18,7 +18,7 @@ use spalla_engine::state::ledger::{Concern, Ledger, Status};
 use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector, Example};
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -104,8 +104,9 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
     // The alarm itself ends a few seconds later.
     let is_accepted = activity.and_then(|activity| activity.login).is_some_and(|(_, is_refused)| !is_refused);
     let alarms = alarms.filter(|(alarm, _)| !(is_accepted && alarm.cause == Cause::LoginRefused));
-    let has_doors =
-        |site: &&SiteElsewhere| connection.access.is_some() && doors_of(state, &connection.name).any(|door| door.site() == site.name);
+    let is_needed = connection.access.is_some() && !seen.sites_elsewhere.is_empty();
+    let sites: BTreeSet<_> = if is_needed { doors_of(state, &connection.name).map(|door| door.site()).collect() } else { BTreeSet::new() };
+    let has_doors = |site: &&SiteElsewhere| sites.contains(&site.name);
     ConnectionRow {
         sites_elsewhere: seen.sites_elsewhere.iter().filter(has_doors).cloned().collect(),
         name: connection.name.to_string(),

@@ -80,7 +80,9 @@ need-halted-step = Starten Sie das alte Gateway wieder. Ist es endgültig verlor
 need-unreachable = { $place } antwortet nicht
 need-unreachable-step = Bitten Sie jemanden vor Ort, Strom und Netzwerk des Gateways zu prüfen.
 need-no-gateway = { $place } hat noch kein Gateway
-need-no-gateway-step = Starten Sie dort eines. Bis dahin kann es keine Besucher empfangen.
+need-no-gateway-step = Starten Sie dort eines. Bis dahin kann es keine Besucher empfangen, und seine Türen erhalten keine Befehle.
+need-restored = Die Daten wurden in den letzten drei Tagen wiederhergestellt
+need-restored-step = Die letzten Änderungen vor dem Ausfall können fehlen. Wiederholen Sie Austritte, Sperren, Verlustmeldungen und Abriegelungen.
 need-gateway = { $count ->
     [one] Ein Gateway in { $place } antwortet nicht
    *[other] { $count } Gateways in { $place } antworten nicht

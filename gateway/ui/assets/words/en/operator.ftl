@@ -80,7 +80,9 @@ need-halted-step = Start the old gateway again. If it is lost for good, remove i
 need-unreachable = { $place } does not answer
 need-unreachable-step = Ask somebody there to check the power and the network of the gateway.
 need-no-gateway = { $place } has no gateway yet
-need-no-gateway-step = Start one there. Until then, it cannot receive visitors.
+need-no-gateway-step = Start one there. Until then, it cannot receive visitors, and its doors get no commands.
+need-restored = The data was restored in the last three days
+need-restored-step = The last changes before the outage may be lost. Repeat dismissals, blocks, reports of lost badges and lockdowns.
 need-gateway = { $count ->
     [one] A gateway at { $place } does not answer
    *[other] { $count } gateways at { $place } do not answer
