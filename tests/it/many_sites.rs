@@ -108,7 +108,7 @@ fn names_plant(data: &Value) -> bool {
     data["sites_elsewhere"].as_array().is_some_and(|sites| sites.iter().any(|site| site["name"] == "plant"))
 }
 
-async fn wait_for(api: &Api, path: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
+pub async fn wait_for(api: &Api, path: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
     let read = async || api.try_get(path).await.filter(|read| read.status == 200).map(|read| read.data().clone()).filter(&is_expected);
     until(&format!("{path} has the expected data"), read).await
 }

@@ -1,12 +1,14 @@
 //! Doors after the restore of a mesh that has a past, or more buildings than one backup has.
 
 use crate::isolated_site::wait_replicas_equal;
+use crate::many_sites::wait_for;
 use crate::{PROGRAM, SITES};
-use serde_json::json;
+use serde_json::{Value, json};
 use spalla_shared::device::{CommandPayload, Format};
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;
-use spalla_tests::{Mesh, until};
+use spalla_tests::{Api, Device, Mesh, until};
+use std::os::unix::fs::PermissionsExt;
 
 #[tokio::test]
 async fn cards_open_at_any_site_however_often_the_lost_gateway_had_started() {
@@ -33,30 +35,20 @@ async fn cards_open_at_any_site_however_often_the_lost_gateway_had_started() {
         new.wait_ready().await;
         let (api, port) = (&new.nodes[0].api, new.nodes[0].devices_port);
         (logins.door.port, logins.reader.port) = (port, port);
-        let Entrance { reader, mut door } = Entrance::connect(api, &logins).await;
+        let mut entrance = Entrance::connect(api, &logins).await;
 
         let page = until("the page of the buildings warns of the silent door", async || {
-            let page = api.anonymous("GET", "/buildings").header("cookie", format!("spalla_session={}", api.token)).send().await.ok()?;
-            page.text().await.ok().filter(|page| page.contains("has not confirmed its return to normal"))
+            read_page(api, "/buildings").await.filter(|page| page.contains("has not confirmed its return to normal"))
         })
         .await;
         assert!(page.contains("has no gateway yet") && page.contains("Repeat dismissals") && !page.contains("All good"), "{page}");
+        for shown in &SITES[..2] {
+            let doors = read_page(api, &format!("/doors?site={shown}")).await.expect("a page");
+            assert_eq!(doors.contains("No open alarm"), *shown == site, "{shown} at {site}");
+        }
+        assert_eq!(new.nodes[0].data.metadata().expect("a folder").permissions().mode() & 0o077, 0, "other users can read the data");
 
-        let obey = async {
-            loop {
-                let command = door.next_command().await;
-                door.acknowledge(&command).await;
-                if Format::read::<CommandPayload>(&command.payload).expect("a command").1.name == "open" {
-                    break;
-                }
-            }
-        };
-        let present = until("the card opens the door", async || {
-            reader.publish_event("presented", &json!({ "card": "1001" })).await.ok();
-            tokio::time::sleep(std::time::Duration::from_secs(3)).await;
-            None
-        });
-        tokio::select! { () = obey => {}, () = present => {} }
+        present_until_open(&mut entrance, &json!({ "card": "1001" })).await;
     }
 }
 
@@ -101,4 +93,69 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
         (trail.data()["result"] == "verified" && trail.data()["head"] == digest.data()["audit_head"]).then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_recovery() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    let mut logins = declare_entrances(&mesh, &[1]).await.remove(0);
+    let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ], approval: never } }";
+    mesh.nodes[1].api.declare(&format!("{}\n---\n{settings}", card_holder("anna", 1001))).await;
+    let visitor = json!({ "visitor": { "name": "Vera" }, "host": "anna", "check_in": true, "id_checked": true });
+    let entered = until("the building receives visitors", async || {
+        Some(mesh.nodes[1].api.post("/visits", &visitor).await).filter(|entered| entered.status == 200)
+    });
+    let visit = format!("/visits/{}", entered.await.data()["id"].as_str().expect("an id"));
+    json_output(&mesh.nodes[1].cli_async(&["door-mode", "lockdown", "plant", "--reason", "threat", "--json"]).await);
+    let lab = mesh.add_gateway(0, "lab", &[]).await;
+    mesh.nodes[lab].start();
+    mesh.nodes[lab].wait_ready().await;
+    wait_for(&mesh.nodes[lab].api, "/whoami", |me| me["lockdowns_elsewhere"] == json!(["plant"])).await;
+    let before = wait_for(&mesh.nodes[lab].api, &visit, |visit| visit["credential"].is_string()).await;
+    wait_for(&mesh.nodes[lab].api, "/audit/verify", |trail| trail["result"] == "verified").await;
+    mesh.kill_all();
+
+    for command in [&["recover", "--json"][..], &["recover", "--confirm", "campus", "--reason", "fire", "--json"]] {
+        let missing = json_output(&mesh.nodes[lab].cli_async(command).await)["missing_sites"].to_string();
+        assert!(missing.contains("plant") && !missing.contains("lab"), "{missing}");
+    }
+    mesh.nodes[lab].start();
+    mesh.nodes[lab].wait_ready().await;
+    // It never starts, and no other building waits for it.
+    mesh.add_gateway(lab, "depot", &[]).await;
+    let plant = mesh.add_gateway(lab, "plant", &[]).await;
+    mesh.nodes[plant].start();
+    let plant = &mesh.nodes[plant];
+    plant.wait_ready().await;
+    (logins.door.port, logins.reader.port) = (plant.devices_port, plant.devices_port);
+    let mut entrance = Entrance::connect(&plant.api, &logins).await;
+    obey_until(&mut entrance.door, "lockdown").await;
+    json_output(&plant.cli_async(&["door-mode", "end-lockdown", "plant", "--reason", "over", "--json"]).await);
+    obey_until(&mut entrance.door, "resume").await;
+    let after = wait_for(&plant.api, &visit, |visit| visit["credential"].is_string() && visit["credential"] != before["credential"]).await;
+    let token = plant.api.credential_token(after["credential"].as_str().expect("a pass")).await;
+    present_until_open(&mut entrance, &json!({ "token": token })).await;
+}
+
+async fn read_page(api: &Api, path: &str) -> Option<String> {
+    api.anonymous("GET", path).header("cookie", format!("spalla_session={}", api.token)).send().await.ok()?.text().await.ok()
+}
+
+async fn obey_until(door: &mut Device, name: &str) {
+    loop {
+        let command = door.next_command().await;
+        door.acknowledge(&command).await;
+        if Format::read::<CommandPayload>(&command.payload).expect("a command").1.name == name {
+            return;
+        }
+    }
+}
+
+async fn present_until_open(Entrance { reader, door }: &mut Entrance, data: &Value) {
+    let present = until("the door opens", async || {
+        reader.publish_event("presented", data).await.ok();
+        tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+        None
+    });
+    tokio::select! { () = obey_until(door, "open") => {}, () = present => {} }
 }

@@ -160,6 +160,9 @@ fn no_response(base: &str, error: &reqwest::Error) -> ApiError {
     let causes = || std::iter::successors(std::error::Error::source(error), |cause| cause.source());
     let reason = match () {
         () if error.is_timeout() => "the request timed out; check the load and the network connection of the gateway",
+        () if causes().any(|cause| cause.to_string().contains("invalid peer certificate")) => {
+            "its certificate is not trusted; check the host name and the expiry, and name your own authority with `--api-ca`"
+        }
         () if error.is_connect() => "cannot connect; check that the gateway is running",
         () if causes().filter_map(|cause| cause.downcast_ref::<hyper::Error>()).any(hyper::Error::is_parse) => {
             "the server does not speak HTTP; use the address of `api.listen`"

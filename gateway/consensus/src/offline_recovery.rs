@@ -7,7 +7,7 @@ use crate::error::StartError;
 use crate::fatal_error::Failure;
 use crate::log_store::LogStore;
 use crate::state_machine::{StateMachine, on_deep_stack};
-use crate::storage::{DataFolder, EncodedSnapshot, Log, SnapshotStore};
+use crate::storage::{DataFolder, EncodedSnapshot, Log, SnapshotStore, stored_groups};
 use crate::types::{
     LogId, Membership as StoredMembership, NO_NODE, Proposal, RaftEntry, RaftVote, RawBytes, SnapshotMeta, decode_meta, encode_snapshot,
     index_of,
@@ -17,7 +17,7 @@ use openraft::storage::RaftStateMachine;
 use openraft::{BasicNode, EntryPayload, Membership, RaftSnapshotBuilder};
 use spalla_engine::mesh::incarnation::INDEX_GAP;
 use spalla_engine::{Command, State};
-use spalla_shared::id::{Actor, GroupId, NodeId};
+use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -42,6 +42,8 @@ pub struct RecoveryPoint {
     pub term: u64,
     /// The newest time in the log.
     pub clock: Timestamp,
+    /// The buildings of which the data folder has no replica.
+    pub missing_sites: Vec<SiteId>,
 }
 
 /// Returns the position from which `group` would continue. Changes only the boot number. No records are written to the history,
@@ -50,7 +52,12 @@ pub async fn inspect(survivor: &Survivor<'_>, group: &GroupId) -> Result<Recover
     let offline = OfflineGroup::open(survivor, group, Arc::new(NullSink)).await?;
     let (position, clock) = offline.state_machine.view.read_with_position(|state| state.clock);
     offline.log.close();
-    Ok(RecoveryPoint { index: index_of(&position), term: offline.newest_term(), clock })
+    Ok(RecoveryPoint {
+        index: index_of(&position),
+        term: offline.newest_term(),
+        clock,
+        missing_sites: offline.missing_sites(survivor.data),
+    })
 }
 
 /// Applies `commands` as the first entries of the recovered group. One of them must record the recovery in the roster. Fails if the folder has no data of the
@@ -66,7 +73,7 @@ pub async fn recover_group(
     let fail = |reason: String| StartError::Group { group: group.clone(), reason };
     let mut offline = OfflineGroup::open(survivor, group, sink).await?;
     let (position, (clock, recoveries)) = offline.state_machine.view.read_with_position(|state| (state.clock, state.roster.recoveries));
-    let term = offline.newest_term() + 1;
+    let (term, missing_sites) = (offline.newest_term() + 1, offline.missing_sites(survivor.data));
     let at = at.max(clock);
     let members = BTreeMap::from([(survivor.node.0, BasicNode::new(survivor.address))]);
     let membership = Membership::new(vec![BTreeSet::from([survivor.node.0])], members).map_err(|error| fail(error.to_string()))?;
@@ -86,7 +93,7 @@ pub async fn recover_group(
     offline.store.store_vote(RaftVote::new(term, survivor.node.0)).await?;
     offline.store.purge_to(last).await?;
     offline.log.close();
-    Ok(RecoveryPoint { index: last.index, term, clock: at })
+    Ok(RecoveryPoint { index: last.index, term, clock: at, missing_sites })
 }
 
 struct OfflineGroup {
@@ -138,6 +145,11 @@ impl OfflineGroup {
 
     async fn replay(&mut self, entries: Vec<RaftEntry>) -> Result<(), StartError> {
         self.state_machine.replay(entries).await.map_err(|error| self.fail(error.to_string()))
+    }
+
+    fn missing_sites(&self, data: &Path) -> Vec<SiteId> {
+        let stored = stored_groups(data);
+        self.state_machine.view.state.read().sites_with_group().filter(|site| !stored.contains(&GroupId::of_site(site))).collect()
     }
 
     /// The newest term in this data folder.

@@ -6,7 +6,7 @@ use super::output::{self, outln};
 use anyhow::{Context, Result, bail};
 use serde_json::json;
 use spalla_api::mesh::backup::DownloadBackup;
-use spalla_node::backup::{self, BackupFile, RecoveryRequest};
+use spalla_node::backup::{self, BackupFile, Manifest, RecoveryRequest};
 use spalla_node::config::Config;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use std::path::{Path, PathBuf};
@@ -123,6 +123,9 @@ const ACCESS_RETURNS: &str = "whoever has left or was blocked since the backup h
     before you connect the doors. Holds end. Doors get the lockdowns and fire releases of the backup, and leave later ones; check doors \
     with a controller of their own by hand.";
 
+const STARTS_EMPTY: &str = "They keep their lockdowns and visits, and visitors get new passes. They lose their fire releases, open alarms, \
+    running flows, own history, and which records in other access systems are theirs.";
+
 pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Result<ExitCode> {
     let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];
     let authority = args.ca.clone().map_or_else(|| backup::AuthorityFolder::Usual(usual.into()), backup::AuthorityFolder::Named);
@@ -148,6 +151,15 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
         file.manifest.taken_at,
         recovered.audit_records
     );
+    let Manifest { organisation, mesh, .. } = &file.manifest;
+    if (organisation, mesh) != (&config.organisation, &config.mesh) {
+        outln!(
+            "warning: the backup is of {organisation}/{mesh}, and the configuration of {}/{}, which the control plane takes for another \
+             mesh. To keep the names, run `spalla init` with --organisation {organisation} --mesh {mesh}, and restore again",
+            config.organisation,
+            config.mesh
+        );
+    }
     if recovered.erased > 0 {
         outln!("people who were erased again, as listed in a newer backup in the same folder: {}", recovered.erased);
     }
@@ -171,12 +183,12 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
         );
     }
     for (site, taken_at) in backups.further_sites() {
-        outln!("warning: {site} returns to {taken_at}: repeat its later lockdowns, and the cancellations and check-outs of its visits");
+        outln!("warning: {site} returns to {taken_at}, except for its visits and later lockdowns: check its door modes and alarms");
     }
     if !missing.is_empty() {
         outln!(
-            "warning: these buildings start without their lockdowns, passes, running flows and records in other access systems: {}. To keep \
-             them, empty the data folder and restore again, adding --with and a backup of a gateway there",
+            "warning: the backup lacks these buildings: {}. {STARTS_EMPTY} To keep all that, empty the data folder and restore again, \
+             adding --with and a backup of a gateway there",
             names(missing)
         );
     }
@@ -196,10 +208,11 @@ pub fn recover(config: &Path, args: &RecoverArgs, by: Actor, json: bool) -> Resu
             let found = runtime.block_on(backup::inspect(&config))?;
             let at = found.clock.to_rfc3339();
             if json {
-                output::json(&json!({ "node": config.node, "index": found.index, "at": at }));
+                output::json(&json!({ "node": config.node, "index": found.index, "at": at, "missing_sites": found.missing_sites }));
                 return Ok(ExitCode::SUCCESS);
             }
             outln!("The data folder of gateway {} reaches log index {} ({at}). Nothing was changed.", config.node, found.index);
+            warn_of_missing_replicas(&found.missing_sites);
             outln!(
                 "If all other gateways are permanently lost, run `spalla recover --confirm {} --reason TEXT`. It removes them, and discards everything \
                  that they committed later.",
@@ -215,7 +228,8 @@ pub fn recover(config: &Path, args: &RecoverArgs, by: Actor, json: bool) -> Resu
     let recovered = runtime.block_on(backup::recover(&config, RecoveryRequest { reason: reason.clone(), by }))?;
     if json {
         output::json(
-            &json!({ "node": config.node, "index": recovered.at.index, "term": recovered.at.term, "audit_records": recovered.audit_records }),
+            &json!({ "node": config.node, "index": recovered.at.index, "term": recovered.at.term, "audit_records": recovered.audit_records,
+                "missing_sites": recovered.at.missing_sites }),
         );
         return Ok(ExitCode::SUCCESS);
     }
@@ -226,11 +240,18 @@ pub fn recover(config: &Path, args: &RecoverArgs, by: Actor, json: bool) -> Resu
         recovered.at.index,
         recovered.audit_records
     );
+    warn_of_missing_replicas(&recovered.at.missing_sites);
     outln!("{CALLS_WAIT}");
     outln!(
         "Next: start the gateway, then add others with `spalla mesh invite` and `spalla mesh join`. Never start the lost gateways again."
     );
     Ok(ExitCode::SUCCESS)
+}
+
+fn warn_of_missing_replicas(sites: &[SiteId]) {
+    if !sites.is_empty() {
+        outln!("warning: this gateway has no replica of these buildings: {}. {STARTS_EMPTY}", names(sites));
+    }
 }
 
 fn runtime() -> Result<tokio::runtime::Runtime> {

@@ -232,6 +232,7 @@ mod tests {
             is_local: false,
             is_witness: false,
             is_off_limits: false,
+            lacks_gateway: false,
             gateway,
         };
         let template = r#"{% import "parts/doors.html" as part %}{{ part.elsewhere(depot, "/doors") }}"#;

@@ -107,6 +107,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
         Command::EnableSemantics { version } => semantics::enable(context, *version).inspect(|_| {
             modes::orders::adopt_running(context);
+            modes::lost_modes::end_at_known_doors(context.state);
             policy::adopt_open_questions(context);
             identity::tokens::adopt(context);
             proposal::adopt(context);

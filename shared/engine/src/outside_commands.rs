@@ -123,7 +123,7 @@ impl Texts for VisitCommand {
                 | VisitAction::Note { .. } => {}
             },
             // Copied from the mesh group.
-            Self::Adopt { .. } => {}
+            Self::Adopt { .. } | Self::Recover { .. } => {}
         }
     }
 }

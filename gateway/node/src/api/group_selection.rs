@@ -7,6 +7,7 @@ use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
+use spalla_engine::access::modes::mesh_copy;
 use spalla_engine::command::FlowSelector;
 use spalla_shared::flow::plan::Scope;
 use spalla_shared::freshness::Freshness;
@@ -107,9 +108,9 @@ impl App {
 
     /// Those of [`Self::sites_elsewhere`] that have reported a lockdown of the whole building. No state may be locked.
     pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
-        let reported = self.group.state().read().site_lockdowns.clone();
-        let locked = self.sites_elsewhere(|site| reported.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building));
-        locked.into_iter().map(|site| site.name).collect()
+        let elsewhere = self.sites_elsewhere(|_| true).into_iter().map(|site| site.name);
+        let mesh = self.group.state().read();
+        elsewhere.filter(|site| mesh_copy::is_building_locked_down(&mesh, site)).collect()
     }
 
     /// The group in which a flow starts: the mesh group, or the group of this gateway's site for a flow with site scope.

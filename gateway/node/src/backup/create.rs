@@ -12,7 +12,7 @@ use spalla_engine::people::erasure::erase_before_restore;
 use spalla_history::disk::disk_space;
 use spalla_history::{FILE_NAME, History};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{GroupId, SiteId};
+use spalla_shared::id::GroupId;
 use spalla_shared::resource::FileId;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -152,9 +152,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
         parts,
     };
     if let Some(GroupSnapshot { state, .. }) = mesh {
-        let has_group = |site: &SiteId| state.roster.incarnations.contains_key(site) && !state.is_witness(site.as_str());
-        let buildings = state.listed_sites().into_iter().filter(has_group);
-        manifest.missing_sites = buildings.filter(|site| manifest.applied(&GroupId::of_site(site)) == 0).collect();
+        manifest.missing_sites = state.sites_with_group().filter(|site| manifest.applied(&GroupId::of_site(site)) == 0).collect();
     }
     let keys = config.backup.public_keys().map_err(BackupError::Failed)?;
     if !keys.is_empty()

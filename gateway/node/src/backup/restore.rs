@@ -15,6 +15,7 @@ use spalla_engine::command::{CallsCommand, MemberCommand};
 use spalla_engine::mesh::incarnation::restore_gap;
 use spalla_engine::people::erasure::erase_before_restore;
 use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, copy_groups, verify_audit};
+use spalla_service::private_files;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -81,6 +82,7 @@ pub async fn restore(
     let group = GroupId::mesh();
     check_audit(backup, &group)?;
     let secrets = BackupSecrets::read(backup, authority)?;
+    private_files::restrict_new_files();
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
     let fill = async {
         extract_files(config, backups, [erasures.own.as_slice(), &erasures.later].concat()).await?;
@@ -163,6 +165,7 @@ pub async fn inspect(config: &Config) -> Result<RecoveryPoint, BackupError> {
 pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<RecoveredMesh, BackupError> {
     request.check()?;
     check_data_folder(&config.data)?;
+    private_files::restrict_new_files();
     recover_mesh(config, request, Vec::new(), Vec::new(), 0).await
 }
 

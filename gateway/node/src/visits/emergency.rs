@@ -2,6 +2,7 @@
 
 use spalla_consensus::GroupRef;
 use spalla_engine::access::evacuation::evacuations;
+use spalla_engine::access::modes::mesh_copy;
 use spalla_engine::state::door_mode::DoorMode;
 use spalla_shared::id::SiteId;
 
@@ -11,10 +12,7 @@ pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Opti
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
     let replica = groups.iter().find(|group| group.id().site().as_ref() == Some(site));
     if replica.is_none_or(|group| !group.is_loaded()) {
-        let mesh = mesh.state().read();
-        // A site without a gateway could never report the end.
-        is_locked_down = mesh.site_lockdowns.get(site).is_some_and(|lockdowns| lockdowns.is_whole_building)
-            && mesh.nodes.values().any(|node| node.site == *site);
+        is_locked_down = mesh_copy::is_building_locked_down(&mesh.state().read(), site);
     }
     if let Some(group) = replica {
         let state = group.state().read();

@@ -39,6 +39,10 @@ pub enum VisitCommand {
         id: InstanceId,
         visit: Visit,
     },
+    /// The copies of the mesh group for visits that the building has lost. `None`: the mesh group has removed it meanwhile.
+    Recover {
+        copies: Vec<(InstanceId, Option<Visit>)>,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

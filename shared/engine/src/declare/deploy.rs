@@ -54,6 +54,7 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
         }
     }
     if !changed.is_empty() {
+        crate::access::modes::lost_modes::end_at_known_doors(context.state);
         crate::access::modes::orders::resources_changed(context);
     }
     changed.truncate(ENTRY_RESOURCES_MAX);

@@ -11,6 +11,7 @@
 use crate::Rejection;
 use crate::access::door_control::unlocking;
 use crate::access::modes::lost_modes;
+use crate::access::visit::lost_visits;
 use crate::command::{Accepted, Reply};
 use crate::context::ApplyContext;
 use crate::flows::restore;
@@ -38,6 +39,7 @@ impl State {
         // The replica may lack the end of the earlier logs, or be empty: each of them gets a generous number of indexes.
         let index = self.applied.saturating_add(INDEX_GAP).max(number.saturating_mul(INDEX_GAP << 8));
         let index = index.saturating_add(mesh.calls.restored_at.map_or(0, restore_gap));
+        lost_modes::keep_lockdowns(self, mesh);
         if let Some(restored_at) = mesh.calls.restored_at.filter(|at| self.clock < *at) {
             unlocking::expire_holds(self);
             // A single gateway would take the step from an old backup for a fault of its clock.
@@ -54,13 +56,25 @@ impl State {
         self.clock = self.clock.plus(OPENING_EXPIRY_MAX_MS);
         // Only the mesh group tracks which sites are unreachable.
         self.anti_passback.unreachable_sites.clear();
-        lost_modes::end(self, mesh);
-        // Then every gateway of the mesh runs a build that knows doubts.
-        if mesh.semantics >= GOVERNANCE || mesh.calls.restored_at.is_some() {
+        // Then every gateway of the mesh runs a build that knows these parts of the state.
+        if self.semantics.max(mesh.semantics) >= GOVERNANCE || mesh.calls.restored_at.is_some() {
+            lost_modes::end(self, mesh);
+            self.lost_visits = lost_visits::find(self, mesh);
+            self.take_later_passages(mesh);
             let (applied, now) = (self.applied, self.clock.max(mesh.clock));
             restore::doubt_instances(&mut ApplyContext::new(self, applied, now));
         }
         index
+    }
+
+    /// For the flows of the site that ask who is inside.
+    fn take_later_passages(&mut self, mesh: &State) {
+        let site = self.group.site();
+        for (person, seen) in mesh.presence.iter().filter(|(_, seen)| Some(&seen.site) == site.as_ref()) {
+            if self.presence.get(person).map_or(seen.inside, |known| known.at < seen.at) {
+                self.presence.insert(person.clone(), seen.clone());
+            }
+        }
     }
 }
 
@@ -101,6 +115,7 @@ mod tests {
     use super::*;
     use crate::command::{InitialMember, MemberCommand};
     use crate::state::effect::Owner;
+    use crate::state::presence::LastSeen;
     use crate::state::relay::{ITEM_SEQ_GAP, RelayItem, RelayPayload};
     use crate::{Command, Entry, apply};
     use spalla_shared::id::NodeId;
@@ -163,6 +178,18 @@ mod tests {
         mesh.calls.restored_at = Some(Timestamp(1_798_000_000_000));
         site.start_incarnation(1, &mesh);
         assert_eq!(Some(site.clock), mesh.calls.restored_at);
+    }
+
+    #[test]
+    fn an_empty_site_learns_who_is_inside() {
+        let (mut mesh, mut site) = (mesh(), State::new(GroupId::new("site:depot")));
+        mesh.semantics = GOVERNANCE;
+        for (person, site, inside) in [("anna", "depot", true), ("ben", "depot", false), ("cleo", "hq", true)] {
+            let device = format!("{site}/door").as_str().into();
+            mesh.presence.insert(person.into(), LastSeen { inside, site: site.into(), zone: None, device, at: Timestamp(5) });
+        }
+        site.start_incarnation(1, &mesh);
+        assert_eq!(Vec::from_iter(site.presence.keys().map(|person| &**person)), ["anna"]);
     }
 
     #[test]

@@ -32,6 +32,13 @@ use std::sync::Arc;
 /// Longest offline lease.
 pub const OFFLINE_LEASE_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
+impl State {
+    /// Whether this site group has received its first declarations.
+    pub fn has_mirrored(&self) -> bool {
+        self.mesh_mirror.as_ref().is_some_and(|mirror| mirror.mirrored_index > 0)
+    }
+}
+
 /// Rejected with `invalid` if the group is not a site group, and with the codes of a deploy.
 pub(crate) fn handle(interpreter: &mut Interpreter, command: &SiteCommand) -> Reply {
     let context = &mut *interpreter.context;

@@ -25,6 +25,9 @@ pub struct DoorModeState {
     /// For doors whose controller has holds of its own. The mesh group keeps this too.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub last_switches: BTreeMap<DeviceId, Switch>,
+    /// Doors that can be in a mode of an earlier incarnation, and that this group cannot command yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub in_unknown_mode: BTreeSet<DeviceId>,
 }
 
 /// A command that has held a door open, or has returned it to normal operation.
@@ -71,12 +74,26 @@ pub struct EvacuationReport {
     pub is_cut_off: bool,
 }
 
-/// The doors that the lockdowns of one building cover.
+/// The lockdowns of one building, as the mesh group knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lockdowns {
-    pub is_whole_building: bool,
-    /// Those of areas.
-    pub doors: BTreeSet<DeviceId>,
+    #[serde(default)]
+    pub in_force: Vec<ReportedLockdown>,
+}
+
+/// The part of a [`ModeOrder`] that names no person.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportedLockdown {
+    pub area: Option<Arc<str>>,
+    pub area_doors: BTreeSet<DeviceId>,
+    pub since: Timestamp,
+    pub until: Option<Timestamp>,
+}
+
+impl Lockdowns {
+    pub fn is_whole_building(&self) -> bool {
+        self.in_force.iter().any(|lockdown| lockdown.area.is_none())
+    }
 }
 
 /// A lockdown or a fire release.

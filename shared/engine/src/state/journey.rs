@@ -55,7 +55,7 @@ pub struct Journey {
     /// The visitor as entered before each correction. The history still has these texts, so an erasure needs them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former: Vec<Visitor>,
-    /// Ids of the passes that a correction has withdrawn. Records still refer to them.
+    /// Ids of the passes that were withdrawn or lost. Records still refer to them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_passes: Vec<Arc<str>>,
 }
@@ -222,6 +222,10 @@ step_kinds! {
     Corrected "corrected",
     /// The pass has ended, because it may have gone to a wrong address.
     PassWithdrawn "pass-withdrawn",
+    /// The building has lost the flow of the visit with its data.
+    FlowRestarted "flow-restarted",
+    /// The building has lost the pass with its data.
+    PassLost "pass-lost",
     Cancelled "cancelled",
     /// The building could not carry out a request of the mesh group.
     RequestRefused "request-refused",

@@ -230,6 +230,9 @@ pub struct State {
     /// Tasks that wait for their visit, by instance.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub visit_waits: BTreeMap<InstanceId, Vec<(Owner, Vec<Awaited>)>>,
+    /// Visits that this site group has yet to take from the mesh group after a loss of data.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub lost_visits: BTreeSet<InstanceId>,
     /// By id. Used in the mesh group only.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub watch_list: BTreeMap<Arc<str>, WatchEntry>,
@@ -441,6 +444,7 @@ impl State {
             approval_uses: ApprovalUses::default(),
             visits: BTreeMap::new(),
             visit_waits: BTreeMap::new(),
+            lost_visits: BTreeSet::new(),
             watch_list: BTreeMap::new(),
             roll_call: RollCall::default(),
             credentials: BTreeMap::new(),

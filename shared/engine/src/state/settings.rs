@@ -77,6 +77,11 @@ impl State {
         self.sites.keys().map(SiteId::new).chain(self.nodes.values().map(|node| &node.site).chain(with_devices).cloned()).collect()
     }
 
+    /// The buildings that have, or had, a group of their own.
+    pub fn sites_with_group(&self) -> impl Iterator<Item = SiteId> {
+        self.listed_sites().into_iter().filter(|site| self.roster.incarnations.contains_key(site) && !self.is_witness(site.as_str()))
+    }
+
     /// The name of the site of a witness.
     pub const WITNESS: &str = "witness";
 

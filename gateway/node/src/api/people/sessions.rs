@@ -145,6 +145,7 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) ->
             is_local: local.contains(&SiteId::new(name)),
             is_witness: state.is_witness(name),
             is_off_limits: !own.contains(Some(&SiteId::new(name))),
+            lacks_gateway: !state.nodes.values().any(|node| node.site.as_str() == name),
             gateway: state
                 .nodes
                 .values()

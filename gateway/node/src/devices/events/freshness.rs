@@ -23,7 +23,7 @@ const START_WAIT_MAX_MS: u64 = 2_000;
 
 /// Whether the replica is loaded, and a new group has received its declarations.
 pub(super) fn is_loaded(site: &GroupRef) -> bool {
-    site.is_loaded() && site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| mirror.mirrored_index > 0)
+    site.is_loaded() && site.state().read().has_mirrored()
 }
 
 pub(super) async fn await_loaded(site: &GroupRef) {

@@ -79,9 +79,18 @@ impl IncarnationReconciler {
     /// Proposes new incarnations for the site groups that need one. Returns whether every group has a quorum.
     async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster) -> bool {
         let requests = roster.members.keys().map(|node| async move { (*node, mesh.replica_statuses_at(*node, STATUS_TIMEOUT).await) });
-        let statuses: ReplicaStatuses = futures::future::join_all(requests).await.into_iter().collect();
-        let sites: BTreeSet<&SiteId> = roster.members.values().map(|member| &member.site).collect();
-        let mut is_settled = true;
+        let mut statuses: ReplicaStatuses = futures::future::join_all(requests).await.into_iter().collect();
+        let started: BTreeSet<SiteId> = self.members.group.state().read().nodes.values().map(|node| node.site.clone()).collect();
+        let (mut sites, mut is_settled) = (BTreeSet::new(), true);
+        for (node, member) in &roster.members {
+            if started.contains(&member.site) {
+                sites.insert(&member.site);
+            } else {
+                // It has joined and never started, so it has no replica for which other sites would have to wait.
+                statuses.entry(*node).or_default().get_or_insert_default();
+                is_settled = false;
+            }
+        }
         for site in sites {
             match condition_of(site, roster, &statuses) {
                 GroupCondition::HasQuorum => {}

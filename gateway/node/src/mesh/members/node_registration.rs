@@ -62,20 +62,21 @@ async fn set_call_seed(group: &GroupRef) {
 }
 
 /// Enables the version as soon as every gateway of the mesh supports it. A site group follows the mesh: any gateway can join the group, and
-/// one that does not support the semantics in force could not apply its log.
+/// one that does not support the semantics in force could not apply its log. It does not wait for a gateway that has joined
+/// later, and has not started.
 async fn enable_semantics(group: &GroupRef, mesh: &GroupRef, supported: u32) {
     let (mut applied, mut mesh_applied) = (group.applied(), mesh.applied());
     let mut reported = None;
     while group.state().read().semantics < supported {
         applied.borrow_and_update();
         mesh_applied.borrow_and_update();
-        let blocking = semantics::unsupported_by(&mesh.state().read(), supported);
-        let blocking = blocking.or_else(|| semantics::unsupported_by(&group.state().read(), supported));
+        let version = if group.id() == mesh.id() { supported } else { supported.min(mesh.state().read().semantics) };
+        let blocking = semantics::unsupported_by(&group.state().read(), version);
         if let Some(gateway) = blocking.filter(|gateway| *gateway != group.node() && reported != blocking) {
-            tracing::info!(group = %group.id(), semantics = supported, %gateway, "semantics version not enabled yet; that gateway must be started or upgraded first");
+            tracing::info!(group = %group.id(), semantics = version, %gateway, "semantics version not enabled yet; that gateway must be started or upgraded first");
             reported = blocking;
         }
-        let is_next = group.id() == mesh.id() || mesh.state().read().semantics >= supported;
+        let is_next = group.state().read().semantics < version;
         if blocking.is_some() || !is_next {
             tokio::select! {
                 changed = applied.changed() => if changed.is_err() { return },
@@ -83,7 +84,7 @@ async fn enable_semantics(group: &GroupRef, mesh: &GroupRef, supported: u32) {
             }
             continue;
         }
-        match group.propose(Command::EnableSemantics { version: supported }).await {
+        match group.propose(Command::EnableSemantics { version }).await {
             // A follower applies the entry slightly later than the leader.
             Ok(receipt) => drop(tokio::time::timeout(RETRY_DELAY, applied.wait_for(|applied| *applied >= receipt.index)).await),
             Err(error) => {

@@ -7,6 +7,7 @@
 //! ```text
 //! mesh: declared resources, flows --mirror---> site: Mirror
 //! blocks and lifts of each group --merge-----> the other one: Merge
+//! mesh: visits that the site has lost -------> site: Recover
 //! the site has all revocations --------------> mesh: Confirm
 //! mesh: items queued for the site --deliver--> site: Deliver, then mesh: Acknowledge
 //! the mesh is reachable ---------------------> site: RenewOfflineLease  (every few minutes)
@@ -29,6 +30,7 @@ use pace::Pace;
 use revocations::RevocationSync;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::access::modes::mesh_copy;
+use spalla_engine::access::visit::lost_visits;
 use spalla_engine::command::SiteCommand;
 use spalla_engine::mesh::site_group;
 use spalla_engine::{AntiPassbackCommand, Command};
@@ -116,11 +118,19 @@ impl SiteSync {
         let is_mesh_reachable = !self.mesh.freshness().stale;
         match half {
             Half::FromMesh => {
-                self.mirror_resources(&mut progress.mirrored_at).await?;
+                self.mirror_resources(progress).await?;
                 progress.revocations.copy_to_site(&self.mesh, &self.site).await?;
+                let is_mirrored = progress.mirrored_at.is_some();
+                // A visit needs its flow, and gets no new pass for a blocked one.
+                if is_mirrored {
+                    self.recover_visits().await?;
+                }
                 if is_mesh_reachable {
                     self.renew_offline_lease().await?;
-                    deliver_pending_items(&self.mesh, &self.site).await?;
+                    // An empty group has no flow for a visit or an event yet.
+                    if is_mirrored || self.site.state().read().has_mirrored() {
+                        deliver_pending_items(&self.mesh, &self.site).await?;
+                    }
                     progress.revocations.report_to_mesh(&self.mesh, &self.site).await?;
                 }
             }
@@ -130,6 +140,22 @@ impl SiteSync {
                 self.report_synced().await?;
             }
             Half::ToMesh => {}
+        }
+        Ok(())
+    }
+
+    async fn recover_visits(&self) -> Result<(), ProposeError> {
+        let (batch, incarnation) = {
+            let site = self.site.state().read();
+            (lost_visits::next_batch(&site), site.incarnation)
+        };
+        let command = self.site.id().site().filter(|_| !batch.is_empty()).and_then(|site| {
+            let mesh = self.mesh.state().read();
+            // An older replica may lack the copies.
+            (mesh.roster.incarnations.get(&site)?.number >= incarnation).then(|| lost_visits::command(&mesh, &batch))
+        });
+        if let Some(command) = command {
+            self.site.propose(Command::Visit(Box::new(command))).await?;
         }
         Ok(())
     }
@@ -159,7 +185,7 @@ impl SiteSync {
         Ok(())
     }
 
-    async fn mirror_resources(&self, mirrored_at: &mut Option<(u64, u32)>) -> Result<(), ProposeError> {
+    async fn mirror_resources(&self, Progress { mirrored_at, revocations }: &mut Progress) -> Result<(), ProposeError> {
         let (declared_index, applied, semantics) = {
             let state = self.mesh.state().read();
             (state.declared_index, state.applied, state.semantics)
@@ -178,6 +204,8 @@ impl SiteSync {
                 tracing::warn!(group = %self.site.id(), code = %rejection.code, reason = %rejection.message, "the site group rejected erasures");
             }
         }
+        // Before the people and rules, or a new group would admit a blocked card.
+        revocations.copy_to_site(&self.mesh, &self.site).await?;
         // Comparing all people takes long, and each card needs this thread and both locks.
         let site = self.site.clone();
         let (pace, commands, mirrored) = in_background(move || {

@@ -7,6 +7,9 @@ use spalla_engine::command::BlockCommand;
 use spalla_engine::state::block::Blocks;
 use spalla_shared::semantics::DOORS;
 
+/// Merges in a row: enough for twice the blocks that a group accepts.
+const MERGES_MAX: usize = 2 * blocks::BLOCKS_MAX / blocks::MERGE_LEN_MAX;
+
 /// The changes of blocks in the mesh group and in the site group, by their log indexes.
 type Changes = (u64, u64);
 
@@ -22,9 +25,11 @@ pub(super) struct RevocationSync {
 impl RevocationSync {
     /// Needs no other site.
     pub async fn copy_to_site(&mut self, mesh: &GroupRef, site: &GroupRef) -> Result<(), ProposeError> {
-        let Some(changes) = changes(mesh, site).filter(|changes| self.site_has_all_at != Some(*changes)) else { return Ok(()) };
-        if !merge(mesh, site).await? {
-            self.site_has_all_at = Some(changes);
+        for _ in 0..MERGES_MAX {
+            let Some(changes) = changes(mesh, site).filter(|changes| self.site_has_all_at != Some(*changes)) else { break };
+            if !merge(mesh, site).await? {
+                self.site_has_all_at = Some(changes);
+            }
         }
         Ok(())
     }

@@ -20,7 +20,6 @@ use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
 use spalla_shared::value::Value;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// For the flows of the site: its evacuation has begun or ended. `access.modes` shows which.
@@ -101,22 +100,8 @@ fn release(context: &mut ApplyContext, site: &SiteId, evacuation: &Evacuation) {
         order.since = evacuation.since;
         return;
     }
-    let order = ModeOrder {
-        mode: DoorMode::Released,
-        site: site.clone(),
-        area: None,
-        area_doors: BTreeSet::new(),
-        since: evacuation.since,
-        by: Actor::system(),
-        reason: None,
-        until: None,
-        instance: None,
-        is_implied: true,
-        extensions: 0,
-        extended_at: None,
-        end_requested_by: None,
-    };
-    orders::begin(context, order);
+    let target = orders::Target { mode: DoorMode::Released, site: site.clone(), area: None };
+    orders::begin(context, ModeOrder { is_implied: true, ..target.order(evacuation.since, Actor::system()) });
 }
 
 /// Pages build the question from the data, in the language of the reader.

@@ -40,6 +40,25 @@ impl Target {
     pub fn matches(&self, order: &ModeOrder) -> bool {
         !order.is_implied && order.mode == self.mode && order.site == self.site && order.area == self.area
     }
+
+    /// Without doors of an area, a flow or an end.
+    pub(super) fn order(self, since: Timestamp, by: Actor) -> ModeOrder {
+        ModeOrder {
+            mode: self.mode,
+            site: self.site,
+            area: self.area,
+            area_doors: BTreeSet::new(),
+            since,
+            by,
+            reason: None,
+            until: None,
+            instance: None,
+            is_implied: false,
+            extensions: 0,
+            extended_at: None,
+            end_requested_by: None,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -69,25 +88,9 @@ pub(crate) fn start(context: &mut ApplyContext, request: OrderRequest) {
 }
 
 fn new_order(context: &ApplyContext, request: OrderRequest, is_implied: bool) -> ModeOrder {
-    let OrderRequest { target: Target { mode, site, area }, instance, reason, until } = request;
+    let OrderRequest { target, instance, reason, until } = request;
     let by = starter(context.state, &instance);
-    let (since, instance) = (context.now, Some(instance));
-    let (extensions, extended_at) = (0, None);
-    let mut order = ModeOrder {
-        mode,
-        site,
-        area,
-        area_doors: BTreeSet::new(),
-        since,
-        by,
-        reason,
-        until,
-        instance,
-        is_implied,
-        extensions,
-        extended_at,
-        end_requested_by: None,
-    };
+    let mut order = ModeOrder { reason, until, instance: Some(instance), is_implied, ..target.order(context.now, by) };
     order.area_doors = area_doors(context.state, &order);
     order
 }

@@ -8,6 +8,7 @@
 
 use super::actions::{self, submit};
 use super::{recognition, register};
+use crate::access::blocks;
 use crate::context::ApplyContext;
 use crate::state::journey::{Step, StepKind, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
@@ -41,11 +42,13 @@ pub(super) fn adopt(context: &mut ApplyContext, id: &InstanceId, copy: &Visit) {
     let is_superseded = visit.state == VisitState::Expected && has_walked_in(context, &visit);
     let Some(journey) = visit.journey.as_deref_mut() else { return };
     journey.confirmed = journey.requested;
-    // After a loss of data, the flow and the pass of the copy may be gone.
-    if journey.instance.take().is_some() {
-        (journey.pass, visit.credential) = (None, None);
-    }
+    context.state.lost_visits.remove(id);
     let mut steps = Vec::new();
+    // After a loss of data, the flow and the pass of the copy are gone.
+    if journey.instance.take().is_some() && !visit.state.has_ended() {
+        steps.push(Step::new(StepKind::FlowRestarted, context.now, Actor::system()));
+        steps.extend(forget_pass(context, &mut visit));
+    }
     if is_superseded {
         visit.state = VisitState::Cancelled;
         steps.push(Step::new(StepKind::Superseded, context.now, Actor::system()));
@@ -53,6 +56,16 @@ pub(super) fn adopt(context: &mut ApplyContext, id: &InstanceId, copy: &Visit) {
     // The mesh group has accepted the visit, so it is stored even past the limit.
     let _ = register::reserve(context, 1);
     submit(context, id, visit, None, steps);
+}
+
+/// Makes way for a new pass, in the place of one that the building does not have. A blocked one stays, so that no other is issued.
+pub(super) fn forget_pass(context: &ApplyContext, visit: &mut Visit) -> Option<Step> {
+    let journey = visit.journey.as_deref_mut().filter(|_| !visit.state.has_ended())?;
+    journey.pass = None;
+    if blocks::find(context.state, None, Some(visit.credential.as_deref()?)).is_none() {
+        journey.former_passes.extend(visit.credential.take());
+    }
+    Some(Step::new(StepKind::PassLost, context.now, Actor::system()))
 }
 
 /// Whether the visitor came, and was registered, while the invitation could not reach the building.

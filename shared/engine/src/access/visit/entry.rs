@@ -28,6 +28,10 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &VisitCommand) -> Repl
         VisitCommand::WalkIn { id, booking, proof, is_id_checked, by } => walk_in(context, id, booking, (*proof, *is_id_checked), by),
         VisitCommand::Act { visits, action, by } if visits.len() <= SERIES_LEN_MAX => actions::act(context, visits, action, by),
         VisitCommand::Act { .. } => Err(Rejection::new("limit", format!("at most {SERIES_LEN_MAX} visits can be changed at once"))),
+        VisitCommand::Recover { copies } => {
+            copies.iter().for_each(|(id, copy)| super::lost_visits::recover(context, id, copy.as_ref()));
+            Ok(Accepted::Applied)
+        }
         VisitCommand::Adopt { id, .. } if context.state.visits.contains_key(id) => Ok(Accepted::Duplicate),
         VisitCommand::Adopt { id, visit } => {
             check_building(context.state, visit)?;

@@ -1,5 +1,7 @@
 //! The register in a mesh group and a site group that are connected or cut off. `config/scenarios/visitor.yaml` has the journeys in one group.
 
+mod lost_data;
+
 use super::hours::Hours;
 use super::recognition::{known_visitor, name_key};
 use crate::command::{Command, Reply, VisitCommand};

@@ -4,7 +4,7 @@ use crate::Rejection;
 use crate::access::control;
 use crate::access::control::DoorHandling;
 use crate::access::door_control::openings;
-use crate::access::visit::copies;
+use crate::access::visit::{copies, lost_visits};
 use crate::command::{Accepted, RelayCommand, Reply};
 use crate::context::ApplyContext;
 use crate::flows::interpreter::{Interpreter, NewInstance, start_problem};
@@ -137,7 +137,10 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
             }
             interpreter.context.wake(owner.clone(), result.clone());
         }
-        RelayPayload::VisitRequest { id, request, visit } => copies::receive_request(interpreter.context, id, request.as_deref(), visit),
+        RelayPayload::VisitRequest { id, request, visit } => {
+            lost_visits::recover(interpreter.context, id, Some(visit));
+            copies::receive_request(interpreter.context, id, request.as_deref(), visit);
+        }
         // No one waits at the door any more.
         RelayPayload::AreaQuestion(_) if late => {}
         RelayPayload::AreaQuestion(question) => control::answer_question(interpreter.context, from, question),

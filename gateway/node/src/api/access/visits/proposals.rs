@@ -57,6 +57,9 @@ pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction,
 /// Gives the building a visit that only this gateway's replica of the mesh group has so far.
 pub async fn adopt(group: &GroupRef, id: &InstanceId, visit: &Visit) -> Result<(), ApiError> {
     if !visit.state.has_ended() && !group.state().read().visits.contains_key(id) {
+        if group.id().site().is_some() && !group.state().read().has_mirrored() {
+            return Err(ApiError::new(ErrorCode::NoQuorum, "the building is still receiving its data; retry in a moment"));
+        }
         propose_to(group, Command::Visit(Box::new(VisitCommand::Adopt { id: id.clone(), visit: visit.clone() }))).await?;
     }
     Ok(())

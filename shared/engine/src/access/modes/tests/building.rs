@@ -119,7 +119,10 @@ impl Building {
     }
 
     pub fn declare(&mut self, text: &str) {
-        let resources: Vec<Resource> = resource::read(text).unwrap_or_else(|found| panic!("{found:#?}"));
+        self.mirror(resource::read(text).unwrap_or_else(|found| panic!("{found:#?}")));
+    }
+
+    pub fn mirror(&mut self, resources: Vec<Resource>) {
         let (deleted, erasures) = (Vec::new(), Vec::new());
         self.apply(Command::Site(SiteCommand::Mirror { resources, semantics: VERSION, flows: None, upto: None, deleted, erasures }));
     }

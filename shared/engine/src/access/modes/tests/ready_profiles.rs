@@ -4,7 +4,8 @@
 use super::building::{Building, DOOR, door_profiles};
 use crate::access::control::opening_command;
 use crate::access::modes::wanted::Door;
-use crate::access::modes::{DoorMode, Doubt};
+use crate::access::modes::{DoorMode, Doubt, mesh_copy};
+use crate::declare::placement::missing_resources;
 use crate::state::State;
 use crate::state::effect::EffectClass;
 use crate::state::precedence::{Hold, Mode, Priority};
@@ -85,6 +86,69 @@ fn after_a_restore_every_door_leaves_a_mode_that_the_backup_does_not_know() {
             }
         }
     }
+}
+
+/// Starts an incarnation from `replica`, with a mesh that has the doors and the lockdowns of the building.
+fn continue_from(building: &mut Building, mut replica: State) {
+    let (lost, mut mesh) = (building.group.state.clone(), building.mesh.clone());
+    (mesh.devices, mesh.profiles) = (lost.devices.clone(), lost.profiles.clone());
+    mesh.site_lockdowns.insert("hq".into(), mesh_copy::lockdowns(&lost));
+    replica.applied = replica.start_incarnation(1, &mesh);
+    replica.semantics = lost.semantics;
+    let resources = missing_resources(&lost, &replica);
+    building.group.state = replica;
+    building.take_commands();
+    building.restart_gateway();
+    building.mirror(resources);
+    building.connect(DOOR);
+    building.wait_s(40);
+}
+
+#[test]
+fn a_group_that_starts_empty_or_outdated_keeps_lockdowns_and_ends_other_modes() {
+    let cases: [(Action, DoorMode); 3] = [
+        (|building| _ = building.hold_for_s(600), DoorMode::Normal),
+        (Building::confirm_fire, DoorMode::Normal),
+        (LOCK_DOWN, DoorMode::LockedDown),
+    ];
+    for profile in door_profiles() {
+        for (case, ((action, mode), is_empty)) in cases.into_iter().flat_map(|case| [(case, true), (case, false)]).enumerate() {
+            let (mut building, at) = (Building::new(&profile), format!("{profile}, case {case}"));
+            let replica = if is_empty { State::new(building.group.state.group.clone()) } else { building.group.state.clone() };
+            action(&mut building);
+            continue_from(&mut building, replica);
+            assert_eq!(building.door(DOOR).0, mode, "{at}");
+            let has_controller_holds = Door::find(&building.group.state, &DOOR.into()).unwrap().has_controller_holds();
+            assert!(has_controller_holds || building.hardware.held_open.is_empty(), "{at}");
+            if mode == DoorMode::LockedDown {
+                building.end_lockdown();
+                assert_eq!(building.door(DOOR).0, DoorMode::Normal, "{at}");
+            }
+        }
+    }
+}
+
+#[test]
+fn an_outdated_replica_does_not_end_an_extended_lockdown() {
+    let mut building = Building::new("turnstile");
+    let until = building.group.at.plus(30_000).to_rfc3339();
+    building.start("spalla/lockdown", &format!(r#"{{"site":"hq","reason":"drill","until":"{}Z"}}"#, &until[..19]));
+    let replica = building.group.state.clone();
+    LOCK_DOWN(&mut building);
+    continue_from(&mut building, replica);
+    assert_eq!(building.door(DOOR), (DoorMode::LockedDown, None));
+}
+
+#[test]
+fn a_lockdown_does_not_return_if_the_replica_knows_its_end() {
+    let mut building = Building::new("turnstile");
+    LOCK_DOWN(&mut building);
+    let reported = building.group.state.clone();
+    building.wait_s(5);
+    building.end_lockdown();
+    let replica = std::mem::replace(&mut building.group.state, reported);
+    continue_from(&mut building, replica);
+    assert_eq!(building.door(DOOR), (DoorMode::Normal, None));
 }
 
 #[test]
