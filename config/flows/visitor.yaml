@@ -373,6 +373,7 @@ do:
                 - needsApproval:
                     switch:
                       - over: { when: .ended, then: exit }
+                      - admitted: { when: .admitted, then: replacePass }
                       - never: { when: $settings.approval == "never", then: admitAtOnce }
                       - invited: { when: '$settings.approval == "walk-ins" and .kind == "invited" and .proof != "name" and .onTime', then: admitAtOnce }
                       - ask: { then: noteHost }
@@ -381,6 +382,12 @@ do:
                     with: { step: admitted }
                     export: { as: '$context + { unasked: true }' }
                     then: changedMeanwhile
+                # The building has lost data, and the flow has started again. Only a policy needs a second approval.
+                - replacePass: { call: givePass }
+                - isReplaced:
+                    switch:
+                      - ask: { when: .needsApproval == true, then: noteHost }
+                      - covered: { then: changedMeanwhile }
                 - noteHost: { call: visit.wait, export: { as: '$context + { name: .visitor.name, host }' } }
                 # With `coming`, the visitor is admitted too, and waits to be fetched.
                 - approval:

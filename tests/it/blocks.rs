@@ -62,7 +62,7 @@ async fn refusal(node: &Node, entrance: &Entrance, data: &Value) -> String {
 }
 
 /// For each block, the buildings that have not confirmed it.
-async fn unconfirmed(node: &Node) -> Vec<Vec<String>> {
+pub async fn unconfirmed(node: &Node) -> Vec<Vec<String>> {
     let blocks = node.api.expect(|| ListBlocks { query: BlockQuery::default() }).await.data;
     blocks.into_iter().map(|block| block.confirmation.unconfirmed.into_iter().map(|site| site.id).collect()).collect()
 }

@@ -1,5 +1,6 @@
 //! Doors after the restore of a mesh that has a past, or more buildings than one backup has.
 
+use crate::blocks::unconfirmed;
 use crate::isolated_site::wait_replicas_equal;
 use crate::many_sites::wait_for;
 use crate::{PROGRAM, SITES};
@@ -99,13 +100,14 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
 async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_recovery() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
     let mut logins = declare_entrances(&mesh, &[1]).await.remove(0);
-    let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ], approval: never } }";
+    let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ] } }";
     mesh.nodes[1].api.declare(&format!("{}\n---\n{settings}", card_holder("anna", 1001))).await;
     let visitor = json!({ "visitor": { "name": "Vera" }, "host": "anna", "check_in": true, "id_checked": true });
     let entered = until("the building receives visitors", async || {
         Some(mesh.nodes[1].api.post("/visits", &visitor).await).filter(|entered| entered.status == 200)
     });
     let visit = format!("/visits/{}", entered.await.data()["id"].as_str().expect("an id"));
+    admit(&mesh.nodes[1].api).await;
     json_output(&mesh.nodes[1].cli_async(&["door-mode", "lockdown", "plant", "--reason", "threat", "--json"]).await);
     let lab = mesh.add_gateway(0, "lab", &[]).await;
     mesh.nodes[lab].start();
@@ -121,6 +123,14 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     }
     mesh.nodes[lab].start();
     mesh.nodes[lab].wait_ready().await;
+    let api = &mesh.nodes[lab].api;
+    let roll_call = read_page(api, "/muster/plant").await.expect("a page");
+    assert!(["Vera", "print the list", "has no gateway."].iter().all(|text| roll_call.contains(text)), "{roll_call}");
+    let invited = api.post_with_retry("/visits", &json!({ "site": "plant", "visitor": { "name": "Ivo" }, "host": "anna" })).await;
+    let invitation = format!("/visits/{}", invited.data()["id"].as_str().expect("an id"));
+    json_output(&mesh.nodes[lab].cli_async(&["block", "add", "--card", "1001", "--reason", "lost", "--json"]).await);
+    until("the block waits for the building", async || (unconfirmed(&mesh.nodes[lab]).await == [["plant"]]).then_some(())).await;
+
     // It never starts, and no other building waits for it.
     mesh.add_gateway(lab, "depot", &[]).await;
     let plant = mesh.add_gateway(lab, "plant", &[]).await;
@@ -133,8 +143,17 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     json_output(&plant.cli_async(&["door-mode", "end-lockdown", "plant", "--reason", "over", "--json"]).await);
     obey_until(&mut entrance.door, "resume").await;
     let after = wait_for(&plant.api, &visit, |visit| visit["credential"].is_string() && visit["credential"] != before["credential"]).await;
+    wait_for(&plant.api, &invitation, |visit| visit["instance"] != visit["id"]).await;
     let token = plant.api.credential_token(after["credential"].as_str().expect("a pass")).await;
     present_until_open(&mut entrance, &json!({ "token": token })).await;
+}
+
+async fn admit(api: &Api) {
+    let question = |items: &Value| items.as_array()?.iter().find(|item| item["to"] == "user:anna")?["id"].as_str().map(str::to_owned);
+    let id = question(&wait_for(api, "/work-items", |items| question(items).is_some()).await).expect("a question");
+    let created = api.post(&format!("/work-items/{id}/link"), &json!({ "person": "anna" })).await;
+    let link = created.data()["path"].as_str().expect("a link").replace("/a/", "/links/");
+    assert_eq!(api.post(&link, &json!({ "choice": "approve" })).await.status, 200);
 }
 
 async fn read_page(api: &Api, path: &str) -> Option<String> {

@@ -86,13 +86,16 @@ impl RollCallQuery {
     }
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct MusterList {
     pub site: String,
     /// Time of the first mark; null if no roll call is in progress.
     pub started_at: Option<Time>,
     /// Whether the caller may mark people.
     pub may_mark: bool,
+    /// This gateway has no replica of the building. It lists whom the mesh last saw inside, and can neither show nor record marks.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_without_marks: bool,
     /// This gateway has no contact to the mesh: people whom other sites or flows of the mesh know may be missing.
     pub isolated: bool,
     /// Since when a door or a reader of the building has had no connection. Passages there may be missing.

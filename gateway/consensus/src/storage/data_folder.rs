@@ -20,7 +20,7 @@ pub struct DataFolder {
 pub enum DataFolderError {
     #[error("data folder {path}: {source}")]
     Io { path: PathBuf, source: io::Error },
-    #[error("data folder {0} is in use by another process")]
+    #[error("data folder {0} is in use by another process; stop the gateway that runs on it")]
     InUse(PathBuf),
     #[error("{path} is damaged: {reason}; restore the data folder, or let this gateway rejoin with an empty one under a new node id")]
     Corrupt { path: PathBuf, reason: String },

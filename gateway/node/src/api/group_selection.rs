@@ -52,6 +52,11 @@ impl App {
         if let Some(group) = self.local_groups().into_iter().find(|group| group.id() == id) {
             return Ok(group);
         }
+        if let Some(site) = self.group.state().read().sites_awaiting_gateway().find(|site| GroupId::of_site(site) == *id) {
+            return Err(ApiError::not_found(format!(
+                "the building `{site}` has no gateway; add one with `spalla mesh invite --site {site}`"
+            )));
+        }
         let elsewhere = self.sites_elsewhere(|site| GroupId::of_site(site) == *id);
         let members = &self.group.state().read().roster.members;
         let is_at_site = |node: &NodeId| members.get(node).map(|member| GroupId::of_site(&member.site)).as_ref() == Some(id);

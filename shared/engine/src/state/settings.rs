@@ -82,6 +82,12 @@ impl State {
         self.listed_sites().into_iter().filter(|site| self.roster.incarnations.contains_key(site) && !self.is_witness(site.as_str()))
     }
 
+    /// The buildings that have devices and have lost their last gateway, for example in a recovery.
+    pub fn sites_awaiting_gateway(&self) -> impl Iterator<Item = &SiteId> {
+        let served: BTreeSet<&SiteId> = self.roster.members.values().map(|member| &member.site).collect();
+        self.roster.incarnations.keys().filter(move |site| !served.contains(site) && self.devices_at(site).next().is_some())
+    }
+
     /// The name of the site of a witness.
     pub const WITNESS: &str = "witness";
 

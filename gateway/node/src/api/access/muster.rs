@@ -25,6 +25,7 @@ use spalla_engine::state::muster::{Mark, MarkState, NotSeen, RollCall};
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::{Accepted, Command};
+use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
@@ -51,12 +52,12 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
     }
     let site = SiteId::new(site);
     let may_mark = principal.decide(&app.group.state().read(), Verb::Approve, &Place::Site(site.clone())).is_ok();
-    let Read { data: mut list, freshness } = whole_list(&app, &site)?;
+    let Read { data: mut list, freshness } = whole_list(&app, &site).or_else(|error| list_of_mesh(&app, &site).ok_or(error))?;
     let matching = list.people.into_iter().filter(|person| query.matches(person));
     let people = matching.map(|person| (position(&person), MusterPerson { phone: person.phone.filter(|_| may_mark), ..person })).collect();
     (list.people, list.next) =
         pagination::cut(people, query.after.as_deref(), query.limit.unwrap_or(PEOPLE_LEN_MAX).clamp(1, PEOPLE_LEN_MAX))?;
-    list.may_mark = may_mark;
+    list.may_mark = may_mark && !list.is_without_marks;
     Ok(Read { data: list, freshness })
 }
 
@@ -94,6 +95,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         site: site.to_string(),
         started_at: roll_call.started_at.map(Time),
         may_mark: false,
+        is_without_marks: false,
         isolated,
         doors_offline_since,
         people,
@@ -106,6 +108,17 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         is_drill: is_updated.then_some(roll_call.drill_since.is_some()),
     };
     Ok(Read { data, freshness: app.site_freshness(&group) })
+}
+
+/// For a gateway without a replica of the building, whose own gateway may have burnt. `None`: there is no such building.
+fn list_of_mesh(app: &App, site: &SiteId) -> Option<Read<MusterList>> {
+    let freshness = app.group.freshness();
+    let mesh = app.group.state().read();
+    mesh.roster.incarnations.get(site)?;
+    let (people, totals) = list(&mesh, site, &RollCall::default(), Known::of(&mesh, site), &BTreeSet::new());
+    let data =
+        MusterList { site: site.to_string(), is_without_marks: true, isolated: freshness.stale, people, totals, ..MusterList::default() };
+    Some(Read { data, freshness: Freshness { stale: true, ..freshness } })
 }
 
 /// The beginning of the longest outage among the devices that report passages.

@@ -136,6 +136,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
 /// `local`: the sites of whose groups this gateway has a replica.
 fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) -> Vec<KnownSite> {
     let names: Vec<String> = state.listed_sites().iter().map(ToString::to_string).collect();
+    let awaiting: BTreeSet<&SiteId> = state.sites_awaiting_gateway().collect();
     let site = |name: &String| {
         let declared = state.sites.get(name.as_str());
         KnownSite {
@@ -145,7 +146,7 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) ->
             is_local: local.contains(&SiteId::new(name)),
             is_witness: state.is_witness(name),
             is_off_limits: !own.contains(Some(&SiteId::new(name))),
-            lacks_gateway: !state.nodes.values().any(|node| node.site.as_str() == name),
+            lacks_gateway: awaiting.contains(&SiteId::new(name)),
             gateway: state
                 .nodes
                 .values()

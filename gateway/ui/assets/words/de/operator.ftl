@@ -12,6 +12,11 @@ outage-buildings-works = { $count ->
     [one] Was Sie davon sehen, kann veraltet sein. Alle anderen Gebäude arbeiten.
    *[other] Was Sie von ihnen sehen, kann veraltet sein. Alle anderen Gebäude arbeiten.
 }
+outage-no-gateway = { $count ->
+    [one] { $place } hat kein Gateway.
+   *[other] { $count } Gebäude haben kein Gateway.
+}
+outage-no-gateway-works = Die Türen dort bleiben, wie sie waren, und können entriegelt sein. Karten, Check-in und Alarme warten auf ein neues Gateway.
 outage-gateways = { $count ->
     [one] Ein Gateway antwortet nicht.
    *[other] { $count } Gateways antworten nicht.

@@ -12,6 +12,11 @@ outage-buildings-works = { $count ->
     [one] What you see of it may be old. All other buildings work.
    *[other] What you see of them may be old. All other buildings work.
 }
+outage-no-gateway = { $count ->
+    [one] { $place } has no gateway.
+   *[other] { $count } buildings have no gateway.
+}
+outage-no-gateway-works = Doors there stay as they were, and may be unlocked. Cards, check-in and alarms wait for a new gateway.
 outage-gateways = { $count ->
     [one] One gateway does not answer.
    *[other] { $count } gateways do not answer.

@@ -3,6 +3,7 @@
 use super::CallOutcome;
 use super::arguments::{Arguments, invalid_argument};
 use super::external::open_effect;
+use crate::access::blocks;
 use crate::access::visit::recognition::CLEARED_MAX;
 use crate::access::visit::{register, view};
 use crate::context::ApplyContext;
@@ -127,7 +128,9 @@ pub fn notify(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: A
     }
     // A message that is repeated after an outage must not follow the cancellation or the arrival.
     let is_outdated = visit.state.has_ended() && &*about != "cancellation" || visit.state.is_present() && &*about == "invitation";
-    if is_outdated || is_for_visitor && visit.visitor.email.is_none() && visit.visitor.phone.is_none() {
+    let holder = visit.journey.as_ref().map(|journey| &*journey.visitor_id);
+    let is_blocked = &*about == "pass" && blocks::find(context.state, holder, visit.credential.as_deref()).is_some();
+    if is_outdated || is_blocked || is_for_visitor && visit.visitor.email.is_none() && visit.visitor.phone.is_none() {
         return Ok(CallOutcome::Done(Ok(Value::object([("delivered", Value::Bool(false))]))));
     }
     policy::check(context, caller, PolicyAction::Message, with.0, Subject::default(), false)?;

@@ -52,7 +52,8 @@ pub fn invite(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
         return Err(invalid_argument("until", "is in the past"));
     }
     if !register::is_building(context.state) {
-        let sites: BTreeSet<&SiteId> = context.state.nodes.values().map(|node| &node.site).collect();
+        let sites: BTreeSet<&SiteId> =
+            context.state.nodes.values().map(|node| &node.site).chain(context.state.sites_awaiting_gateway()).collect();
         let only = sites.first().filter(|_| sites.len() == 1).map(|site| (*site).clone());
         booking.site = booking.site.or(only).filter(|site| sites.contains(site));
         if booking.site.is_none() {

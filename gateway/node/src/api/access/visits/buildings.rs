@@ -35,7 +35,8 @@ async fn list(app: App, principal: Principal, ListVisitBuildings { query }: List
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
+/// Including those that wait for a new one, which gets their invitations.
 pub(super) fn with_gateway(mesh: &spalla_engine::State) -> BTreeSet<&SiteId> {
     let sites = mesh.nodes.values().map(|node| &node.site).chain(mesh.roster.members.values().map(|member| &member.site));
-    sites.filter(|site| !mesh.is_witness(site.as_str())).collect()
+    sites.chain(mesh.sites_awaiting_gateway()).filter(|site| !mesh.is_witness(site.as_str())).collect()
 }
