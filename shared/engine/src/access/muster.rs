@@ -225,7 +225,8 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
     // A clock that is ahead must not win against all later marks.
     let at = new.at.min(now);
     let roll_call = &context.state.roll_call;
-    let is_over = roll_call.last_finished_at.is_some_and(|finished| at <= finished);
+    let is_over = roll_call.last_finished_at.is_some_and(|finished| at <= finished)
+        || new.state == Some(MarkState::Safe) && roll_call.safe_from.is_some_and(|from| at < from);
     let known = roll_call.marks.get(&new.person);
     let is_newest = known.is_none_or(|known| (known.at, &known.id) < (at, &new.id));
     let counts = !is_over && is_newest;

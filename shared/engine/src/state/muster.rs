@@ -126,6 +126,12 @@ pub struct RollCall {
     /// When a warden labelled it a drill, which is possible before it starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drill_since: Option<Timestamp>,
+    /// When a fire release or a lockdown last ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub emergency_ended_at: Option<Timestamp>,
+    /// An earlier mark *safe* belongs to another emergency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub safe_from: Option<Timestamp>,
 }
 
 impl RollCall {

@@ -18,6 +18,7 @@ pub mod mesh_copy;
 pub mod observation;
 pub(crate) mod orders;
 mod readings;
+mod safe_marks;
 pub mod summary;
 pub(crate) mod sync;
 mod wanted;

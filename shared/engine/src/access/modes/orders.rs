@@ -4,7 +4,7 @@
 //! not use door modes. Every page shows their building as locked down, so it is, until they resume their doors or end.
 
 use super::wanted::{Door, has_modes, wanted};
-use super::{DoorMode, alerts, sync};
+use super::{DoorMode, alerts, safe_marks, sync};
 use crate::context::ApplyContext;
 use crate::flows::effect_lifecycle;
 use crate::state::State;
@@ -112,6 +112,7 @@ pub(crate) fn doors_of(state: &State, order: &ModeOrder) -> Vec<DeviceId> {
 pub(super) fn begin(context: &mut ApplyContext, order: ModeOrder) {
     audit(context, order.by.clone(), "started", &order);
     crate::access::drill::handle_emergency(context);
+    safe_marks::order_begins(context, &order);
     let doors = doors_of(context.state, &order);
     context.state.door_modes.orders.push(order);
     doors.iter().for_each(|door| sync::reconcile(context, door));
@@ -171,6 +172,7 @@ pub(crate) fn end(context: &mut ApplyContext, by: &Actor, matches: impl Fn(&Mode
         doors_of(context.state, order).iter().for_each(|door| sync::reconcile(context, door));
     }
     if !ended.is_empty() {
+        context.state.roll_call.emergency_ended_at = Some(context.now);
         refuse_overruled(context);
         alerts::review(context);
     }

@@ -178,6 +178,44 @@ fn a_fire_long_after_the_announcement_of_a_drill_is_no_drill() {
 }
 
 #[test]
+fn whoever_was_safe_in_one_emergency_is_not_in_the_next() {
+    type Action = fn(&mut Building);
+    let (fire, all_clear): (Action, Action) = (Building::confirm_fire, |building| building.vote("all-clear"));
+    let (lockdown, nothing): (Action, Action) = (|building| _ = building.lock_down(), |_| ());
+    // Before the marks, after them, the next emergency, and whether they still count.
+    let cases: [(Action, Action, Action, bool); 8] = [
+        (fire, all_clear, fire, false),
+        (fire, all_clear, lockdown, false),
+        (lockdown, nothing, fire, false),
+        (lockdown, Building::end_lockdown, lockdown, false),
+        (nothing, |building| building.wait_s(16 * 60), fire, false),
+        (nothing, nothing, fire, true),
+        (fire, nothing, fire, true),
+        (fire, nothing, lockdown, true),
+    ];
+    for (case, (before, after, next, counts)) in cases.into_iter().enumerate() {
+        let mut building = Building::new("shelly-strike");
+        before(&mut building);
+        let at = building.group.at;
+        let mark = |person: &str, state| {
+            let name = person.strip_prefix("added:").map(Into::into);
+            let mark = NewMark { id: person.into(), person: person.into(), name, state: Some(state), at };
+            Command::Muster(MusterCommand::Mark { marks: vec![mark], by: Actor::user("anna") })
+        };
+        building.apply(mark("ben", MarkState::Safe));
+        building.apply(mark("added:Eli", MarkState::Safe));
+        building.apply(mark("cleo", MarkState::NeedsHelp));
+        after(&mut building);
+        building.wait_s(60);
+        next(&mut building);
+        // From a phone that had no connection.
+        building.apply(mark("dan", MarkState::Safe));
+        let marks = MarkState::ALL.map(|state| building.group.state.roll_call.count(state));
+        assert_eq!(marks, if counts { [3, 1, 0] } else { [0, 1, 1] }, "case {case}");
+    }
+}
+
+#[test]
 fn without_guards_the_doors_of_a_fire_are_a_task_for_wardens_or_operators() {
     for (role, for_alarms) in [("guard", "role:guard"), ("fire-warden", "role:operator"), ("operator", "role:operator")] {
         let mut building =
