@@ -373,7 +373,7 @@ do:
                 - needsApproval:
                     switch:
                       - over: { when: .ended, then: exit }
-                      - admitted: { when: .admitted, then: replacePass }
+                      - admitted: { when: .admitted, then: changedSinceRestart }
                       - never: { when: $settings.approval == "never", then: admitAtOnce }
                       - invited: { when: '$settings.approval == "walk-ins" and .kind == "invited" and .proof != "name" and .onTime', then: admitAtOnce }
                       - ask: { then: noteHost }
@@ -383,6 +383,7 @@ do:
                     export: { as: '$context + { unasked: true }' }
                     then: changedMeanwhile
                 # The building has lost data, and the flow has started again. Only a policy needs a second approval.
+                - changedSinceRestart: { if: .revision != $context.compared, call: checkWatchList }
                 - replacePass: { call: givePass }
                 - isReplaced:
                     switch:

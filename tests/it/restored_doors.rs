@@ -125,7 +125,10 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     mesh.nodes[lab].wait_ready().await;
     let api = &mesh.nodes[lab].api;
     let roll_call = read_page(api, "/muster/plant").await.expect("a page");
-    assert!(["Vera", "print the list", "has no gateway."].iter().all(|text| roll_call.contains(text)), "{roll_call}");
+    assert!(
+        ["Vera", "print the list", "has no gateway.", "has reported a lockdown"].iter().all(|text| roll_call.contains(text)),
+        "{roll_call}"
+    );
     let invited = api.post_with_retry("/visits", &json!({ "site": "plant", "visitor": { "name": "Ivo" }, "host": "anna" })).await;
     let invitation = format!("/visits/{}", invited.data()["id"].as_str().expect("an id"));
     json_output(&mesh.nodes[lab].cli_async(&["block", "add", "--card", "1001", "--reason", "lost", "--json"]).await);
@@ -146,6 +149,22 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     wait_for(&plant.api, &invitation, |visit| visit["instance"] != visit["id"]).await;
     let token = plant.api.credential_token(after["credential"].as_str().expect("a pass")).await;
     present_until_open(&mut entrance, &json!({ "token": token })).await;
+}
+
+#[tokio::test]
+async fn the_lockdown_of_a_closed_building_can_be_ended_without_its_gateway() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    mesh.nodes[0].api.declare("{ kind: site, name: depot, time_zone: Europe/Berlin }").await;
+    let command = |name| ["door-mode", name, "depot", "--reason", "closing"];
+    until("the site is locked down", async || mesh.nodes[2].cli_async(&command("lockdown")).await.status.success().then_some(())).await;
+    wait_replicas_equal(&mesh, "site:depot").await;
+    mesh.nodes[2].kill();
+    let hq = &mesh.nodes[0];
+    wait_for(&hq.api, "/whoami", |me| me["door_modes"][0]["site"] == "depot").await;
+    for command in [&["mesh", "remove", "3"][..], &["delete", "site", "depot"], &command("end-lockdown")] {
+        until(&command.join(" "), async || hq.cli_async(command).await.status.success().then_some(())).await;
+    }
+    wait_for(&hq.api, "/whoami", |me| me["door_modes"].is_null()).await;
 }
 
 async fn admit(api: &Api) {

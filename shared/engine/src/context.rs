@@ -10,7 +10,7 @@ use super::state::precedence::Priority;
 use super::state::{State, Timer, TimerKind};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, EffectId, InstanceId, derived_u64};
+use spalla_shared::id::{Actor, CredentialId, EffectId, InstanceId, derived_u64};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::ResourceKind;
 use spalla_shared::semantics::GOVERNANCE;
@@ -31,6 +31,8 @@ pub struct ApplyContext<'a> {
     pub events: VecDeque<Event>,
     /// Visits whose flow the interpreter starts before the entry ends.
     pub visits_without_flow: VecDeque<InstanceId>,
+    /// Passes whose visit has yet to record who has revoked them.
+    pub revoked_passes: VecDeque<(CredentialId, Actor)>,
     pub(crate) people: ChangedPeople,
     /// For the expressions in policies.
     pub(super) policy_budget: EntryBudget,
@@ -47,6 +49,7 @@ impl<'a> ApplyContext<'a> {
             records: Vec::new(),
             wakeups: VecDeque::new(),
             events: VecDeque::new(),
+            revoked_passes: VecDeque::new(),
             visits_without_flow: VecDeque::new(),
             people: ChangedPeople::default(),
             policy_budget: EntryBudget::new(),

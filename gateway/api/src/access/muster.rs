@@ -16,7 +16,7 @@ endpoints! {
         path: { site: String },
         query: RollCallQuery,
         response: Read<MusterList>,
-        errors: { 404: "This gateway has no replica of the site" },
+        errors: { 404: "The site has never had a gateway" },
         access: Needs(Verb::View, Scope::Site),
     }
 

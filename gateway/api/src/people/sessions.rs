@@ -187,7 +187,7 @@ pub struct KnownSite {
     /// The roles of the caller are limited to other buildings.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_off_limits: bool,
-    /// It has devices and has lost its last gateway, for example after a restore.
+    /// It has lost its last gateway, for example in a restore, and none of its devices is connected to another.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_gateway: bool,
     /// Base URL of a gateway there, if it accepts remote connections.

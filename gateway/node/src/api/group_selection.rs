@@ -94,8 +94,7 @@ impl App {
 
     /// The buildings that have a gateway, and no loaded replica at this one. No state may be locked.
     pub(super) fn sites_elsewhere(&self, is_wanted: impl Fn(&SiteId) -> bool) -> Vec<SiteElsewhere> {
-        let local: BTreeSet<SiteId> =
-            self.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect();
+        let local = self.loaded_sites();
         let mesh = self.group.state().read();
         let sites: BTreeSet<&SiteId> = mesh.nodes.values().map(|node| &node.site).collect();
         let describe = |site: &SiteId| {
@@ -111,11 +110,19 @@ impl App {
             .collect()
     }
 
-    /// Those of [`Self::sites_elsewhere`] that have reported a lockdown of the whole building. No state may be locked.
+    /// The buildings without a loaded replica here that have reported a lockdown of the whole building. No state may be locked.
     pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
-        let elsewhere = self.sites_elsewhere(|_| true).into_iter().map(|site| site.name);
+        let local = self.loaded_sites();
         let mesh = self.group.state().read();
-        elsewhere.filter(|site| mesh_copy::is_building_locked_down(&mesh, site)).collect()
+        mesh.site_lockdowns
+            .keys()
+            .filter(|site| !local.contains(*site) && mesh_copy::is_building_locked_down(&mesh, site))
+            .cloned()
+            .collect()
+    }
+
+    pub(super) fn loaded_sites(&self) -> BTreeSet<SiteId> {
+        self.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect()
     }
 
     /// The group in which a flow starts: the mesh group, or the group of this gateway's site for a flow with site scope.

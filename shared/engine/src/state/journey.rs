@@ -226,6 +226,8 @@ step_kinds! {
     FlowRestarted "flow-restarted",
     /// The building has lost the pass with its data.
     PassLost "pass-lost",
+    /// The pass has ended before the visit, for example because its flow was cancelled.
+    PassRevoked "pass-revoked",
     Cancelled "cancelled",
     /// The building could not carry out a request of the mesh group.
     RequestRefused "request-refused",

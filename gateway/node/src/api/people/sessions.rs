@@ -87,8 +87,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let mut open_alarms = open_alarms(&app);
     open_alarms.retain(|alarms| sight.views(Some(&alarms.site)));
     let urgent_alarm = if open_alarms.is_empty() { None } else { crate::api::devices::alarms::most_urgent(&app, &sight) };
-    let local: BTreeSet<SiteId> =
-        app.local_groups().iter().filter(|group| group.is_loaded()).filter_map(|group| group.id().site()).collect();
+    let local: BTreeSet<SiteId> = app.loaded_sites();
     let open_work_items = principal.person().map(|_| open_work_items(&app, &sight));
     let lockdowns_elsewhere = app.lockdowns_elsewhere().into_iter().filter(|site| own_sites.contains(Some(site))).collect();
     let sites_elsewhere = app.sites_elsewhere(|site| own_sites.contains(Some(site)));
@@ -136,7 +135,8 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
 /// `local`: the sites of whose groups this gateway has a replica.
 fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) -> Vec<KnownSite> {
     let names: Vec<String> = state.listed_sites().iter().map(ToString::to_string).collect();
-    let awaiting: BTreeSet<&SiteId> = state.sites_awaiting_gateway().collect();
+    let awaiting: BTreeSet<&SiteId> =
+        state.sites_awaiting_gateway().filter(|site| state.devices_at(site).all(|known| known.attached.is_none())).collect();
     let site = |name: &String| {
         let declared = state.sites.get(name.as_str());
         KnownSite {

@@ -11,10 +11,10 @@
 
 use super::Members;
 use spalla_consensus::{Mesh, ReplicaStatus};
-use spalla_engine::Command;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::state::incarnation::Incarnation;
 use spalla_engine::state::roster::Roster;
+use spalla_engine::{Command, State};
 use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,7 +39,7 @@ impl IncarnationReconciler {
     pub async fn run(self) {
         let group = &self.members.group;
         let (mut applied, mut leadership) = (group.applied(), group.leadership());
-        // The roster for which every site group was found to have a quorum.
+        // The roster and the closed sites for which every site group was found to have a quorum.
         let mut settled_roster = None;
         loop {
             let roster = group.state().read().roster.clone();
@@ -48,8 +48,11 @@ impl IncarnationReconciler {
             self.start_assigned_incarnations(&mesh, &roster).await;
             if !leadership.borrow_and_update().is_self {
                 settled_roster = None;
-            } else if settled_roster.as_ref() != Some(&roster) {
-                settled_roster = self.check_site_groups(&mesh, &roster).await.then(|| roster.clone());
+            } else {
+                let current = (roster.clone(), closed_sites(&group.state().read()));
+                if settled_roster.as_ref() != Some(&current) {
+                    settled_roster = self.check_site_groups(&mesh, &roster, &current.1).await.then_some(current);
+                }
             }
             drop(mesh);
             let roster_changed = async {
@@ -77,7 +80,7 @@ impl IncarnationReconciler {
     }
 
     /// Proposes new incarnations for the site groups that need one. Returns whether every group has a quorum.
-    async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster) -> bool {
+    async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster, closed: &[SiteId]) -> bool {
         let requests = roster.members.keys().map(|node| async move { (*node, mesh.replica_statuses_at(*node, STATUS_TIMEOUT).await) });
         let mut statuses: ReplicaStatuses = futures::future::join_all(requests).await.into_iter().collect();
         let started: BTreeSet<SiteId> = self.members.group.state().read().nodes.values().map(|node| node.site.clone()).collect();
@@ -90,6 +93,13 @@ impl IncarnationReconciler {
                 statuses.entry(*node).or_default().get_or_insert_default();
                 is_settled = false;
             }
+        }
+        let has_replica = |site: &&SiteId| statuses.values().flatten().flatten().any(|replica| replica.group == GroupId::of_site(site));
+        // A silent gateway may lead such a group.
+        if statuses.values().all(Option::is_some) {
+            sites.extend(closed.iter().filter(has_replica));
+        } else {
+            is_settled &= closed.is_empty();
         }
         for site in sites {
             match condition_of(site, roster, &statuses) {
@@ -115,6 +125,13 @@ impl IncarnationReconciler {
     }
 }
 
+/// Sites that are deleted with all their devices, and so expect no gateway. Without a quorum, no one could end their alarms and lockdowns.
+fn closed_sites(mesh: &State) -> Vec<SiteId> {
+    let listed = mesh.listed_sites();
+    let has_gateway = |site: &SiteId| mesh.roster.members.values().any(|member| member.site == *site);
+    mesh.roster.incarnations.keys().filter(|site| !listed.contains(*site) && !has_gateway(site)).cloned().collect()
+}
+
 #[derive(Debug, PartialEq, Eq)]
 enum GroupCondition {
     /// The group has a leader, and enough of its voters belong to the mesh.
@@ -129,7 +146,7 @@ fn has_responded(node: &NodeId, statuses: &ReplicaStatuses) -> bool {
     statuses.get(node).is_some_and(Option::is_some)
 }
 
-/// The condition of the group of `site`, which has a gateway.
+/// The condition of the group of `site`, which has a gateway or is closed.
 fn condition_of(site: &SiteId, roster: &Roster, statuses: &ReplicaStatuses) -> GroupCondition {
     let Some(current) = roster.incarnations.get(site) else { return GroupCondition::Waiting };
     let group = GroupId::of_site(site);

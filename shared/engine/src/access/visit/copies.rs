@@ -8,7 +8,6 @@
 
 use super::actions::{self, submit};
 use super::{recognition, register};
-use crate::access::blocks;
 use crate::context::ApplyContext;
 use crate::state::journey::{Step, StepKind, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
@@ -58,13 +57,12 @@ pub(super) fn adopt(context: &mut ApplyContext, id: &InstanceId, copy: &Visit) {
     submit(context, id, visit, None, steps);
 }
 
-/// Makes way for a new pass, in the place of one that the building does not have. A blocked one stays, so that no other is issued.
+/// Makes way for a new pass, in the place of one that the building does not have. One that is revoked or blocked stays.
 pub(super) fn forget_pass(context: &ApplyContext, visit: &mut Visit) -> Option<Step> {
+    let is_stopped = register::is_pass_stopped(context.state, visit);
     let journey = visit.journey.as_deref_mut().filter(|_| !visit.state.has_ended())?;
     journey.pass = None;
-    if blocks::find(context.state, None, Some(visit.credential.as_deref()?)).is_none() {
-        journey.former_passes.extend(visit.credential.take());
-    }
+    journey.former_passes.push(visit.credential.take_if(|_| !is_stopped)?);
     Some(Step::new(StepKind::PassLost, context.now, Actor::system()))
 }
 

@@ -6,7 +6,7 @@
 //! Until then the building sends no copy of such a visit, which would replace the newer one.
 
 use super::actions::submit;
-use super::copies;
+use super::{copies, register};
 use crate::command::VisitCommand;
 use crate::context::ApplyContext;
 use crate::flows::function::access;
@@ -87,7 +87,7 @@ fn catch_up(context: &mut ApplyContext, id: &InstanceId, own: &Visit, mut visit:
         return copies::adopt(context, id, &visit);
     };
     let has_same_pass = visit.credential == own.credential;
-    if let Some(replaced) = own.credential.as_ref().filter(|_| !has_same_pass) {
+    if let Some(replaced) = own.credential.as_ref().filter(|_| !has_same_pass || register::is_pass_revoked(&visit)) {
         access::revoke_credential(context, &CredentialId::new(replaced), &Actor::system());
     }
     let steps = if has_same_pass { Vec::new() } else { Vec::from_iter(copies::forget_pass(context, &mut visit)) };

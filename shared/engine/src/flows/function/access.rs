@@ -318,6 +318,9 @@ pub(crate) fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, b
     credential.revoked_at = Some(now);
     context.state.index.remove(&credential.owner, OwnedItem::Credential(id.clone()));
     context.audit(by.clone(), "credential.revoked", id.as_str(), Value::empty_object());
+    if context.state.visit_of_pass(id).is_some_and(|(_, visit)| visit.journey.is_some()) {
+        context.revoked_passes.push_back((id.clone(), by.clone()));
+    }
     let grants: Vec<GrantId> = context.state.index.grants_for(id).cloned().collect();
     for grant in grants {
         end_grant(context, &grant, by.clone(), "access.revoked");

@@ -12,7 +12,7 @@ use crate::flows::policy::{self, Subject};
 use crate::state::effect::{Owner, Request};
 use crate::state::journey::{Awaited, IdCheck, Step, StepKind};
 use crate::state::visit::{Visit, VisitState};
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::value::Value;
@@ -71,10 +71,18 @@ pub fn record(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     let kind = kind.ok_or_else(|| invalid_argument("step", &format!("must be one of {}", kinds.map(StepKind::as_str).join(", "))))?;
     let by = with.text_or_none("by")?.map_or_else(|| Actor::flow(&caller.instance), Actor::new);
     let comment = with.get("comment").and_then(Value::as_str).map(str::trim).filter(|comment| !comment.is_empty());
-    let step =
+    let mut step =
         Step { subject: with.text_or_none("choice")?, ..Step::new(kind, context.now, by.clone()).with_text(comment.map(Into::into)) };
     let Some(mut journey) = visit.journey.take().filter(|_| !visit.state.has_ended()) else { return output(context, &id) };
+    let is_asked_again = journey.is_admitted && (journey.has_step(StepKind::FlowRestarted) || journey.has_step(StepKind::PassLost));
     match kind {
+        // The visitor went in before a loss of data, and must stay on the roll call.
+        Refused | IdRejected if is_asked_again && visit.state.is_present() => {
+            step.kind = StepKind::PassRevoked;
+            if let Some(pass) = &visit.credential {
+                super::access::revoke_credential(context, &CredentialId::new(pass), &by);
+            }
+        }
         Cleared => {
             journey.cleared.extend(with.texts("entries")?);
             journey.cleared.drain(..journey.cleared.len().saturating_sub(CLEARED_MAX));
@@ -129,7 +137,8 @@ pub fn notify(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: A
     // A message that is repeated after an outage must not follow the cancellation or the arrival.
     let is_outdated = visit.state.has_ended() && &*about != "cancellation" || visit.state.is_present() && &*about == "invitation";
     let holder = visit.journey.as_ref().map(|journey| &*journey.visitor_id);
-    let is_blocked = &*about == "pass" && blocks::find(context.state, holder, visit.credential.as_deref()).is_some();
+    let is_blocked =
+        &*about == "pass" && (register::is_pass_stopped(context.state, visit) || blocks::find(context.state, holder, None).is_some());
     if is_outdated || is_blocked || is_for_visitor && visit.visitor.email.is_none() && visit.visitor.phone.is_none() {
         return Ok(CallOutcome::Done(Ok(Value::object([("delivered", Value::Bool(false))]))));
     }

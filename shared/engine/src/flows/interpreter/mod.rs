@@ -117,6 +117,8 @@ impl<'a, 's> Interpreter<'a, 's> {
                 self.deliver_event(&event, true);
             } else if let Some(visit) = self.context.visits_without_flow.pop_front() {
                 self.start_for_visit(&visit);
+            } else if let Some((pass, by)) = self.context.revoked_passes.pop_front() {
+                crate::access::visit::register::record_revocation(self.context, &pass, by);
             } else {
                 return;
             }

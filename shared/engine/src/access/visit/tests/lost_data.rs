@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::access::visit::lost_visits;
-use crate::command::BlockCommand;
+use crate::command::{BlockCommand, OperatorAction};
 use crate::state::block::{Block, BlockTarget};
 
 type Stage = fn(&mut GroupPair) -> Reply;
@@ -90,4 +90,26 @@ fn a_blocked_pass_is_not_replaced() {
         recover(&mut groups);
         assert!(valid_passes(&groups.site).is_empty() && visit(&groups.mesh, "v").1.has_step(StepKind::PassDenied), "{known}");
     }
+}
+
+#[test]
+fn a_revoked_pass_neither_returns_nor_is_replaced() {
+    let cancel_flow: Stage = |groups| {
+        let instance = visit(&groups.site, "v").1.instance.clone().unwrap();
+        groups.site.operate(&instance, OperatorAction::Cancel { reason: "unwanted".into() }).reply
+    };
+    for known in 0..=3 {
+        let (mut groups, replicas) = run(&[INVITE, ARRIVE, cancel_flow]);
+        start_incarnation(&mut groups, replicas[known].clone());
+        recover(&mut groups);
+        assert_eq!((valid_passes(&groups.site), visit(&groups.mesh, "v").0.state), (Vec::new(), VisitState::Inside), "{known}");
+    }
+}
+
+#[test]
+fn a_visitor_who_is_refused_at_the_second_question_stays_inside_without_a_pass() {
+    let (mut groups, _) = run(&[INVITE, ARRIVE]);
+    start_incarnation(&mut groups, GroupPair::new(&[FLOW.replace("admitted", "refused")]).site.state);
+    recover(&mut groups);
+    assert_eq!((valid_passes(&groups.site), visit(&groups.mesh, "v").0.state), (Vec::new(), VisitState::Inside));
 }
