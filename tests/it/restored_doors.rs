@@ -1,14 +1,15 @@
 //! Doors after the restore of a mesh that has a past, or more buildings than one backup has.
 
 use crate::blocks::unconfirmed;
-use crate::isolated_site::wait_replicas_equal;
+use crate::isolated_site::{wait_mirrored, wait_replicas_equal};
 use crate::many_sites::wait_for;
+use crate::pages::wait_for_default_flows;
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_shared::device::{CommandPayload, Format};
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;
-use spalla_tests::{Api, Device, Mesh, until};
+use spalla_tests::{Api, Device, Mesh, Node, until};
 use std::os::unix::fs::PermissionsExt;
 
 #[tokio::test]
@@ -59,8 +60,7 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
     old.wait_converged().await;
     let lab = &old.nodes[3];
     declare_entrances(&old, &[3]).await;
-    let lock_down = ["door-mode", "lockdown", "lab", "--reason", "threat"];
-    until("the site has the flow `lockdown`", async || lab.cli_async(&lock_down).await.status.success().then_some(())).await;
+    lock_down(lab).await;
     let mut backups = Vec::new();
     for node in &old.nodes {
         let file = old.folder.path().join(format!("{}.backup", node.site)).display().to_string();
@@ -99,16 +99,16 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
 #[tokio::test]
 async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_recovery() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    wait_for_default_flows(&mesh.nodes[1].api).await;
     let mut logins = declare_entrances(&mesh, &[1]).await.remove(0);
     let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ] } }";
     mesh.nodes[1].api.declare(&format!("{}\n---\n{settings}", card_holder("anna", 1001))).await;
     let visitor = json!({ "visitor": { "name": "Vera" }, "host": "anna", "check_in": true, "id_checked": true });
-    let entered = until("the building receives visitors", async || {
-        Some(mesh.nodes[1].api.post("/visits", &visitor).await).filter(|entered| entered.status == 200)
-    });
-    let visit = format!("/visits/{}", entered.await.data()["id"].as_str().expect("an id"));
+    wait_mirrored(&mesh, "plant", &[1]).await;
+    let entered = mesh.nodes[1].api.post_with_retry("/visits", &visitor).await;
+    let visit = format!("/visits/{}", entered.data()["id"].as_str().expect("an id"));
     admit(&mesh.nodes[1].api).await;
-    json_output(&mesh.nodes[1].cli_async(&["door-mode", "lockdown", "plant", "--reason", "threat", "--json"]).await);
+    lock_down(&mesh.nodes[1]).await;
     let lab = mesh.add_gateway(0, "lab", &[]).await;
     mesh.nodes[lab].start();
     mesh.nodes[lab].wait_ready().await;
@@ -155,16 +155,23 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
 async fn the_lockdown_of_a_closed_building_can_be_ended_without_its_gateway() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
     mesh.nodes[0].api.declare("{ kind: site, name: depot, time_zone: Europe/Berlin }").await;
-    let command = |name| ["door-mode", name, "depot", "--reason", "closing"];
-    until("the site is locked down", async || mesh.nodes[2].cli_async(&command("lockdown")).await.status.success().then_some(())).await;
+    lock_down(&mesh.nodes[2]).await;
     wait_replicas_equal(&mesh, "site:depot").await;
     mesh.nodes[2].kill();
     let hq = &mesh.nodes[0];
     wait_for(&hq.api, "/whoami", |me| me["door_modes"][0]["site"] == "depot").await;
-    for command in [&["mesh", "remove", "3"][..], &["delete", "site", "depot"], &command("end-lockdown")] {
+    for command in
+        [&["mesh", "remove", "3"][..], &["delete", "site", "depot"], &["door-mode", "end-lockdown", "depot", "--reason", "closed"]]
+    {
         until(&command.join(" "), async || hq.cli_async(command).await.status.success().then_some(())).await;
     }
     wait_for(&hq.api, "/whoami", |me| me["door_modes"].is_null()).await;
+}
+
+/// A new mesh deploys the flow some seconds after its start.
+async fn lock_down(node: &Node) {
+    let command = ["door-mode", "lockdown", &node.site, "--reason", "threat"];
+    until("the site has the flow `lockdown`", async || node.cli_async(&command).await.status.success().then_some(())).await;
 }
 
 async fn admit(api: &Api) {
