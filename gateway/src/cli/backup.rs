@@ -123,8 +123,8 @@ const ACCESS_RETURNS: &str = "whoever has left or was blocked since the backup h
     before you connect the doors. Holds end. Doors get the lockdowns and fire releases of the backup, and leave later ones; check doors \
     with a controller of their own by hand.";
 
-const STARTS_EMPTY: &str = "They keep their lockdowns and visits, and visitors get new passes. They lose their holds, fire releases, \
-    open alarms, running flows, own history, and which records in other access systems are theirs.";
+const STARTS_EMPTY: &str = "They keep the lockdowns and visits that had reached the mesh, and visitors get new passes. They lose their \
+    holds, fire releases, open alarms, running flows, own history, and which records in other access systems are theirs.";
 
 pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Result<ExitCode> {
     let usual = [args.file.with_file_name("mesh-ca"), config.with_file_name("..").join("mesh-ca")];

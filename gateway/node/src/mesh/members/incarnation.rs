@@ -95,7 +95,7 @@ impl IncarnationReconciler {
             }
         }
         let has_replica = |site: &&SiteId| statuses.values().flatten().flatten().any(|replica| replica.group == GroupId::of_site(site));
-        // A silent gateway may lead such a group.
+        // A silent gateway may lead the group of a closed site.
         if statuses.values().all(Option::is_some) {
             sites.extend(closed.iter().filter(has_replica));
         } else {

@@ -121,7 +121,7 @@ impl SiteSync {
                 self.mirror_resources(progress).await?;
                 progress.revocations.copy_to_site(&self.mesh, &self.site).await?;
                 let is_mirrored = progress.mirrored_at.is_some();
-                // A visit needs its flow, and gets no new pass for a blocked one.
+                // After the flows, which a visit needs, and after the blocks, so that no blocked pass is replaced.
                 if is_mirrored {
                     self.recover_visits().await?;
                 }

@@ -75,7 +75,7 @@ pub(crate) fn recover(context: &mut ApplyContext, id: &InstanceId, copy: Option<
     }
 }
 
-/// Whether the visitor has left or come since the incarnation began. A timer of the outdated visit does not count: it may have been moved.
+/// Whether the visitor has left or come since the incarnation began. An end by a timer does not count: the copy may have later times.
 fn has_overtaken(own: &Visit, copy: &Visit) -> bool {
     let is_ended_by_person = own.state.has_ended() && steps(own).last().is_some_and(|step| step.by != Actor::system());
     !copy.state.has_ended() && (is_ended_by_person || own.arrived_at.is_some() && copy.arrived_at.is_none())
