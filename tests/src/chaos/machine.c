@@ -110,7 +110,10 @@ static ssize_t write_at(int fd, const void *bytes, size_t len, off_t at) {
     REAL("pwrite64", ssize_t(int, const void *, size_t, off_t));
     if (no_space(fd)) return -1;
     ssize_t result = real(fd, bytes, len, at);
-    if (result > 0) note_written(fd, (uint64_t)at + (uint64_t)result);
+    /* The zeros that the gateway writes ahead of the log's end are no part of the log. */
+    const char *first = bytes;
+    int is_zeros = result > 0 && first[0] == 0 && memcmp(first, first + 1, (size_t)result - 1) == 0;
+    if (result > 0 && !is_zeros) note_written(fd, (uint64_t)at + (uint64_t)result);
     return result;
 }
 

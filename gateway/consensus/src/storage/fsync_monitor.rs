@@ -3,6 +3,7 @@
 //! raft-engine panics if an fsync fails, and panics again while unwinding, which ends the process without a message to the operator. The
 //! log writer checks [`FsyncMonitor::failure`] after each write, before it reports anything as durable.
 
+use super::zero_ahead::ZeroAhead;
 use raft_engine::env::{DefaultFileSystem, FileSystem, Handle, Permission};
 use std::io;
 use std::path::Path;
@@ -39,7 +40,7 @@ impl FsyncMonitor {
 impl FileSystem for FsyncMonitor {
     type Handle = MonitoredHandle;
     type Reader = <DefaultFileSystem as FileSystem>::Reader;
-    type Writer = <DefaultFileSystem as FileSystem>::Writer;
+    type Writer = ZeroAhead<<DefaultFileSystem as FileSystem>::Writer>;
 
     fn create<P: AsRef<Path>>(&self, path: P) -> io::Result<MonitoredHandle> {
         Ok(self.monitored(self.inner.create(path)?))
@@ -60,7 +61,7 @@ impl FileSystem for FsyncMonitor {
         self.inner.new_reader(handle.inner.clone())
     }
     fn new_writer(&self, handle: Arc<MonitoredHandle>) -> io::Result<Self::Writer> {
-        self.inner.new_writer(handle.inner.clone())
+        self.inner.new_writer(handle.inner.clone()).map(ZeroAhead::new)
     }
 }
 

@@ -8,6 +8,7 @@ mod fsync_monitor;
 mod log;
 mod lost_write_check;
 mod snapshot;
+mod zero_ahead;
 
 pub use data_folder::{DataFolder, DataFolderError};
 pub use log::{Change, GroupLog, Log, LogError, LogStorage, OnComplete};
