@@ -105,6 +105,38 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
 }
 
 #[tokio::test]
+async fn a_dismissal_is_not_confirmed_while_the_system_has_records_that_the_building_has_lost() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let (controller, api) = (lobby::connect(&mesh).await, mesh.nodes[0].api.clone());
+    let compare = async |surplus: u64| {
+        api.post("/access-systems/lobby/comparison", &json!({})).await;
+        let is_found = async || api.get("/access-systems/lobby").await.data()["comparison"]["surplus"] == surplus;
+        until("the comparison has ended", async || is_found().await.then_some(())).await;
+    };
+    let wait_unconfirmed = async |titles: &[&str]| {
+        until(&format!("the dismissal waits for {titles:?}"), async || {
+            let rows = api.try_call(ListRevocations { person: "p1".into() }).await?.data;
+            let unconfirmed = &rows.first()?.confirmation.unconfirmed;
+            let is_named = unconfirmed.iter().zip(titles).all(|(building, title)| building.title.ends_with(title));
+            (unconfirmed.len() == titles.len() && is_named).then_some(())
+        })
+        .await;
+    };
+    api.declare(&lobby::person(1, true)).await;
+    lobby::wait_for(&api, 1, Confirmed).await;
+    // As after a restore: Spalla wrote this record, for a card that the backup does not have.
+    controller.add_person("90000500", "p1", "77");
+    compare(1).await;
+    api.declare(&lobby::person(1, false)).await;
+    lobby::wait_for(&api, 1, Removed).await;
+    wait_unconfirmed(&["(Hikvision)"]).await;
+    controller.state().people.remove("90000500");
+    controller.state().cards.remove("77");
+    compare(0).await;
+    wait_unconfirmed(&[]).await;
+}
+
+#[tokio::test]
 async fn no_delayed_request_of_a_put_restores_access() {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let (controller, api) = (lobby::connect(&mesh).await, mesh.nodes[0].api.clone());

@@ -78,6 +78,7 @@ async fn visits_are_handled_among_many_others() {
     building.a_host_is_changed_and_reminded_and_comes_down().await;
     building.a_visitor_registers_at_the_tablet().await;
     building.a_pass_with_a_short_code_opens_and_is_scanned().await;
+    building.a_blocked_visitor_is_flagged_wherever_reception_looks().await;
     building.a_rule_of_the_flow_is_shown_at_its_field_in_every_language().await;
 }
 
@@ -170,6 +171,43 @@ impl Building {
         let guessed = self.api().log_in("paul").await.post("/credentials/check", &json!({ "token": code })).await;
         assert_eq!(guessed.status, 400, "only those who may show passes can try codes: {}", guessed.text);
         assert!(!self.visit(&sam).await.to_string().contains(&code));
+    }
+
+    async fn a_blocked_visitor_is_flagged_wherever_reception_looks(&self) {
+        let (start, end) = (form_time(0), form_time(2 * HOUR_MS));
+        for (name, here, target) in [("Bea Invited", "", "visit"), ("Bob Inside", "yes", "visit"), ("Bill Pass", "yes", "credential")] {
+            let email = format!("{}@example.com", name.replace(' ', "."));
+            let fields = [("here", here), ("name", name), ("email", &email), ("host", "zoe"), ("from", &start), ("until", &end)];
+            self.rita.submit("/visits/new", "/visits/new", &fields).await;
+            let search = format!("/visits?search={}", name.replace(' ', "+"));
+            let visit = until("the visit is ready", async || {
+                let visit = self.api().get(&search).await.data().get(0).cloned()?;
+                (here.is_empty() || visit["journey"]["can_resend_pass"] == true).then_some(visit)
+            })
+            .await;
+            let id = visit["id"].as_str().expect("an id");
+            let (address, pass) = (format!("/visits/{id}"), visit["credential"].as_str());
+            let code = match pass {
+                Some(pass) => self.api().credential_token(pass).await,
+                None => visit["journey"]["code"].as_str().expect("a code").to_owned(),
+            };
+            let is_good = async || self.rita.submit("/scan", "/scan", &[("code", &code)]).await.text.contains("scanned good");
+            assert!(is_good().await, "{name}");
+
+            let named = if target == "visit" { Some(id) } else { pass };
+            let block = self.gus.api.post("/blocks", &json!({ target: named, "reason": "Threatened a guard" })).await;
+            assert_eq!(block.status, 200, "{}", block.text);
+            assert!(!is_good().await, "{name}");
+            for page in [&search, &address] {
+                let shown = self.rita.page(page).await;
+                assert!(shown.contains("Blocked") && !shown.contains("Threatened") && !shown.contains("/send-pass"), "{name}: {shown}");
+            }
+            assert_eq!(self.rita.api.post(&format!("{address}/send-pass"), &json!({})).await.status, 409, "{name}");
+            if pass.is_some() {
+                let checked = self.rita.api.post("/credentials/check", &json!({ "token": code })).await;
+                assert_eq!(checked.data()["state"], "blocked", "{name}");
+            }
+        }
     }
 
     async fn lists_go_on_to_their_last_row(&self) {
