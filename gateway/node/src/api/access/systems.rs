@@ -132,7 +132,7 @@ impl PersonRecords {
         };
         let (holders, mut found) = (person.map(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
         let is_settled = |location: &Location| {
-            location.has_applied(revoked) && holders.as_ref().is_some_and(|holders| !location.rows(holders).iter().any(is_open))
+            location.has_applied(revoked) && location.knows_all_records() && holders.as_ref().is_some_and(|holders| !location.rows(holders).iter().any(is_open))
         };
         for location in self.locations.iter().filter(|location| !is_settled(location)) {
             found.entry(location.site.clone()).or_default().push(&location.system.title);
@@ -182,6 +182,13 @@ impl Location {
             mesh.revocations.index_of(revoked).min(mesh.declared_index)
         };
         site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| needed <= mirror.mirrored_index)
+    }
+
+    /// A record with one of Spalla's ids that the ledger lacks was probably written before a loss of data, and can have anybody's card.
+    fn knows_all_records(&self) -> bool {
+        let Some(groups) = &self.groups else { return false };
+        let site = groups.site.state().read();
+        site.ledgers.get(self.system.id.as_str()).and_then(|ledger| ledger.comparison.as_ref()).is_some_and(|last| last.surplus == 0)
     }
 
     fn rows(&self, holders: &BTreeSet<Holder>) -> Vec<SystemRecord> {
