@@ -60,7 +60,7 @@ pub struct CheckedCredential {
     pub kind: String,
     pub valid_from: Time,
     pub valid_until: Time,
-    /// valid, not-yet, expired, revoked, or unconfirmed: genuine, but only a gateway of its building knows whether it is revoked
+    /// valid, not-yet, expired, revoked, blocked, or unconfirmed: genuine, but only a gateway of its building knows whether it is revoked
     pub state: String,
     /// The visit to which the pass belongs.
     pub visit: Option<InstanceId>,

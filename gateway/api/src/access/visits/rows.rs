@@ -106,6 +106,12 @@ pub struct JourneyRow {
     pub signature: Option<SignatureRow>,
     pub admitted: bool,
     pub pass: Option<PassView>,
+    /// A block keeps the visitor out, with or without a pass. False for a caller who is only their host.
+    #[serde(default)]
+    pub blocked: bool,
+    /// The visit goes on, but its pass was revoked.
+    #[serde(default)]
+    pub pass_revoked: bool,
     /// The building has not confirmed the last change yet. Until it does, the visit is as before there.
     pub unconfirmed: bool,
     /// The last message to the visitor was not delivered.

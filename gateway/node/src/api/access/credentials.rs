@@ -10,6 +10,7 @@ use spalla_api::access::credentials::{CheckCredential, CheckedCredential, Creden
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::access::badges::lookup;
+use spalla_engine::access::blocks;
 use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::people::permission::Place;
 use spalla_engine::state::credential::Credential;
@@ -106,12 +107,14 @@ async fn check(
 async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidity>, ApiError> {
     let Checked { verified, state, .. } = read_token(&app, &token)?;
     let (valid_from, valid_until) = (verified.valid_from.into(), verified.valid_until.into());
+    // Its holder reads this without a login, and is not told of a block.
+    let state = if state == "blocked" { "revoked" } else { state };
     Ok(Data { data: PassValidity { state: state.into(), valid_from, valid_until } })
 }
 
 struct Checked {
     verified: Verified,
-    /// valid, not-yet, expired, revoked or unconfirmed.
+    /// valid, not-yet, expired, revoked, blocked or unconfirmed.
     state: &'static str,
     visit: Option<InstanceId>,
     sites_elsewhere: Vec<SiteElsewhere>,
@@ -140,7 +143,10 @@ fn check_state(app: &App, mut verified: Verified) -> Checked {
         None => {}
     }
     let is_between_days = visit.as_ref().is_some_and(|(_, visit)| is_between_days(app, visit, now));
+    let (holder, medium) = (verified.holder.trim_start_matches("user:"), verified.credential.as_str());
+    let is_blocked = app.local_groups().iter().any(|group| blocks::find(&group.state().read(), Some(holder), Some(medium)).is_some());
     let state = match () {
+        () if is_blocked => "blocked",
         () if now >= verified.valid_until => "expired",
         () if now < verified.valid_from || is_between_days => "not-yet",
         () if !sites_elsewhere.is_empty() => "unconfirmed",

@@ -132,7 +132,9 @@ impl PersonRecords {
         };
         let (holders, mut found) = (person.map(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
         let is_settled = |location: &Location| {
-            location.has_applied(revoked) && location.knows_all_records() && holders.as_ref().is_some_and(|holders| !location.rows(holders).iter().any(is_open))
+            location.has_applied(revoked)
+                && location.knows_all_records()
+                && holders.as_ref().is_some_and(|holders| !location.rows(holders).iter().any(is_open))
         };
         for location in self.locations.iter().filter(|location| !is_settled(location)) {
             found.entry(location.site.clone()).or_default().push(&location.system.title);

@@ -81,7 +81,7 @@ async fn remind_host(app: App, principal: Principal, RemindHost { id }: RemindHo
 async fn resend_pass(app: App, principal: Principal, ResendVisitPass { id }: ResendVisitPass) -> Response {
     let id = InstanceId::new(id);
     let visit = rights::permitted(&app, &principal, &id, Rights::changes)?;
-    let refusal = "the pass cannot be sent: the visitor has no pass or no address, or the flow of the visit does not send it again";
+    let refusal = "the pass cannot be sent: the visitor has no pass or no address, the pass is revoked or blocked, or the flow of the visit does not send it again";
     send_again(&app, principal.actor, (id, visit), StepKind::PassRequested, rows::can_resend_pass, refusal).await
 }
 

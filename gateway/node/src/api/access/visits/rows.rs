@@ -69,6 +69,8 @@ pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) ->
         has_photo,
         journey: journey.map(|row| JourneyRow {
             pass: row.pass.filter(|_| !is_pass_revoked).map(|pass| PassView { blocked, unconfirmed, ..pass }),
+            blocked: blocked && rights.is_staff(visit) && !visit.state.has_ended(),
+            pass_revoked: is_pass_revoked,
             asks_host: asks_host && !has_host_left(mesh, visit),
             can_resend_pass,
             ..row
@@ -88,7 +90,8 @@ pub(super) fn can_remind_host(register: &Register, visit: &Visit) -> bool {
 
 pub(super) fn can_resend_pass(register: &Register, visit: &Visit) -> bool {
     let is_reachable = visit.visitor.email.is_some() || visit.visitor.phone.is_some();
-    is_reachable && visit.credential.is_some() && register.awaits(visit, StepKind::PassRequested) && !register.is_pass_revoked(visit)
+    let has_pass = visit.credential.is_some() && !register.is_pass_revoked(visit) && !register.is_blocked(visit);
+    is_reachable && has_pass && register.awaits(visit, StepKind::PassRequested)
 }
 
 fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, now: Timestamp) -> JourneyRow {
@@ -131,6 +134,8 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         }),
         admitted: journey.is_admitted,
         pass: pass_view(mesh, visit, now),
+        blocked: false,
+        pass_revoked: false,
         unconfirmed: journey.is_unconfirmed(),
         message_failed: to_visitor.is_some_and(|step| step.kind.is_not_sent()),
         badge_failed: journey.last_badge_step().is_some_and(|step| step.kind == StepKind::BadgeFailed),
