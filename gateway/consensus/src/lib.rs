@@ -23,6 +23,7 @@ mod group_snapshot;
 mod halt;
 mod incarnation;
 mod interrupted_change;
+mod learner_pace;
 mod log_clock;
 mod log_purge;
 mod log_store;

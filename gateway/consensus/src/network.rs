@@ -1,5 +1,6 @@
 //! Sends openraft's requests to one other gateway.
 
+use crate::learner_pace::LearnerPace;
 use crate::peers::{PeerConnections, Peers};
 use crate::pipeline::{AppendResults, pipeline_appends};
 use crate::snapshot_transfer;
@@ -32,6 +33,7 @@ pub struct PeerClientFactory {
     pub node: NodeId,
     pub group: GroupId,
     pub peers: Arc<Peers>,
+    pub pace: Arc<LearnerPace>,
 }
 
 impl RaftNetworkFactory<Types> for PeerClientFactory {
@@ -39,8 +41,8 @@ impl RaftNetworkFactory<Types> for PeerClientFactory {
 
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> PeerClient {
         self.peers.add_if_missing(NodeId(target), &node.addr);
-        let (group, peers) = (self.group.clone(), self.peers.clone());
-        PeerClient { node: self.node, target: NodeId(target), group, peers, append_budget: Semaphore::new(APPENDS_LEN_MAX as usize) }
+        let (group, peers, pace) = (self.group.clone(), self.peers.clone(), self.pace.clone());
+        PeerClient { node: self.node, target: NodeId(target), group, peers, pace, append_budget: Semaphore::new(APPENDS_LEN_MAX as usize) }
     }
 }
 
@@ -50,6 +52,7 @@ pub struct PeerClient {
     target: NodeId,
     group: GroupId,
     peers: Arc<Peers>,
+    pace: Arc<LearnerPace>,
     /// Limits the bytes of appends in flight; permits are granted in the order of requests.
     append_budget: Semaphore,
 }
@@ -114,7 +117,7 @@ impl RaftNetworkV2<Types> for PeerClient {
     {
         let timeout = option.hard_ttl().max(APPEND_TIMEOUT);
         let client = &*self;
-        pipeline_appends(input, move |rpc| client.append(rpc, timeout))
+        pipeline_appends(client.pace.paced(client.target.0, input), move |rpc| client.append(rpc, timeout))
     }
 
     async fn vote(&mut self, rpc: VoteRequest<Types>, option: RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {

@@ -5,6 +5,7 @@ use crate::applier::StateView;
 use crate::catch_up::CatchUp;
 use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::halt::Halt;
+use crate::learner_pace::LearnerPace;
 use crate::peers::Peers;
 use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::span::{Span, SpanContext};
@@ -51,6 +52,7 @@ pub struct Replica {
     pub view: Arc<StateView>,
     pub pauser: ApplyPauser,
     pub peers: Arc<Peers>,
+    pub pace: Arc<LearnerPace>,
     pub tuning: Tuning,
     proposal_tx: mpsc::Sender<PendingProposal>,
     leadership: watch::Receiver<Leadership>,
@@ -111,6 +113,7 @@ impl Replica {
         view: Arc<StateView>,
         pauser: ApplyPauser,
         peers: Arc<Peers>,
+        pace: Arc<LearnerPace>,
         tuning: Tuning,
     ) -> (Arc<Self>, mpsc::Receiver<PendingProposal>, watch::Sender<Leadership>) {
         let (proposal_tx, proposal_rx) = mpsc::channel(PROPOSALS_MAX);
@@ -122,6 +125,7 @@ impl Replica {
             view,
             pauser,
             peers,
+            pace,
             tuning,
             proposal_tx,
             leadership,

@@ -5,6 +5,7 @@
 use crate::applier::{Engine, RecordSink};
 use crate::error::StartError;
 use crate::fatal_error::Failure;
+use crate::learner_pace::LearnerPace;
 use crate::log_store::LogStore;
 use crate::network::PeerClientFactory;
 use crate::peers::Peers;
@@ -75,14 +76,15 @@ impl ReplicaHost {
             let roster = view.state.read().roster.clone();
             self.peers.update_roster(&roster, &BTreeSet::new())?;
         }
-        let network = PeerClientFactory { node: self.node, group: group.clone(), peers: self.peers.clone() };
+        let pace = Arc::<LearnerPace>::default();
+        let network = PeerClientFactory { node: self.node, group: group.clone(), peers: self.peers.clone(), pace: pace.clone() };
         let raft = Raft::new(self.node.0, settings, network, store, state_machine).await.map_err(|error| fail(error.to_string()))?;
 
         // Members from before the restart may be missing in the configuration file.
         for (id, node) in raft.metrics().borrow_watched().membership_config.nodes().filter(|(id, _)| **id != NO_NODE) {
             self.peers.add_if_missing(NodeId(*id), &node.addr);
         }
-        let (replica, proposal_rx, leadership_tx) = Replica::new(group.clone(), raft, view, pauser, self.peers.clone(), self.tuning);
+        let (replica, proposal_rx, leadership_tx) = Replica::new(group.clone(), raft, view, pauser, self.peers.clone(), pace, self.tuning);
         tokio::spawn(essential::task(format!("proposals of {group}"), propose::run(replica.clone(), proposal_rx)));
         tokio::spawn(essential::task(
             format!("supervisor of {group}"),
@@ -237,6 +239,7 @@ impl Service for ReplicaHost {
             }
             wire::PROPOSE => {
                 let (replica, request) = self.decode(&body)?;
+                replica.pace.note_proposal(peer.0);
                 Ok(wire::encode_response(&propose::commit_forwarded(&replica, request).await))
             }
             wire::CLOCK => {

@@ -53,6 +53,10 @@ pub async fn run(replica: Arc<Replica>, leadership_tx: watch::Sender<Leadership>
             }
             changed
         });
+        // The learners of the mesh group decide about doors with their replicas.
+        if replica.id.site().is_some() {
+            replica.with_metrics(|metrics| replica.pace.set_learners(metrics.membership_config.membership().learner_ids()));
+        }
         if replica.view.is_snapshot_due(replica.tuning.snapshot_len) {
             replica.view.note_snapshot();
             drop(replica.raft.trigger().snapshot().await);
