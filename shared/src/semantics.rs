@@ -18,6 +18,8 @@
 //! rejects it until that version is in force. The test `shared/tests/features.rs` fails for a new feature without an entry.
 
 use crate::value::Value;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 /// The version at the start of every log. Never changes: an old log must replay to the same state.
 pub const BASELINE: u32 = 1;
@@ -270,12 +272,28 @@ const FOREIGN_DATA: [&str; 8] = ["body", "headers", "next_page", "output", "prep
 
 /// The version that introduced a feature.
 pub fn since(place: &str, name: &str) -> u32 {
-    let mut here = INTRODUCED.iter().filter(|(known, ..)| *known == place);
-    let exact = here.clone().find(|(_, feature, _)| *feature == name);
-    exact
-        .or_else(|| here.find(|(_, feature, _)| feature.strip_suffix('*').is_some_and(|beginning| name.starts_with(beginning))))
-        .map_or(BASELINE, |(_, _, version)| *version)
+    let Some(Features { names, beginnings }) = BY_PLACE.get(place) else { return BASELINE };
+    let by_beginning = || beginnings.iter().find(|(beginning, _)| name.starts_with(beginning)).map(|(_, version)| version);
+    names.get(name).or_else(by_beginning).copied().unwrap_or(BASELINE)
 }
+
+#[derive(Default)]
+struct Features {
+    names: BTreeMap<&'static str, u32>,
+    /// Those that end with `*`, without it.
+    beginnings: Vec<(&'static str, u32)>,
+}
+
+/// An index of [`INTRODUCED`]: a deploy looks up every key and every text of its resources.
+static BY_PLACE: LazyLock<BTreeMap<&str, Features>> = LazyLock::new(|| {
+    let mut places = BTreeMap::<&str, Features>::new();
+    for &(place, feature, version) in INTRODUCED {
+        let features = places.entry(place).or_default();
+        features.names.entry(feature).or_insert(version);
+        features.beginnings.extend(feature.strip_suffix('*').map(|beginning| (beginning, version)));
+    }
+    places
+});
 
 /// The highest version that a key, or a value of a key, anywhere in `value` needs. `key` has this value.
 pub fn newest_feature(place: &str, key: &str, value: &Value) -> u32 {

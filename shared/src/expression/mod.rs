@@ -121,6 +121,12 @@ impl Expression {
         Ok(Self { inner: Arc::new(inner) })
     }
 
+    /// The [`semantics`](Self::semantics) of `text`, or `None` if it is no expression. For ordinary words, this is much faster than the
+    /// error of [`parse`](Self::parse).
+    pub fn semantics_of(text: &str) -> Option<u32> {
+        (text.len() <= SOURCE_MAX).then(|| parse::probe_semantics(text, prelude::prelude().names()))?
+    }
+
     pub fn source(&self) -> &str {
         &self.inner.source
     }

@@ -374,9 +374,13 @@ impl PolicyMode {
 
 /// An expression, with or without `${ }`.
 pub fn expression(source: &str) -> Result<Expression, SyntaxError> {
-    let source = source.trim();
-    let inner = source.strip_prefix("${").and_then(|inner| inner.strip_suffix('}'));
-    Expression::parse(inner.unwrap_or(source).trim())
+    Expression::parse(expression_source(source))
+}
+
+/// `text` without `${ }` around it.
+pub fn expression_source(text: &str) -> &str {
+    let text = text.trim();
+    text.strip_prefix("${").and_then(|inner| inner.strip_suffix('}')).unwrap_or(text).trim()
 }
 
 #[cfg(test)]

@@ -58,7 +58,7 @@ impl Parser<'_> {
         }
         self.expect(":")?;
         if global {
-            self.prelude.push((name.clone(), params.len()));
+            self.prelude.to_mut().push((name.clone(), params.len()));
         } else {
             self.scopes.push(Scope::Definition { name: name.clone(), arity: params.len() });
         }

@@ -106,6 +106,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn probing_a_text_finds_the_semantics_of_parsing_it() {
+        use crate::expression::{Expression, builtin_names};
+        let calls = builtin_names().into_iter().map(|builtin| match builtin.split_once('/') {
+            Some((name, "0")) => name.to_owned(),
+            Some((name, arity)) => format!("{name}({})", vec!["."; arity.parse().unwrap()].join(";")),
+            None => unreachable!("{builtin}"),
+        });
+        let others = ["", "lenght", "Main entrance", "length(1)", "$b + $a", ". 1", "now"].map(str::to_owned);
+        for text in calls.chain(others) {
+            assert_eq!(Expression::semantics_of(&text), Expression::parse(&text).ok().map(|parsed| parsed.semantics()), "{text}");
+        }
+    }
+
+    #[test]
     fn distance_counts_edits() {
         assert_eq!(distance("lenght", "length"), 2);
         assert_eq!(distance("", "abc"), 3);

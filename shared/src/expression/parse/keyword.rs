@@ -133,6 +133,9 @@ impl Parser<'_> {
         if let Some(native) = builtins::native(&name, arity).filter(|_| !is_internal) {
             return self.node(Kind::Native(native, args));
         }
+        if self.is_probing {
+            return Err(self.lexer.error(start, diagnostics::unknown_function(&name, arity, &[])));
+        }
         let mut known: Vec<(&str, usize)> = builtins::names().collect();
         known.extend(self.prelude.iter().map(|(other, parameters)| (other.as_str(), *parameters)));
         known.extend(self.scopes.functions());

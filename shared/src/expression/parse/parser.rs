@@ -10,6 +10,7 @@ use super::lexer::{Lexer, Token};
 use super::scope::Scopes;
 use crate::semantics;
 use crate::value::Value;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Limit for recursive calls of the parser; a parenthesis takes two. More than people write, and less than 1 MiB of stack.
@@ -55,6 +56,13 @@ pub(in super::super) fn parse_expression(source: &str, prelude: &[(String, usize
     Ok(Parsed { term, free: free.into_keys().collect(), semantics: parser.semantics })
 }
 
+/// [`Parsed::semantics`], or `None` if `source` is no expression.
+pub(in super::super) fn probe_semantics(source: &str, prelude: &[(String, usize)]) -> Option<u32> {
+    let mut parser = Parser { is_probing: true, ..Parser::new(source, prelude).ok()? };
+    parser.pipe().and_then(|_| parser.expect_end()).ok()?;
+    Some(parser.semantics)
+}
+
 /// Parses a sequence of `def`s. Each function can use itself and the previous ones.
 pub(in super::super) fn parse_definitions(source: &str) -> Result<Vec<(String, usize, Definition)>, SyntaxError> {
     let mut parser = Parser::new(source, &[])?;
@@ -75,9 +83,11 @@ pub(super) struct Parser<'s> {
     pub(super) scopes: Scopes,
     pub(super) free: BTreeMap<String, u32>,
     pub(super) semantics: u32,
-    pub(super) prelude: Vec<(String, usize)>,
+    pub(super) prelude: Cow<'s, [(String, usize)]>,
     /// Whether the prelude is being parsed, which may use native functions that start with `_`.
     pub(super) in_prelude: bool,
+    /// No one reads the error, so no similar name is looked for.
+    pub(super) is_probing: bool,
     /// Whether `,` separates outputs here. Within `{a: …}` it separates fields.
     pub(super) comma_separates_outputs: bool,
     nesting: u32,
@@ -86,7 +96,7 @@ pub(super) struct Parser<'s> {
 pub(super) type Parse<T> = Result<T, SyntaxError>;
 
 impl<'s> Parser<'s> {
-    fn new(source: &'s str, prelude: &[(String, usize)]) -> Parse<Self> {
+    fn new(source: &'s str, prelude: &'s [(String, usize)]) -> Parse<Self> {
         let mut parser = Self {
             lexer: Lexer::new(source),
             token: Token::End,
@@ -94,8 +104,9 @@ impl<'s> Parser<'s> {
             scopes: Scopes::default(),
             free: BTreeMap::new(),
             semantics: semantics::BASELINE,
-            prelude: prelude.to_vec(),
+            prelude: Cow::Borrowed(prelude),
             in_prelude: false,
+            is_probing: false,
             comma_separates_outputs: true,
             nesting: 0,
         };

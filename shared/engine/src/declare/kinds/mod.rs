@@ -40,6 +40,7 @@ use crate::context::ApplyContext;
 use crate::people::permission::Place;
 use crate::state::State;
 use serde::Serialize;
+use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::resource::policy as policies;
@@ -361,7 +362,7 @@ fn semantics_of_expressions(resource: &impl Serialize) -> u32 {
         let found = match value {
             Value::Object(fields) => fields.values().map(newest).max(),
             Value::Array(items) => items.iter().map(newest).max(),
-            Value::String(text) => policies::expression(text).ok().map(|expression| expression.semantics()),
+            Value::String(text) => Expression::semantics_of(policies::expression_source(text)),
             _ => None,
         };
         found.unwrap_or(BASELINE)
