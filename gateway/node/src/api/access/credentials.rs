@@ -107,7 +107,7 @@ async fn check(
 async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidity>, ApiError> {
     let Checked { verified, state, .. } = read_token(&app, &token)?;
     let (valid_from, valid_until) = (verified.valid_from.into(), verified.valid_until.into());
-    // Its holder reads this without a login, and is not told of a block.
+    // Its holder reads this without a login, and must not learn of a block.
     let state = if state == "blocked" { "revoked" } else { state };
     Ok(Data { data: PassValidity { state: state.into(), valid_from, valid_until } })
 }
