@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
 import { Demo, PROGRAM, until } from "./demo.mjs";
+import { freePorts } from "./ports.mjs";
 import { startProvider } from "./provider.mjs";
 
 // Above the ports of the demo, and below those that the system gives to connections.
@@ -40,15 +40,6 @@ afterEach(async () => {
   pages = [];
   assert.deepEqual(problems, []);
 });
-
-async function freePorts(count) {
-  const servers = await Promise.all(
-    Array.from({ length: count }, () => new Promise((resolve) => { const server = createServer().listen(0, "127.0.0.1", () => resolve(server)); })),
-  );
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
 
 async function as(person) {
   const page = await demo.as(person);
@@ -127,7 +118,8 @@ test("single sign-on: the provider says who it is and gives roles, and a passwor
 });
 
 test("single sign-on at a control plane gives the roles of the groups", async () => {
-  const [port, mqtt] = await freePorts(2);
+  const port = await freePorts(2);
+  const mqtt = port + 1;
   const address = `http://localhost:${port}`;
   const provider = await startProvider(PROVIDER_PORT, [address]);
   const settings = join(folder, "control-plane.toml");

@@ -7,9 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Demo, PROGRAM, until } from "./demo.mjs";
+import { freePorts } from "./ports.mjs";
 
-// Below the ports that the system gives to connections.
-const FIRST_PORT = 23510;
 const SCREENSHOTS = new URL("../../target/screenshots/", import.meta.url).pathname;
 
 export class Gateway {
@@ -17,8 +16,9 @@ export class Gateway {
   static async start() {
     const gateway = new Gateway();
     gateway.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
-    gateway.address = `http://127.0.0.1:${FIRST_PORT + 2}`;
-    execFileSync(PROGRAM, ["init", join(gateway.folder, "mesh"), "--site", "soho", "--ports", [0, 1, 2].map((offset) => FIRST_PORT + offset).join()]);
+    const first = await freePorts(3);
+    gateway.address = `http://127.0.0.1:${first + 2}`;
+    execFileSync(PROGRAM, ["init", join(gateway.folder, "mesh"), "--site", "soho", "--ports", [0, 1, 2].map((offset) => first + offset).join()]);
     const config = join(gateway.folder, "mesh/soho/spalla.toml");
     gateway.process = spawn(PROGRAM, ["run", "--config", config], { stdio: "ignore", env: { ...process.env, TZ: "UTC" } });
     gateway.ended = new Promise((resolve) => gateway.process.on("exit", resolve));
@@ -89,6 +89,6 @@ export async function startMailServer(password) {
       else socket.write("250 ok\r\n");
     }
   });
-  await new Promise((resolve) => server.listen(FIRST_PORT + 3, "127.0.0.1", resolve));
-  return { port: FIRST_PORT + 3, messages, stop: () => server.close() };
+  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+  return { port: server.address().port, messages, stop: () => server.close() };
 }

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Demo, PROGRAM, until } from "../demo.mjs";
+import { freePorts } from "../ports.mjs";
 import { Device } from "./devices.mjs";
 import { Link } from "./link.mjs";
 import { Mailbox } from "./mailbox.mjs";
@@ -299,17 +299,4 @@ export async function fill(page, values) {
 // The local date and time in some minutes, as a form takes it.
 export function localTime(zone, minutes = 0) {
   return new Date(Date.now() + minutes * 60_000).toLocaleString("sv-SE", { timeZone: zone }).replace(" ", "T").slice(0, 16);
-}
-
-// The first of `count` consecutive ports that are free, below those that the system hands out.
-export async function freePorts(count) {
-  const isFree = (port) =>
-    new Promise((resolve) => {
-      const server = createServer().on("error", () => resolve(false));
-      server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-    });
-  for (;;) {
-    const first = 10_000 + Math.floor(Math.random() * 9_000);
-    if ((await Promise.all(Array.from({ length: count }, (_, at) => isFree(first + at)))).every(Boolean)) return first;
-  }
 }

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../demo.mjs";
-import { freePorts } from "./company.mjs";
+import { freePorts } from "../ports.mjs";
 import { Link } from "./link.mjs";
 
 // Connects the mesh, and returns the browser of an operator. Restarts the gateways, so call it before devices connect.
