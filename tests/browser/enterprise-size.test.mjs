@@ -45,6 +45,16 @@ async function isMirrored() {
   return site.mirrored_index >= mesh.declared_index;
 }
 
+// On a busy machine, an unoptimised gateway needs longer than a request may take. The error then says to repeat the command.
+async function applyPatiently(file, attempts = 4) {
+  try {
+    await company.command("apply", "-f", file);
+  } catch (error) {
+    if (attempts === 1 || !error.message.includes("run the same apply again")) throw error;
+    await applyPatiently(file, attempts - 1);
+  }
+}
+
 before(async () => {
   company = await Company.start("enterprise-size", ["tower"]);
   await new Staff(company).addDoor("tower/entrance", "Entrance", "shelly-strike");
@@ -53,7 +63,7 @@ before(async () => {
   otto = await company.hire("tower", "Otto Auditor", "otto", "auditor");
   await company.operator.open("/healthz");
   writeFileSync(join(company.folder, "tower.yaml"), resources().map((resource) => JSON.stringify(resource)).join("\n---\n"));
-  await company.command("apply", "-f", "tower.yaml");
+  await applyPatiently("tower.yaml");
   await until("the building has all of it", isMirrored, 180_000);
   await gus.open(`/access/doors/tower/entrance?search=${nameOf(PEOPLE - 1)}`);
   await gus.locator(".verdicts .state.good").waitFor();

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the web interface in Chromium, against three gateways of the demo. Installs what is missing. Screenshots of all pages go to
 # target/screenshots. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual. `--journeys` leaves out the files that
-# take screenshots.
+# take screenshots, and those whose names follow it, without `.test.mjs`.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -16,9 +16,11 @@ fi
 cargo build --locked -p spalla
 npm ci --silent --no-audit --no-fund
 if [ "${1:-}" = --journeys ]; then
+  shift
+  left_out=" screens pictures $* "
   set --
   for file in *.test.mjs; do
-    case ${file%.test.mjs} in screens | pictures) ;; *) set -- "$@" "$file" ;; esac
+    case $left_out in *" ${file%.test.mjs} "*) ;; *) set -- "$@" "$file" ;; esac
   done
 fi
 exec npm test --silent -- "$@"
