@@ -152,3 +152,48 @@ test("the host of a walk-in does not answer, and a colleague says no", async () 
   await office.operator.save("buildings");
   assert.doesNotMatch(await office.operator.innerText("main"), /incident|stopped with an error/i, "a no is a normal end");
 });
+
+test("a blocked guest is sent to reception, and neither the host nor the tablet says otherwise", async () => {
+  const [guest, operator, openings] = ["bert@client.example", office.operator, office.openings];
+  await nina.open("/visits/new");
+  await fill(nina, { name: "Bert Barred", email: guest });
+  await nina.press("Invite");
+  const invitation = await office.mailbox.read(guest, /^Invitation/);
+  await nina.waitForURL((url) => url.pathname !== "/visits/new");
+  const visit = new URL(nina.url()).pathname;
+  await operator.open(visit);
+  await operator.getByText("Block this visitor").click();
+  await operator.fill("#block_reason", "Threatened a colleague");
+  await operator.save("block-visitor");
+  await operator.locator("form[action='/blocks']").getByRole("button").click();
+  await operator.waitForURL(/\/blocks/);
+  await operator.open("/visits");
+  await operator.shows("Blocked");
+  await operator.save("blocked-desk");
+  assert.equal(await operator.getByRole("button", { name: "Check in: Bert Barred" }).count(), 0);
+
+  await tablet.open("/kiosk");
+  await tablet.fill("#code", invitation.qrCode);
+  await tablet.keyboard.press("Enter");
+  await sign("Bert Barred");
+  await tablet.getByText("Bert Barred, please go to reception").waitFor();
+  const phone = await office.page("soho", PHONE);
+  await phone.goto((await office.mailbox.read(NINA, /^Admit Bert Barred\?$/)).link);
+  await phone.getByText("Blocked: do not let Bert Barred in").waitFor();
+  await phone.save("blocked-question");
+  assert.doesNotMatch(await phone.innerText("body"), /Threatened/);
+
+  // An approval against the warning changes nothing.
+  await phone.press("Send them up");
+  await operator.open(visit);
+  await operator.shows("Pass issued");
+  await operator.save("blocked-visit");
+  await phone.goto(invitation.link);
+  await tablet.reload();
+  for (const [name, page] of Object.entries({ phone, tablet })) {
+    await page.getByText("Bert Barred, please go to reception").waitFor();
+    await page.save(`blocked-${name}`);
+    assert.equal(await page.locator(".pass").count(), 0, name);
+  }
+  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/)], [openings, []]);
+});

@@ -206,7 +206,29 @@ impl Building {
             if pass.is_some() {
                 let checked = self.rita.api.post("/credentials/check", &json!({ "token": code })).await;
                 assert_eq!(checked.data()["state"], "blocked", "{name}");
+                assert!(!self.rita.page(&format!("{address}/pass")).await.contains("class=\"badge\""), "{name}");
+                let guest = self.rita.api.post(&format!("{address}/pass"), &json!({})).await;
+                assert_eq!(guest.data()["needs_reception"], true, "{name}: {}", guest.text);
             }
+            let shown = Browser::log_in(self.api(), "zoe").await.page(&address).await;
+            assert!(shown.contains("Blocked") && !shown.contains("Threatened"), "the host would fetch {name}: {shown}");
+        }
+        self.a_block_outlasts_the_visit_of("Bob Inside").await;
+    }
+
+    async fn a_block_outlasts_the_visit_of(&self, name: &str) {
+        let search = format!("/visits?search={}", name.replace(' ', "+"));
+        let first = self.api().get(&search).await.data()[0].clone();
+        let address = format!("/visits/{}", first["id"].as_str().expect("an id"));
+        self.rita.submit(&address, &format!("{address}/check-out"), &[]).await;
+        let shown = self.rita.page(&address).await;
+        assert!(shown.contains("Blocked") && !shown.contains("again="), "{shown}");
+        for (host, is_blocked) in [("zoe", true), ("rita", false)] {
+            let new = json!({ "visitor": { "name": name }, "host": host, "check_in": true });
+            let created = self.rita.api.post("/visits", &new).await;
+            assert_eq!(created.status, 200, "{}", created.text);
+            let visit = self.visit(&format!("/visits/{}", created.data()["id"].as_str().expect("an id"))).await;
+            assert_eq!(visit["data"]["journey"]["blocked"] == true, is_blocked, "without an address, to {host}: {visit}");
         }
     }
 
@@ -254,7 +276,7 @@ impl Building {
         let page = german(&self.rita).page(vera).await;
         assert!(page.contains("Besuchs wurde abgebrochen.") && page.contains("Der Ausweis wurde entzogen"), "{page}");
         let pass = self.rita.page(&format!("{vera}/pass")).await;
-        assert!(pass.contains("This visit has no pass.") && !pass.contains(opens), "{pass}");
+        assert!(pass.contains("This pass is blocked or revoked") && !pass.contains(opens), "{pass}");
         let left = self.rita.submit(vera, &format!("{vera}/check-out"), &[]).await;
         assert_eq!(
             (left.location, self.visit(vera).await["data"]["state"].clone()),

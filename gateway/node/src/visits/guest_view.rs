@@ -82,6 +82,7 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         answer: answer.map(|step| step.subject.as_deref().unwrap_or(step.kind.as_str()).to_owned()),
         emergency: None,
         has_entered: journey.has_entered(),
+        needs_reception: false,
         pass: pass_view(mesh, visit, now),
     }
 }

@@ -95,6 +95,9 @@ pub struct GuestView {
     /// A door of the building has accepted the pass.
     #[serde(default)]
     pub has_entered: bool,
+    /// The visitor has checked in, and is not to go in before they have been to reception.
+    #[serde(default)]
+    pub needs_reception: bool,
     pub pass: Option<PassView>,
 }
 

@@ -106,7 +106,7 @@ pub struct JourneyRow {
     pub signature: Option<SignatureRow>,
     pub admitted: bool,
     pub pass: Option<PassView>,
-    /// A block keeps the visitor out, with or without a pass. False for a caller who is only their host.
+    /// A block keeps the visitor out, with or without a pass.
     #[serde(default)]
     pub blocked: bool,
     /// The visit goes on, but its pass was revoked.

@@ -85,6 +85,7 @@ lockdown-not-ended = Die Abriegelung von { $site } wurde NICHT beendet.
 lockdown-not-extended = Die Abriegelung von { $site } wurde NICHT verlängert.
 lockdown-unknown = { $site } hat das NICHT bestätigt. Verlassen Sie sich nicht darauf.
 lockdown-no-gateway = Das Gebäude antwortet nicht. Rufen Sie dort jemanden an, der sich von Hand um die Türen kümmert, und versuchen Sie es erneut.
+lockdown-site-deleted = Dieses Gebäude wurde gelöscht. Der Betreiber beendet die Abriegelung mit diesem Befehl:
 console-card = Karte { $number }
 lockdown-never = Nie
 console-controller = Die Tür meldet: „{ $reason }“

@@ -85,6 +85,7 @@ lockdown-not-ended = The lockdown of { $site } has NOT ended.
 lockdown-not-extended = The lockdown of { $site } was NOT extended.
 lockdown-unknown = { $site } has NOT confirmed this. Do not rely on it.
 lockdown-no-gateway = The building does not answer. Call somebody there to see to the doors by hand, and try again.
+lockdown-site-deleted = This building was deleted. An operator ends its lockdown with this command:
 console-card = Card { $number }
 lockdown-never = Never
 console-controller = The door reports: “{ $reason }”

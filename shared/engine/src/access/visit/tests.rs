@@ -157,7 +157,7 @@ fn a_visitor_is_recognised_by_the_name_and_one_more_detail() {
     first.visitor.phone = Some("+44 7700 900123".into());
     apply(&mut groups.mesh, VisitCommand::Invite { id: "v".into(), booking: first, repeats: Vec::new(), by: Actor::system() }).unwrap();
     let is_known = |name: &str, phone: &str| {
-        known_visitor(&groups.mesh.state, &Visitor { name: name.into(), phone: Some(phone.into()), ..Visitor::default() }).is_some()
+        known_visitor(&groups.mesh.state, &Visitor { name: name.into(), phone: Some(phone.into()), ..Visitor::default() }, None).is_some()
     };
     assert_eq!(
         [is_known("nunez, jose", "07700900123"), is_known("José Núñez", "07700900999"), is_known("Ana Núñez", "07700900123")],

@@ -105,7 +105,7 @@ fn booking(world: &World, step: &Value, kind: VisitKind) -> Result<Booking, Stri
         site: world.state.group.default_site(),
         flow: text("flow").unwrap_or_else(|| "spalla/visitor".into()),
         kind,
-        known: recognition::known_visitor(&world.state, &visitor),
+        known: recognition::known_visitor(&world.state, &visitor, text("host").as_deref()),
         visitor,
         host: text("host"),
         terms: terms(step, Terms { from: world.at, until: world.at.plus(STAY_DEFAULT_MS), ..Terms::default() })?,

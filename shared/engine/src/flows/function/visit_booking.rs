@@ -136,7 +136,9 @@ fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flo
     let name = short_text(person, "name")?.ok_or_else(|| invalid_argument("visitor.name", "is missing"))?;
     let (company, email, phone) = (short_text(person, "company")?, short_text(person, "email")?, short_text(person, "phone")?);
     let visitor = Visitor { name, company, email, phone, plate: None };
-    let known = recognition::known_visitor(context.state, &visitor);
+    // An invalid host is reported after the terms.
+    let host = short_text(visit.inside("host"), "email");
+    let known = recognition::known_visitor(context.state, &visitor, host.as_ref().ok().and_then(Option::as_deref));
     let known = match short_text(person, "id")? {
         Some(id) => Some(KnownVisitor { id, ..known.unwrap_or_default() }),
         None => known,
@@ -149,7 +151,7 @@ fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flo
         car: visit.get("vehicle").map(|_| Car { needs_charging: vehicle.get("ev") == Some(&Value::Bool(true)) }),
         plate: short_text(vehicle, "plate")?,
     };
-    let host = short_text(visit.inside("host"), "email")?;
+    let host = host?;
     Ok(Booking {
         site,
         flow,

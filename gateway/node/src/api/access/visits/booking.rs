@@ -124,7 +124,7 @@ pub(super) fn complete(mesh: &spalla_engine::State, reception: &Reception, site:
     Booking {
         site: Some(site.clone()),
         flow: reception.flow().into(),
-        known: recognition::known_visitor(mesh, &booking.visitor),
+        known: recognition::known_visitor(mesh, &booking.visitor, booking.host.as_deref()),
         code: (booking.kind != VisitKind::Delivery).then(|| entry::code_from(&rand::random::<[u8; 32]>()).into()),
         ..booking
     }

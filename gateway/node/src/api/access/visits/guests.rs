@@ -46,7 +46,8 @@ pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
     let view = guest_view(&app.group.state().read(), visit, &app.config.organisation, now);
     let (blocked, unconfirmed) = (app.visits().is_blocked(visit), systems::unconfirmed_doors(app, visit));
     let pass = view.pass.filter(|_| !is_pass_revoked).map(|pass| PassView { blocked, unconfirmed, ..pass });
-    GuestView { pass, emergency: emergency(app, visit).map(Into::into), ..view }
+    let needs_reception = (blocked || is_pass_revoked) && visit.arrived_at.is_some() && !visit.state.has_ended();
+    GuestView { pass, needs_reception, emergency: emergency(app, visit).map(Into::into), ..view }
 }
 
 /// A link outlives its visit, and then reveals nothing about the building. Neither does one for another day.

@@ -69,7 +69,7 @@ pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) ->
         has_photo,
         journey: journey.map(|row| JourneyRow {
             pass: row.pass.filter(|_| !is_pass_revoked).map(|pass| PassView { blocked, unconfirmed, ..pass }),
-            blocked: blocked && rights.is_staff(visit) && !visit.state.has_ended(),
+            blocked,
             pass_revoked: is_pass_revoked,
             asks_host: asks_host && !has_host_left(mesh, visit),
             can_resend_pass,
