@@ -445,16 +445,22 @@ test("fire wardens mark people together, also without a connection", async () =>
   const [warden, operator] = [await as("gus", { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }), await as("olga")];
   const row = (page, name, state = "") => page.locator(`.person${state && `[data-state=${state}]`}`, { has: page.locator("strong", { hasText: name }) });
   for (const page of [warden, operator]) await page.open("/muster/hq");
-  const top = async () => (await row(warden, "Rita").boundingBox()).y + (await warden.evaluate(() => scrollY));
   // Rows outside the view have an estimated height, which changes when the click scrolls to them. Lay them all out first.
   await warden.evaluate(() => {
     const sheet = new CSSStyleSheet();
     sheet.replaceSync(".person { content-visibility: visible; }");
     document.adoptedStyleSheets = [sheet];
   });
-  const before = await top();
+  // From the touch until the mark is shown. Before the touch, visitors of the demo come and go.
+  await row(warden, "Rita").evaluate((rita) => {
+    window.tops = [];
+    const measure = () => window.tops.push(rita.getBoundingClientRect().top + scrollY);
+    for (const kind of ["pointerdown", "submit"]) addEventListener(kind, measure, { once: true });
+  });
   await row(warden, "Gus Guard").locator("[value=safe]").click();
-  assert.equal(await top(), before, "a mark moves no row");
+  const [touched, marked] = await warden.evaluate(() => window.tops);
+  assert.ok(touched > 0);
+  assert.equal(marked, touched, "a mark moves no row");
   await row(operator, "Rita").locator("[value=missing]").click();
   await row(warden, "Rita", "missing").waitFor();
 
