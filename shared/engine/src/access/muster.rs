@@ -230,23 +230,42 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
     let known = roll_call.marks.get(&new.person);
     let is_newest = known.is_none_or(|known| (known.at, &known.id) < (at, &new.id));
     let counts = !is_over && is_newest;
-    let state = new.state.map_or("undone", MarkState::as_str);
     let name = new.name.clone().or_else(|| known.and_then(|known| known.name.clone()));
-    let data = [
-        ("person", Value::String(new.person.clone())),
-        ("state", Value::from(state)),
-        ("at", Value::from(at.to_rfc3339())),
-        ("counts", Value::Bool(counts)),
-    ];
-    let data = data.into_iter().chain(visit_of(context.state, &new.person).map(|visit| ("instance", visit)));
-    // The only record of the name of a person who was not on the list.
-    context.audit(by.clone(), "muster.marked", name.as_ref().unwrap_or(&new.person), Value::object(data));
+    let mark = Mark { id: new.id.clone(), state: new.state, name, by: by.clone(), at };
+    audit_mark(context, by.clone(), &new.person, &mark, counts);
     if counts {
         let roll_call = &mut context.state.roll_call;
         roll_call.started_at.get_or_insert(now);
-        roll_call.marks.insert(new.person.clone(), Mark { id: new.id.clone(), state: new.state, name, by: by.clone(), at });
+        roll_call.marks.insert(new.person.clone(), mark);
         expire_at(context.state, Some(now.plus(IDLE_MAX_MS)));
     }
+}
+
+fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &Mark, counts: bool) {
+    let data = [
+        ("person", Value::String(person.clone())),
+        ("state", Value::from(mark.state.map_or("undone", MarkState::as_str))),
+        ("at", Value::from(mark.at.to_rfc3339())),
+        ("counts", Value::Bool(counts)),
+    ];
+    let data = data.into_iter().chain(visit_of(context.state, person).map(|visit| ("instance", visit)));
+    // The only record of the name of a person who was not on the list.
+    context.audit(by, "muster.marked", mark.name.as_ref().unwrap_or(person), Value::object(data));
+}
+
+/// An emergency has begun. If it has removed marks *safe* from the roll call `before`, that one gets its report, and the remaining marks
+/// begin the next. Reports are read from the audit trail, so these marks are recorded again.
+pub(crate) fn split_at_emergency(context: &mut ApplyContext, before: &RollCall) {
+    if context.state.roll_call.count(MarkState::Safe) == before.count(MarkState::Safe) {
+        return;
+    }
+    audit_end(context, before, Actor::system(), None);
+    let remaining = context.state.roll_call.marks.clone();
+    for (person, mark) in remaining.iter().filter(|(_, mark)| mark.state.is_some()) {
+        audit_mark(context, Actor::system(), person, mark, true);
+    }
+    context.state.roll_call.started_at = (!remaining.is_empty()).then_some(context.now);
+    context.state.roll_call.links = None;
 }
 
 /// The id of the visit for which a visitor has come last, so that the mark is among its records.
@@ -265,18 +284,23 @@ fn forget_old_marks(context: &mut ApplyContext) {
 }
 
 fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) {
-    let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(context.state.roll_call.count(state) as i64)));
-    let started_at = context.state.roll_call.started_at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
+    expire_at(context.state, None);
+    let next = RollCall { last_finished_at: Some(context.now), ..RollCall::default() };
+    let finished = std::mem::replace(&mut context.state.roll_call, next);
+    audit_end(context, &finished, by, not_seen);
+}
+
+fn audit_end(context: &mut ApplyContext, roll_call: &RollCall, by: Actor, not_seen: Option<&NotSeen>) {
+    let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(roll_call.count(state) as i64)));
+    let started_at = roll_call.started_at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     let not_seen = not_seen.into_iter().flat_map(|NotSeen { count, people }| {
         let people = people.iter().take(MARKS_PER_COMMAND_MAX).cloned().map(Value::String).collect();
         [("open", Value::Int((*count).into())), ("not_seen", Value::array(people))]
     });
-    let drill = context.state.roll_call.drill_since.map(|_| ("drill", Value::Bool(true)));
+    let drill = roll_call.drill_since.map(|_| ("drill", Value::Bool(true)));
     let data = [("started_at", started_at)].into_iter().chain(totals).chain(not_seen).chain(drill);
     context.audit(by, "muster.finished", &site, Value::object(data));
-    expire_at(context.state, None);
-    context.state.roll_call = RollCall { last_finished_at: Some(context.now), ..RollCall::default() };
 }
 
 /// Replaces the timer that ends the roll call.

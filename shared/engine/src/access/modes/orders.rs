@@ -111,8 +111,10 @@ pub(crate) fn doors_of(state: &State, order: &ModeOrder) -> Vec<DeviceId> {
 
 pub(super) fn begin(context: &mut ApplyContext, order: ModeOrder) {
     audit(context, order.by.clone(), "started", &order);
+    let roll_call = context.state.roll_call.clone();
     crate::access::drill::handle_emergency(context);
     safe_marks::order_begins(context, &order);
+    crate::access::muster::split_at_emergency(context, &roll_call);
     let doors = doors_of(context.state, &order);
     context.state.door_modes.orders.push(order);
     doors.iter().for_each(|door| sync::reconcile(context, door));

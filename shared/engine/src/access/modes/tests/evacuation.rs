@@ -4,10 +4,12 @@ use super::building::{Building, DOOR};
 use crate::access::modes::DoorMode::{LockedDown, Normal, Released};
 use crate::access::modes::{Doubt, evacuation};
 use crate::command::{Command, MusterCommand, NewMark, OperatorAction, WorkItemAction};
+use crate::record::RecordBody;
 use crate::state::muster::MarkState;
 use crate::state::precedence::{Hold, Holds, Mode, Priority};
 use crate::tests::harness::Harness;
 use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::value::Value;
 
 const FLOW: &str = "
 document:
@@ -212,6 +214,15 @@ fn whoever_was_safe_in_one_emergency_is_not_in_the_next() {
         building.apply(mark("dan", MarkState::Safe));
         let marks = MarkState::ALL.map(|state| building.group.state.roll_call.count(state));
         assert_eq!(marks, if counts { [3, 1, 0] } else { [0, 1, 1] }, "case {case}");
+
+        // The report of the earlier roll call, and the marks with which the next one begins.
+        let of_system = building.group.records.iter().filter_map(|record| match record {
+            RecordBody::Audit(record) if record.action.starts_with("muster.") && record.actor == Actor::system() => Some(&record.data),
+            _ => None,
+        });
+        let recorded: Vec<_> = of_system.filter_map(|data| data.get("safe").or(data.get("state"))).cloned().collect();
+        let expected = if counts { Vec::new() } else { vec![Value::Int(2), "missing".into(), "needs-help".into()] };
+        assert_eq!(recorded, expected, "case {case}");
     }
 }
 
