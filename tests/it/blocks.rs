@@ -284,6 +284,7 @@ async fn with_a_witness_a_dead_gateway_is_replaced_without_recovery_and_keeps_it
     mesh.nodes[1].kill();
     json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--json"]).await);
     wait_removed(&mesh.nodes[0], 2).await;
+    until("a building without a gateway confirms nothing", async || (unconfirmed(&mesh.nodes[0]).await == [["pune"]]).then_some(())).await;
     let new = mesh.add_gateway(0, "pune", &[]).await;
     mesh.nodes[new].start();
     mesh.nodes[new].wait_ready().await;
