@@ -177,10 +177,14 @@ export class Demo {
 
 // Holds a button for something that opens or locks doors.
 export async function hold(page, button) {
-  await button.scrollIntoViewIfNeeded();
-  const box = await button.boundingBox();
-  await page.mouse.move(box.x + box.width / 2, box.y + box.height / 2);
-  await page.mouse.down();
+  // The button does nothing if it moves away from the pointer, or if the page is without a sign of life at that moment.
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await button.hover();
+    const sent = page.waitForRequest((request) => request.method() === "POST", { timeout: 10_000 }).catch(() => null);
+    await page.mouse.down();
+    if (await sent) break;
+    await page.mouse.up();
+  }
   await page.waitForURL((url) => url.searchParams.has("opening") || url.searchParams.has("done"));
   await page.mouse.up();
 }
