@@ -66,7 +66,7 @@ document:
           format: role
           default: guard
           title: Security
-          description: People with this role decide about a visitor who may be on the watch list.
+          description: People with this role decide about a visitor who is blocked or may be on the watch list. If no one has it, the operators do.
         car_park:
           order: 11
           type: array
@@ -196,14 +196,14 @@ use:
                       - ask:
                           call: human.approval
                           with:
-                            to: ${ "role:" + $settings.security }
+                            to: ${ .standIn // ("role:" + $settings.security) }
                             question: '${ "Security check: can " + $context.name + " visit?" }'
                             choices: [ approve, reject ]
                             data: '${ { watchList: .entries } }'
                           output: { as: '. + { entries: $input.entries }' }
                       - tellSecurity:
                           try:
-                            - send: { call: visit.notify, with: { about: question, to: '${ "role:" + $settings.security }' } }
+                            - send: { call: visit.notify, with: { about: question, to: '${ .standIn // ("role:" + $settings.security) }' } }
                           catch: { do: [ notSent: { set: { delivered: false } } ] }
               # A refusal would end the visit, and take a visitor off the roll call who is still in the building. The pass stays suspended.
               - awaitCheckOut:
@@ -218,6 +218,12 @@ use:
                     by: ${ .[0].by }
                     comment: ${ .[0].comment }
                     entries: ${ .[0].entries }
+                  output: { as: '{ isBlocked: ((.ended | not) and any($input[0].entries[]?; . == "blocked")) }' }
+        # An approval lifts no block.
+        - afterBlock:
+            switch:
+              - lookAgain: { when: .isBlocked == true, then: noteRevision }
+              - decided: { then: read }
         - read: { call: visit.wait }
     # Before the visitor is admitted, only for the car park.
     givePass:

@@ -355,6 +355,21 @@ when:
 expect:
   visit: { state: inside }
 ---
+scenario: 'A blocked visitor: security is asked again until the block is lifted, and the host only after that'
+given:
+  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
+  site: hq
+  responses: [ { function: visit.screen, response: { entries: [ blocked ] }, times: 2 } ]
+when:
+  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
+  - person: { who: gus@example.com, choose: approve }
+  - expect: { workItems: [ { to: 'role:guard' } ], grants: 0, visit: { state: waiting } }
+  - person: { who: gus@example.com, choose: approve }
+  - person: { who: anna@example.com, choose: approve }
+expect:
+  visit: { state: inside }
+  called: [ { function: visit.notify, with: { about: pass } } ]
+---
 scenario: Security stops an invited visitor, who gets a plain cancellation
 given:
   resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]

@@ -6,6 +6,7 @@ import { Company, PHONE, TABLET, fill, rollCall } from "./company/company.mjs";
 import { readQrCode } from "./company/mailbox.mjs";
 import { Setup } from "./company/setup.mjs";
 import { Staff, WEEKDAYS } from "./company/staff.mjs";
+import { hold, until } from "./demo.mjs";
 
 const CLICKS_MAX = 60;
 const NINA = "nina@fable.example";
@@ -153,7 +154,7 @@ test("the host of a walk-in does not answer, and a colleague says no", async () 
   assert.doesNotMatch(await office.operator.innerText("main"), /incident|stopped with an error/i, "a no is a normal end");
 });
 
-test("a blocked guest is sent to reception, and neither the host nor the tablet says otherwise", async () => {
+test("a blocked guest is sent to reception, and the host is asked only after the block is lifted", async () => {
   const [guest, operator, openings] = ["bert@client.example", office.operator, office.openings];
   await nina.open("/visits/new");
   await fill(nina, { name: "Bert Barred", email: guest });
@@ -178,22 +179,36 @@ test("a blocked guest is sent to reception, and neither the host nor the tablet 
   await sign("Bert Barred");
   await tablet.getByText("Bert Barred, please go to reception").waitFor();
   const phone = await office.page("soho", PHONE);
-  await phone.goto((await office.mailbox.read(NINA, /^Admit Bert Barred\?$/)).link);
-  await phone.getByText("Blocked: do not let Bert Barred in").waitFor();
-  await phone.save("blocked-question");
-  assert.doesNotMatch(await phone.innerText("body"), /Threatened/);
-
-  // An approval against the warning changes nothing.
-  await phone.press("Send them up");
-  await operator.open(visit);
-  await operator.shows("Pass issued");
-  await operator.save("blocked-visit");
   await phone.goto(invitation.link);
-  await tablet.reload();
-  for (const [name, page] of Object.entries({ phone, tablet })) {
-    await page.getByText("Bert Barred, please go to reception").waitFor();
-    await page.save(`blocked-${name}`);
-    assert.equal(await page.locator(".pass").count(), 0, name);
-  }
-  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/)], [openings, []]);
+  await phone.getByText("Bert Barred, please go to reception").waitFor();
+  await phone.save("blocked-phone");
+
+  // The office has no guard, so the operator is asked. An approval lifts no block.
+  const answer = async (hint, before) => {
+    const question = await until("security is asked", async () => {
+      await operator.open("/my-work");
+      const link = await operator.locator("a.item", { hasText: "Security check: can Bert Barred visit?" }).getAttribute("href", { timeout: 1_000 });
+      return link !== before && link;
+    });
+    await operator.open(question);
+    await operator.shows(hint);
+    await operator.save(before ? "block-lifted-question" : "blocked-question");
+    await operator.click("button[value=approve]");
+    await operator.waitForURL(/done=/);
+    return question;
+  };
+  const first = await answer("lift the block under “Blocks” first");
+  await until("security is asked again", async () => {
+    await operator.open(visit);
+    const text = await operator.innerText("main");
+    return text.includes("Cleared by security") && text.includes("Security check: can Bert Barred visit?");
+  });
+  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/), office.mailbox.all(NINA, /^Admit Bert/)], [openings, [], []]);
+
+  await operator.open("/blocks");
+  await hold(operator, operator.getByRole("button", { name: "Lift the block" }));
+  await answer("The block has been lifted", first);
+  await phone.goto((await office.mailbox.read(NINA, /^Admit Bert Barred\?$/)).link);
+  await phone.press("Send them up");
+  await office.mailbox.read(guest, /^Your pass/);
 });

@@ -230,6 +230,35 @@ impl Building {
             let visit = self.visit(&format!("/visits/{}", created.data()["id"].as_str().expect("an id"))).await;
             assert_eq!(visit["data"]["journey"]["blocked"] == true, is_blocked, "without an address, to {host}: {visit}");
         }
+        self.security_is_asked_about_every_visit_like_that_of(name).await;
+    }
+
+    /// These visits are entered with another visitor id than the blocked one.
+    async fn security_is_asked_about_every_visit_like_that_of(&self, name: &str) {
+        let visitor = |name: &str| json!({ "name": name, "email": "Bob.Inside@example.com" });
+        let hours = |day: i64| (at(day * 24 * HOUR_MS), at((day * 24 + 1) * HOUR_MS));
+        let is_asked = async |id: &Value| {
+            let address = format!("/visits/{}", id.as_str().expect("an id"));
+            let question = until("security is asked", async || self.visit(&address).await["questions"].get(0).cloned()).await;
+            let shown = self.gus.page(&format!("/my-work/{}", question["id"].as_str().expect("an id"))).await;
+            assert!(shown.contains("this may be the same person") && shown.contains("value=\"approve\""), "{shown}");
+        };
+
+        let walk_in = json!({ "visitor": { "name": name, "company": "Other" }, "host": "zora", "check_in": true });
+        is_asked(&self.rita.api.post("/visits", &walk_in).await.data()["id"]).await;
+
+        let (from, end) = hours(3);
+        let mistyped = json!({ "visitor": visitor("Bob Insdie"), "host": "zoe", "from": from, "until": end });
+        let id = self.rita.api.post("/visits", &mistyped).await.data()["id"].clone();
+        let address = format!("/visits/{}/edit", id.as_str().expect("an id"));
+        self.rita.submit(&address, &address, &[("name", name)]).await;
+        is_asked(&id).await;
+
+        let (from, end) = hours(5);
+        let mut own = visitor(name);
+        own["id"] = json!("contact-7");
+        let input = json!({ "visit": { "id": "meeting-7", "visitor": own, "host": { "email": "zoe" }, "from": from, "until": end } });
+        is_asked(&json!(self.api().start_flow("spalla/visitor", &input).await)).await;
     }
 
     async fn lists_go_on_to_their_last_row(&self) {

@@ -9,7 +9,7 @@ use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::Question;
 use crate::provisioning::survey::Groups;
 use crate::provisioning::system_codes::SystemCodes;
-use crate::visits::{Method, Reception, calendar_file, emergency_at, guest_view, matching_entries, system_codes, unconfirmed_doors};
+use crate::visits::{Method, Reception, calendar_file, emergency_at, guest_view, open_entries, system_codes, unconfirmed_doors};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use lettre::Address;
@@ -39,12 +39,15 @@ const REPEATED_BY_FLOW: [&str; 3] = ["invitation", "change", "cancellation"];
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_secs(3);
 const CONFIRMATION_PAUSE: Duration = Duration::from_millis(100);
 
-/// Returns `{entries}`.
+/// Returns `{entries}`, and `standIn` if no one could decide about them.
 pub fn screen(context: &ExecutorContext, id: &InstanceId) -> Outcome {
     let Some(visit) = context.group.state().read().visits.get(id).cloned() else { return failed(not_found(id)) };
-    let mut entries = matching_entries(&context.mesh().state().read(), &visit.visitor);
-    entries.retain(|entry| visit.journey.as_ref().is_none_or(|journey| !journey.cleared.contains(entry)));
-    done([("entries", Value::array(entries.into_iter().map(Value::String).collect()))])
+    let entries = open_entries(context.mesh(), &context.group, &visit);
+    let mesh = context.mesh().state().read();
+    let lacks_security = !entries.is_empty() && Reception::of_visit(&mesh, &visit).is_some_and(|reception| !reception.has_security(&mesh));
+    let mut output = vec![("entries", Value::array(entries.into_iter().map(Value::String).collect()))];
+    output.extend(lacks_security.then(|| ("standIn", Value::from("role:operator"))));
+    Outcome::Done { output: Value::object(output) }
 }
 
 /// Returns `{delivered, via}`, `notReached` if some did not get it, and the `reason` if there is no way to deliver it. With a channel, also `ways`.

@@ -9,6 +9,7 @@ mod print_jobs;
 mod printers;
 mod reception;
 mod register;
+mod screening;
 mod watch_list;
 
 pub use calendar::{Method, calendar_file};
@@ -20,4 +21,5 @@ pub use print_jobs::PrintJobs;
 pub use printers::{Printers, can_print, printers_at};
 pub use reception::{Reception, place_title};
 pub use register::Register;
-pub use watch_list::{is_match, matching_entries};
+pub use screening::open_entries;
+pub use watch_list::is_match;

@@ -4,6 +4,7 @@ use spalla_api::access::visits::buildings::VisitRoom;
 use spalla_api::access::visits::guests::AgreementText;
 use spalla_engine::State;
 use spalla_engine::access::visit::register::agreement_hash;
+use spalla_engine::people::permission;
 use spalla_engine::state::journey::{Journey, VisitKind};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::flow::plan::{Call, Plan, TaskKind};
@@ -73,6 +74,12 @@ impl Reception {
     /// The role of the people at the front desk.
     pub fn desk_role(&self) -> &str {
         self.text("reception").unwrap_or("reception")
+    }
+
+    /// Whether an active person has the role that decides about the watch list in this building.
+    pub fn has_security(&self, mesh: &State) -> bool {
+        let to = format!("role:{}", self.text("security").unwrap_or("guard"));
+        mesh.people.values().any(|person| permission::is_recipient(mesh, person, &to, Some(&self.site)))
     }
 
     pub fn default_host(&self) -> Option<&str> {

@@ -6,6 +6,7 @@ use super::hours::Hours;
 use super::recognition::{known_visitor, name_key};
 use crate::command::{Command, Reply, VisitCommand};
 use crate::context::ApplyContext;
+use crate::declare::kinds::Kind;
 use crate::mesh::relay::tests::GroupPair;
 use crate::record::RecordBody;
 use crate::state::State;
@@ -16,7 +17,7 @@ use crate::tests::harness::Harness;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, GroupId, InstanceId};
-use spalla_shared::resource::{Resource, read};
+use spalla_shared::resource::{Resource, ResourceKey, ResourceKind, read};
 use spalla_shared::time::Timestamp;
 
 const HOUR: u64 = 60 * 60 * 1000;
@@ -148,6 +149,67 @@ fn a_visitor_is_registered_once() {
     groups.relay();
     assert!(visit(&groups.mesh, "late").1.has_step(StepKind::Superseded));
     assert_eq!(groups.mesh.state.open_journeys().count(), 2);
+}
+
+#[test]
+fn a_namesake_with_other_details_has_a_visit_of_their_own() {
+    let visitor = |[email, phone, company]: [Option<&str>; 3]| Visitor {
+        name: "Wei Chen".into(),
+        email: email.map(Into::into),
+        phone: phone.map(Into::into),
+        company: company.map(Into::into),
+        plate: None,
+    };
+    let first = [Some("wei@alpha.example"), Some("+44 7700 900123"), Some("Alpha")];
+    for (second, is_same) in [
+        ([None, None, None], true),
+        ([Some("wei@home.example"), None, Some("ALPHA")], true),
+        ([Some("chen@beta.example"), None, None], false),
+        ([None, Some("07700 900999"), None], false),
+        ([None, None, Some("Beta")], false),
+    ] {
+        for kinds in
+            [VisitKind::Invited, VisitKind::WalkIn].into_iter().flat_map(|one| [[one, VisitKind::Invited], [one, VisitKind::WalkIn]])
+        {
+            let mut groups = groups();
+            for (id, kind, details) in [("first", kinds[0], first), ("second", kinds[1], second)] {
+                let booking = Booking { visitor: visitor(details), ..booking("", kind, groups.mesh.at, HOUR) };
+                let (id, by) = (id.into(), Actor::user("rita"));
+                let _ = match kind {
+                    VisitKind::Invited => apply(&mut groups.mesh, VisitCommand::Invite { id, booking, repeats: Vec::new(), by }),
+                    _ => apply(&mut groups.site, VisitCommand::WalkIn { id, booking, proof: Proof::Name, is_id_checked: false, by }),
+                };
+                groups.relay();
+            }
+            assert_eq!(groups.site.state.open_journeys().count(), if is_same { 1 } else { 2 }, "{kinds:?}: {second:?}");
+        }
+    }
+}
+
+#[test]
+fn an_invitation_after_a_walk_in_is_for_a_further_visit() {
+    let mut groups = groups();
+    walk_in(&mut groups.site, "morning", "Tom Vine").unwrap();
+    act(&mut groups.site, "morning", CHECK_OUT).unwrap();
+    groups.relay();
+    groups.mesh.advance(HOUR);
+    groups.site.advance(HOUR);
+    invite(&mut groups.mesh, "noon", "Tom Vine").unwrap();
+    groups.relay();
+    assert_eq!(visit(&groups.mesh, "noon").0.state, VisitState::Expected);
+}
+
+#[test]
+fn a_building_with_booked_visits_is_not_deleted() {
+    let mut groups = groups();
+    let site = read("{ kind: site, name: hq }").unwrap();
+    groups.mesh.apply(crate::declare::validation::deploy(&groups.mesh.state, site, Actor::system()).unwrap()).reply.unwrap();
+    let Some(Resource::Site(site)) = groups.mesh.state.declared(&ResourceKey::new(ResourceKind::Site, "hq")) else { panic!("no site") };
+    let is_named = |mesh: &Harness| site.other_users(&mesh.state).iter().any(|user| user.contains("visits are booked there (1)"));
+    invite(&mut groups.mesh, "v", "Vera").unwrap();
+    assert!(is_named(&groups.mesh));
+    act(&mut groups.mesh, "v", CANCEL).unwrap();
+    assert!(!is_named(&groups.mesh), "also if the building does not answer");
 }
 
 #[test]

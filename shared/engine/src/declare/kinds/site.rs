@@ -6,6 +6,7 @@ use crate::declare::flow_text::any_text;
 use crate::flows::schedule;
 use crate::people::permission::Place;
 use crate::state::State;
+use crate::state::visit::VisitState;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::resource::{Device, HolidayCalendar, Resource, ResourceKey, ResourceKind, Site};
@@ -127,7 +128,10 @@ impl Kind for Site {
         let members = state.roster.members.iter().filter(|(_, member)| is_here(&member.site)).map(|(node, _)| *node);
         let running = state.nodes.iter().filter(|(_, node)| is_here(&node.site)).map(|(node, _)| *node);
         let gateways: BTreeSet<_> = members.chain(running).collect();
-        gateways.into_iter().map(|node| format!("gateway {node} is there; remove it from the mesh first")).collect()
+        let gateways = gateways.into_iter().map(|node| format!("gateway {node} is there; remove it from the mesh first"));
+        let visits = state.open_journeys().filter(|(_, visit, _)| visit.site.as_ref().is_some_and(is_here));
+        let booked = visits.filter(|(_, visit, _)| visit.state == VisitState::Expected).count();
+        gateways.chain((booked > 0).then(|| format!("visits are booked there ({booked}); cancel them first"))).collect()
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {

@@ -12,7 +12,7 @@ use spalla_api::access::visits::import::{ListedVisit, ListedVisitProblem, Previe
 use spalla_api::lists::{Row, Sheet, SheetRow};
 use spalla_api::{ApiError, Data};
 use spalla_engine::access::visit::recognition;
-use spalla_engine::state::visit::Booking;
+use spalla_engine::state::visit::{Booking, Visitor};
 use spalla_shared::id::SiteId;
 use spalla_systems::workbook::{ListOptions, MomentReader};
 
@@ -85,7 +85,9 @@ fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, Api
     // A building that is cut off keeps its new visits itself.
     let group = if booking.site.as_ref() == Some(&app.config.site) { app.reachable_group() } else { app.group.clone() };
     let state = group.state().read();
-    let mut open = recognition::open_visits_of(&state, booking);
+    // Whatever the details are: a list that is imported again must not invite twice because an address was corrected.
+    let named = Booking { visitor: Visitor { name: visitor.name.clone(), ..Visitor::default() }, ..booking.clone() };
+    let mut open = recognition::open_visits_of(&state, &named);
     let found = open.find(|(_, known)| known.host == *host && known.from < Some(terms.until) && Some(terms.from) < known.until);
     let Some((id, known)) = found else { return Ok(true) };
     let is_kept = |new: &Option<std::sync::Arc<str>>, old| new.is_none() || new == old;
