@@ -193,8 +193,12 @@ test("a new entry of the watch list suspends the pass of a guest who is inside, 
   await sana.press("Add to the list");
   const question = await company.mailbox.read(SANA, /Lena Roth/);
   await company.staysClosed("pune/lobby", pass, priya);
+  const phone = await company.page("pune");
+  await phone.goto(company.mailbox.all(addressOf("Lena"), /^Your pass/)[0].link);
+  await phone.shows("Lena Roth, please go to reception");
   await sana.goto(question.link);
   await sana.press("Approve");
+  await phone.shows("Lena Roth, you are admitted");
   await priya.reload();
   await priya.press("Sign out");
 });

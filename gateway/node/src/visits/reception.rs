@@ -5,7 +5,7 @@ use spalla_api::access::visits::guests::AgreementText;
 use spalla_engine::State;
 use spalla_engine::access::visit::register::agreement_hash;
 use spalla_engine::people::permission;
-use spalla_engine::state::journey::{Journey, VisitKind};
+use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::flow::plan::{Call, Plan, TaskKind};
 use spalla_shared::id::{DeviceId, SiteId};
@@ -122,6 +122,18 @@ impl Reception {
     pub fn unsigned_agreement(&self, journey: &Journey) -> Option<AgreementText> {
         let is_signed = |agreement: &AgreementText| journey.signature.as_ref().is_some_and(|signature| *signature.hash == agreement.hash);
         self.agreement().filter(|agreement| journey.kind != VisitKind::Delivery && !journey.is_admitted && !is_signed(agreement))
+    }
+
+    /// Whether an admitted visitor cannot open the entrance, because the pass is suspended or a policy has denied it. In a building without
+    /// doors for visitors, no pass opens any.
+    pub fn keeps_out(&self, mesh: &State, journey: &Journey) -> bool {
+        let mut entrances = self.settings.get("entrances").and_then(Value::as_array).unwrap_or_default().iter().filter_map(Value::as_str);
+        let has_entrance = entrances.any(|place| match mesh.areas.get(place) {
+            Some(area) => area.doors.iter().any(|door| door.site() == self.site),
+            None => mesh.devices.get(&DeviceId::new(place)).is_some_and(|known| known.device.id.site() == self.site),
+        });
+        let opens_nothing = journey.pass.as_ref().map_or(journey.has_step(StepKind::PassDenied), |pass| pass.doors().next().is_none());
+        journey.is_admitted && opens_nothing && has_entrance
     }
 
     /// The rooms that hosts can choose.

@@ -88,7 +88,7 @@ fn walk_in(context: &mut ApplyContext, id: &InstanceId, booking: &Booking, (proo
     }
     let visit = new_visit(context, id, booking, &booking.terms)?;
     check_building(context.state, &visit)?;
-    let known = recognition::due_visit(context.state, recognition::open_visits_of(context.state, booking), context.now);
+    let known = recognition::visit_at_arrival(context.state, booking, context.now);
     let id = match known {
         Some((known, _)) => known.clone(),
         None => {

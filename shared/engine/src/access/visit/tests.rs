@@ -163,7 +163,9 @@ fn a_namesake_with_other_details_has_a_visit_of_their_own() {
     let first = [Some("wei@alpha.example"), Some("+44 7700 900123"), Some("Alpha")];
     for (second, is_same) in [
         ([None, None, None], true),
-        ([Some("wei@home.example"), None, Some("ALPHA")], true),
+        ([None, None, Some("ALPHA")], true),
+        ([Some("wei@home.example"), Some("07700 900123"), None], true),
+        ([Some("wei2@alpha.example"), None, Some("Alpha")], false),
         ([Some("chen@beta.example"), None, None], false),
         ([None, Some("07700 900999"), None], false),
         ([None, None, Some("Beta")], false),
@@ -183,6 +185,29 @@ fn a_namesake_with_other_details_has_a_visit_of_their_own() {
             }
             assert_eq!(groups.site.state.open_journeys().count(), if is_same { 1 } else { 2 }, "{kinds:?}: {second:?}");
         }
+    }
+}
+
+#[test]
+fn of_two_namesakes_in_one_company_the_one_with_that_host_checks_in() {
+    for (host, id) in [("anna", "a"), ("ben", "b")] {
+        let mut groups = groups();
+        let now = groups.mesh.at;
+        let with = |kind, host: &str, email: Option<String>| {
+            let visitor =
+                Visitor { name: "Wei Chen".into(), company: Some("Alpha".into()), email: email.map(Into::into), ..Visitor::default() };
+            Booking { visitor, host: Some(host.into()), ..booking("", kind, now, HOUR) }
+        };
+        for (host, id) in [("anna", "a"), ("ben", "b")] {
+            let booking = with(VisitKind::Invited, host, Some(format!("{id}@alpha.example")));
+            assert!(known_visitor(&groups.mesh.state, &booking.visitor, Some(host)).is_none(), "each needs a row on the roll call");
+            apply(&mut groups.mesh, VisitCommand::Invite { id: id.into(), booking, repeats: Vec::new(), by: Actor::system() }).unwrap();
+        }
+        groups.relay();
+        let booking = with(VisitKind::WalkIn, host, None);
+        let arrival = VisitCommand::WalkIn { id: "new".into(), booking, proof: Proof::Name, is_id_checked: false, by: Actor::system() };
+        apply(&mut groups.site, arrival).unwrap();
+        assert_eq!(visit(&groups.site, id).0.state, VisitState::Inside);
     }
 }
 

@@ -168,7 +168,7 @@ pub(super) async fn walk_in(
     let now = app.group.now();
     let invited = {
         let mesh = app.group.state().read();
-        recognition::due_visit(&mesh, recognition::open_visits_of(&mesh, &booking), now).map(|(id, visit)| (id.clone(), visit.clone()))
+        recognition::visit_at_arrival(&mesh, &booking, now).map(|(id, visit)| (id.clone(), visit.clone()))
     };
     if let Some((id, visit)) = invited {
         proposals::adopt(&group, &id, &visit).await?;

@@ -46,7 +46,13 @@ pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
     let view = guest_view(&app.group.state().read(), visit, &app.config.organisation, now);
     let (blocked, unconfirmed) = (app.visits().is_blocked(visit), systems::unconfirmed_doors(app, visit));
     let pass = view.pass.filter(|_| !is_pass_revoked).map(|pass| PassView { blocked, unconfirmed, ..pass });
-    let needs_reception = (blocked || is_pass_revoked) && visit.arrived_at.is_some() && !visit.state.has_ended();
+    let is_kept_out = {
+        let mesh = app.group.state().read();
+        Reception::of_visit(&mesh, visit)
+            .zip(visit.journey.as_deref())
+            .is_some_and(|(reception, journey)| reception.keeps_out(&mesh, journey))
+    };
+    let needs_reception = (blocked || is_pass_revoked || is_kept_out) && visit.arrived_at.is_some() && !visit.state.has_ended();
     GuestView { pass, needs_reception, emergency: emergency(app, visit).map(Into::into), ..view }
 }
 
