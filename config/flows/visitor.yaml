@@ -174,7 +174,7 @@ use:
   functions:
     checkWatchList:
       do:
-        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision, wasInside: (.state == "inside"), name: .visitor.name, host }' } }
+        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision, name: .visitor.name, host }' } }
         - compare:
             try:
               - screen: { call: visit.screen }
@@ -205,12 +205,6 @@ use:
                           try:
                             - send: { call: visit.notify, with: { about: question, to: '${ .standIn // ("role:" + $settings.security) }' } }
                           catch: { do: [ notSent: { set: { delivered: false } } ] }
-              # A refusal would end the visit, and take a visitor off the roll call who is still in the building. The pass stays suspended.
-              - awaitCheckOut:
-                  if: .[0].choice != "approve" and $context.wasInside
-                  call: visit.wait
-                  with: { for: [ end ] }
-                  output: { as: $input }
               - recordDecision:
                   call: visit.record
                   with:
@@ -218,7 +212,9 @@ use:
                     by: ${ .[0].by }
                     comment: ${ .[0].comment }
                     entries: ${ .[0].entries }
-                  output: { as: '{ isBlocked: ((.ended | not) and any($input[0].entries[]?; . == "blocked")) }' }
+                  output: { as: '$input[0] + { isBlocked: ((.ended | not) and any($input[0].entries[]?; . == "blocked")) }' }
+              # The visit of somebody who is inside goes on after a refusal, and the pass stays suspended.
+              - awaitCheckOut: { if: .choice != "approve", call: visit.wait, with: { for: [ end ] } }
         # An approval lifts no block.
         - afterBlock:
             switch:

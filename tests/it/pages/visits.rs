@@ -75,6 +75,7 @@ async fn visits_are_handled_among_many_others() {
     building.a_visit_shows_that_its_instance_is_suspended_or_cancelled(&vera).await;
     building.only_those_who_can_answer_get_buttons().await;
     building.an_imported_visit_is_scanned_changed_and_cancelled().await;
+    building.namesakes_of_two_companies_are_imported_once().await;
     building.a_host_is_changed_and_reminded_and_comes_down().await;
     building.a_visitor_registers_at_the_tablet().await;
     building.a_pass_with_a_short_code_opens_and_is_scanned().await;
@@ -335,6 +336,16 @@ impl Building {
         assert!(asked.contains(r#"name="choice" value="reject""#) && asked.contains("Banned since May"), "{asked}");
         assert_eq!(self.gus.submit(&item, &item, &[("choice", "reject")]).await.location, "/my-work?done=work-completed");
         assert_eq!(self.gus.get(&item).await.location, "/my-work?done=work-gone");
+    }
+
+    async fn namesakes_of_two_companies_are_imported_once(&self) {
+        let (start, end) = (form_time(0), form_time(2 * HOUR_MS));
+        let row = |company: &str| format!("Tom Berg\t{company}\ttom@{company}.example\tzoe\t{start}\t{end}\n");
+        let cells = format!("Name\tCompany\tE-mail\tHost\tFrom\tUntil\n{}{}", row("alpha"), row("beta"));
+        for _ in 0..2 {
+            self.rita.submit("/visits/import", "/visits/import", &[("cells", &cells)]).await;
+            assert_eq!(self.api().get("/visits?search=Tom+Berg").await.data().as_array().map(Vec::len), Some(2));
+        }
     }
 
     async fn an_imported_visit_is_scanned_changed_and_cancelled(&self) {

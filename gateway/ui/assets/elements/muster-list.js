@@ -151,6 +151,7 @@ class MusterList extends HTMLElement {
 
   tick() {
     if (this.marks.some((mark) => !mark.sent) && Date.now() - (this.tried ?? 0) > RETRY_TIME) this.send();
+    if (!this.querySelector("[data-apply]").hidden && Date.now() - this.used > USE_TIME) this.arrange();
     const heard = Math.max(this.page?.heard ?? 0, this.heard ?? 0);
     const unsent = this.marks.filter((mark) => !mark.sent).length;
     const texts = [this.refused];

@@ -135,9 +135,9 @@ pub struct RollCall {
 }
 
 impl RollCall {
-    /// Whether an alarm at this time belongs to a drill.
+    /// Whether an alarm at this time belongs to a drill. One after the all-clear does not.
     pub fn expects_alarm(&self, now: Timestamp) -> bool {
-        self.drill_since.is_some_and(|since| now.since(since) <= DRILL_LEAD_MS)
+        self.drill_since.is_some_and(|since| now.since(since) <= DRILL_LEAD_MS && self.emergency_ended_at <= Some(since))
     }
 
     pub fn is_unused(&self) -> bool {

@@ -83,6 +83,8 @@ pub fn record(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
                 super::access::revoke_credential(context, &CredentialId::new(pass), &by);
             }
         }
+        // Still in the building, and so on the roll call.
+        Stopped if visit.state == VisitState::Inside && journey.pass.as_ref().is_none_or(|pass| pass.doors().next().is_none()) => {}
         Cleared => {
             journey.cleared.extend(with.texts("entries")?);
             journey.cleared.drain(..journey.cleared.len().saturating_sub(CLEARED_MAX));

@@ -79,15 +79,16 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
 fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, ApiError> {
     let Booking { visitor, host, terms, .. } = booking;
     let overlaps = |other: &&Booking| other.host == *host && other.terms.from < terms.until && terms.from < other.terms.until;
-    if earlier.iter().filter(overlaps).any(|other| other.visitor.name.eq_ignore_ascii_case(&visitor.name)) {
+    let is_same = |other: &Visitor| other.name.eq_ignore_ascii_case(&visitor.name) && !recognition::are_told_apart(other, visitor);
+    if earlier.iter().filter(overlaps).any(|other| is_same(&other.visitor)) {
         return Err(refusal("name", "listed-twice", "an earlier row has this visitor at this time; remove one of them"));
     }
     // A building that is cut off keeps its new visits itself.
     let group = if booking.site.as_ref() == Some(&app.config.site) { app.reachable_group() } else { app.group.clone() };
     let state = group.state().read();
-    // Whatever the details are: a list that is imported again must not invite twice because an address was corrected.
-    let named = Booking { visitor: Visitor { name: visitor.name.clone(), ..Visitor::default() }, ..booking.clone() };
-    let mut open = recognition::open_visits_of(&state, &named);
+    // A list that is imported again must not invite twice because an address was corrected.
+    let named = Booking { visitor: Visitor { email: None, phone: None, ..visitor.clone() }, ..booking.clone() };
+    let mut open = recognition::open_visits_of(&state, booking).chain(recognition::open_visits_of(&state, &named));
     let found = open.find(|(_, known)| known.host == *host && known.from < Some(terms.until) && Some(terms.from) < known.until);
     let Some((id, known)) = found else { return Ok(true) };
     let is_kept = |new: &Option<std::sync::Arc<str>>, old| new.is_none() || new == old;

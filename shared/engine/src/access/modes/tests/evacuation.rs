@@ -180,6 +180,20 @@ fn a_fire_long_after_the_announcement_of_a_drill_is_no_drill() {
 }
 
 #[test]
+fn a_fire_after_the_all_clear_of_a_drill_is_no_drill() {
+    let mut building = Building::new("shelly-strike");
+    building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: Actor::user("anna") }));
+    building.confirm_fire();
+    building.wait_s(60);
+    assert!(building.group.state.roll_call.expects_alarm(building.group.at));
+    building.vote("all-clear");
+    building.wait_s(60);
+    assert!(!building.group.state.roll_call.expects_alarm(building.group.at), "the message can be sent before the doors are released");
+    building.confirm_fire();
+    assert_eq!(building.group.state.roll_call.drill_since, None);
+}
+
+#[test]
 fn whoever_was_safe_in_one_emergency_is_not_in_the_next() {
     type Action = fn(&mut Building);
     let (fire, all_clear): (Action, Action) = (Building::confirm_fire, |building| building.vote("all-clear"));
