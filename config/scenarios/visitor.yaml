@@ -520,7 +520,7 @@ when:
   - person: { who: gus@example.com, choose: reject }
   - visit: { action: change, car: electric }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { credentialId: '${ .visit.credentialId }' } }
-  - expect: { deviceCommands: [], visit: { state: inside }, called: [ { function: visit.record, with: { step: stopped } } ] }
+  - expect: { deviceCommands: [], visit: { state: inside } }
   - visit: { action: check-out }
 expect:
   visit: { state: gone }

@@ -80,6 +80,7 @@ async fn visits_are_handled_among_many_others() {
     building.a_visitor_registers_at_the_tablet().await;
     building.a_pass_with_a_short_code_opens_and_is_scanned().await;
     building.a_blocked_visitor_is_flagged_wherever_reception_looks().await;
+    building.a_visitor_whom_security_rejects_inside_stays_listed().await;
     building.a_rule_of_the_flow_is_shown_at_its_field_in_every_language().await;
 }
 
@@ -215,6 +216,19 @@ impl Building {
             assert!(shown.contains("Blocked") && !shown.contains("Threatened"), "the host would fetch {name}: {shown}");
         }
         self.a_block_outlasts_the_visit_of("Bob Inside").await;
+    }
+
+    async fn a_visitor_whom_security_rejects_inside_stays_listed(&self) {
+        let created = self.rita.api.post("/visits", &json!({ "visitor": { "name": "Lena Roth" }, "host": "zoe", "check_in": true })).await;
+        let address = format!("/visits/{}", created.data()["id"].as_str().expect("an id"));
+        wait_for(&self.rita, &address, "Pass issued").await;
+        self.gus.submit("/watch-list", "/watch-list", &[("names", "Lena Roth"), ("reason", "Reported today")]).await;
+        let question = until("security is asked", async || self.visit(&address).await["questions"].get(0).cloned()).await;
+        let item = format!("/my-work/{}", question["id"].as_str().expect("an id"));
+        self.gus.submit(&item, &item, &[("choice", "reject")]).await;
+        wait_for(&self.gus, &address, "Refused by security").await;
+        let guest = self.rita.api.post(&format!("{address}/pass"), &json!({})).await;
+        assert_eq!((&guest.data()["state"], &guest.data()["needs_reception"]), (&json!("inside"), &json!(true)), "{}", guest.text);
     }
 
     async fn a_block_outlasts_the_visit_of(&self, name: &str) {

@@ -79,7 +79,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
 fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, ApiError> {
     let Booking { visitor, host, terms, .. } = booking;
     let overlaps = |other: &&Booking| other.host == *host && other.terms.from < terms.until && terms.from < other.terms.until;
-    let is_same = |other: &Visitor| other.name.eq_ignore_ascii_case(&visitor.name) && !recognition::are_told_apart(other, visitor);
+    let is_same = |other: &Visitor| other.name.eq_ignore_ascii_case(&visitor.name) && !recognition::are_two_people(other, visitor);
     if earlier.iter().filter(overlaps).any(|other| is_same(&other.visitor)) {
         return Err(refusal("name", "listed-twice", "an earlier row has this visitor at this time; remove one of them"));
     }
