@@ -4,8 +4,8 @@
 use std::net::TcpListener;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-/// Range of allocated ports.
-const FIRST: u16 = 12_000;
+/// Range of allocated ports. It lies above those for alarm panels, which `init` counts up from 12300.
+const FIRST: u16 = 13_000;
 const LAST: u16 = 31_000;
 /// Ports are allocated in multiples of this number: enough for three listeners of five gateways, with a reserve.
 const BLOCK_LEN: u16 = 20;
