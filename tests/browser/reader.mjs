@@ -53,7 +53,10 @@ async function read({ address, language, press, typed = {} }) {
     return new DOMParser().parseFromString(isPage ? await response.text() : "", "text/html");
   };
   const problemOf = (page) => page.querySelector("[data-problem], .banner.bad")?.textContent.trim() ?? "";
-  let response = await fetch(address, { headers: { "accept-language": press ? "en" : language } });
+  const load = () => fetch(address, { headers: { "accept-language": press ? "en" : language } });
+  let response = await load();
+  // The control plane waits five seconds for a gateway, which a busy machine can exceed.
+  for (let attempt = 0; attempt < 2 && response.status === 502; attempt++) response = await load();
   let page = await parse(response);
   const own = (target) => {
     const url = new URL(target ?? "", response.url);
