@@ -86,16 +86,12 @@ async fn settings_and_password_survive_a_rotation_and_a_restore() {
     json_output(&node.cli(&["organisation", "set", "--title", "Acme", "--visits-kept-days", "30", "--json"]));
     json_output(&node.cli(&["mesh", "rotate", "--ca", &ca, "--json"]));
 
-    // The password is encrypted for the new authority a moment after the gateway trusts it.
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("mesh.backup").display().to_string();
-    let mut restored = until("a backup is restored with the new authority", async || {
-        drop(std::fs::remove_file(&file));
-        json_output(&node.cli(&["backup", "--out", &file, "--json"]));
-        let new = Mesh::init(PROGRAM, &["hq"]);
-        new.nodes[0].cli(&["restore", &file, "--reason", "fire", "--ca", &ca]).status.success().then_some(new)
-    })
-    .await;
+    json_output(&node.cli(&["backup", "--out", &file, "--json"]));
+    let mut restored = Mesh::init(PROGRAM, &["hq"]);
+    let restore = json_output(&restored.nodes[0].cli(&["restore", &file, "--reason", "fire", "--ca", &ca, "--json"]));
+    assert_eq!(restore["lost_secrets"], json!([]));
     assert_no_password(folder.path(), "");
     drop(mesh);
     restored.start_all();

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! mesh rotate: every gateway trusts the old and the new authority -> new keys and certificates -> every gateway trusts only the new one
+//!              -> the secrets of the mesh are encrypted for it
 //! ```
 //! Each step leaves a working mesh, and is skipped if it is done already.
 
@@ -20,6 +21,11 @@ use spalla_node::mesh::certificate_renewal::{self, CertificateRequest};
 use spalla_shared::id::NodeId;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+/// How long `mesh rotate` waits until the secrets are encrypted for the new authority.
+const RESEAL_TIME_MAX: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(clap::Subcommand)]
 pub enum SecretsCommand {
@@ -115,6 +121,10 @@ pub async fn rotate_authority(client: &Client, folder: &Path, json: bool) -> Res
         step(format!("gateway {}: no longer trusts the old authority", gateway.node));
     }
     let former = rotation.finish()?;
+    wait_for_secrets(client).await.with_context(|| {
+        let (folder, former) = (folder.display(), former.display());
+        format!("{folder} now contains the new authority, but keep {former}: a backup may still need it; check `spalla mesh status`")
+    })?;
     if json {
         output::json(&json!({ "gateways": members.iter().map(|gateway| gateway.node).collect::<Vec<_>>(), "former": former }));
     } else {
@@ -127,12 +137,28 @@ pub async fn rotate_authority(client: &Client, folder: &Path, json: bool) -> Res
     Ok(ExitCode::SUCCESS)
 }
 
+/// Until then, a backup has secrets that only the old authority can decrypt.
+async fn wait_for_secrets(client: &Client) -> Result<()> {
+    let began = Instant::now();
+    loop {
+        let members = gateways(client).await?;
+        let Some(gateway) = members.iter().find(|gateway| gateway.has_outdated_secrets || gateway.error.is_some()) else { return Ok(()) };
+        ensure!(
+            began.elapsed() < RESEAL_TIME_MAX,
+            "gateway {} has not confirmed that the secrets are encrypted for the new authority",
+            gateway.node
+        );
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
 struct Gateway {
     node: NodeId,
     is_self: bool,
     certificate: String,
     authorities: String,
     has_device_certificate: bool,
+    has_outdated_secrets: bool,
     error: Option<String>,
 }
 
@@ -145,8 +171,9 @@ impl Gateway {
 async fn gateways(client: &Client) -> Result<Vec<Gateway>> {
     let body = client.call(ListCertificates { query: PageQuery::default() }).await?;
     let gateway = |MemberCertificates { node, is_self, certificates, error, .. }| {
+        let has_outdated_secrets = certificates.as_ref().is_some_and(|all| all.has_outdated_secrets);
         let (certificate, authorities, devices) = certificates.map(|all| (all.mesh, all.authorities, all.devices)).unwrap_or_default();
-        Gateway { node, is_self, certificate, authorities, has_device_certificate: devices.is_some(), error }
+        Gateway { node, is_self, certificate, authorities, has_device_certificate: devices.is_some(), has_outdated_secrets, error }
     };
     Ok(body.data.into_iter().map(gateway).collect())
 }

@@ -56,6 +56,9 @@ pub struct GatewayCertificates {
     pub authorities: String,
     /// `None`: it serves devices without TLS only.
     pub devices: Option<String>,
+    /// It has yet to encrypt the secrets of the mesh for these authorities, or for the current gateways.
+    #[serde(default)]
+    pub has_outdated_secrets: bool,
 }
 
 /// The listener that a certificate is for.

@@ -21,7 +21,7 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service, Tls};
 use spalla_consensus::Mesh;
 use spalla_service::file_replacement::{Replacement, next_path};
-use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::id::{GroupId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -94,7 +94,9 @@ impl CertificateService {
 
     fn certificates(&self) -> Result<GatewayCertificates, String> {
         let devices = self.config.devices.tls.as_ref().map(|tls| read(&tls.files.certificate)).transpose()?;
-        Ok(GatewayCertificates { mesh: read(&self.config.peers.certificate)?, authorities: read(&self.config.peers.ca)?, devices })
+        let (mesh, authorities) = (read(&self.config.peers.certificate)?, read(&self.config.peers.ca)?);
+        let has_outdated_secrets = self.mesh()?.group(&GroupId::mesh()).is_some_and(|group| self.secrets.are_outdated(&group));
+        Ok(GatewayCertificates { mesh, authorities, devices, has_outdated_secrets })
     }
 
     /// Blocks on file access.

@@ -131,6 +131,12 @@ impl MeshSecrets {
         }
     }
 
+    /// Whether [`Self::share`] has work to do. Reads the file with the authorities.
+    pub fn are_outdated(&self, mesh: &GroupRef) -> bool {
+        let keys = self.keys();
+        !matches!(self.work(&mesh.state().read(), mesh.node(), &keys), Work::None)
+    }
+
     fn work(&self, state: &State, node: NodeId, keys: &GatewayKeys) -> Work {
         if state.semantics < MESH_SECRETS {
             return Work::None;
