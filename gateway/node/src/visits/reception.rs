@@ -79,7 +79,7 @@ impl Reception {
     /// Whether an active person has the role that decides about the watch list in this building.
     pub fn has_security(&self, mesh: &State) -> bool {
         let to = format!("role:{}", self.text("security").unwrap_or("guard"));
-        mesh.people.values().any(|person| permission::is_recipient(mesh, person, &to, Some(&self.site)))
+        permission::has_recipient(mesh, &to, Some(&self.site))
     }
 
     pub fn default_host(&self) -> Option<&str> {

@@ -16,10 +16,11 @@ use crate::state::muster::{EvacuationMessage, Mark, MarkState, NotSeen, RollCall
 use crate::state::{State, Timer, TimerKind};
 use crate::{Rejection, dedupe};
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::semantics::{DOORS, ROLL_CALLS};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// A person checks in at a reader of a muster point.
@@ -72,7 +73,8 @@ pub(crate) fn record_check_in(context: &mut ApplyContext, event: &Event) {
     if is_known || context.state.roll_call.marks.len() < MARKS_MAX {
         let mark = NewMark { id: event.id.clone(), person, name: None, state: Some(MarkState::Safe), at: event.time };
         forget_old_marks(context);
-        record(context, &mark, &Actor::device(&device));
+        let visits = last_visits(context.state, [&mark.person]);
+        record(context, &mark, &Actor::device(&device), &visits);
     }
 }
 
@@ -207,9 +209,10 @@ fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply 
     }
     let mut reply = Accepted::Duplicate;
     forget_old_marks(context);
+    let visits = last_visits(context.state, marks.iter().map(|mark| &mark.person));
     for mark in marks {
         if dedupe::insert_if_new(context, dedupe::mark_key(&mark.id)) {
-            record(context, mark, by);
+            record(context, mark, by, &visits);
             reply = Accepted::Applied;
         }
     }
@@ -220,7 +223,7 @@ fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply 
 }
 
 /// Records the mark in the audit trail, and in the roll call unless there is a newer one of the same person.
-fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
+fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor, visits: &LastVisits) {
     let now = context.now;
     // A clock that is ahead must not win against all later marks.
     let at = new.at.min(now);
@@ -232,7 +235,7 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
     let counts = !is_over && is_newest;
     let name = new.name.clone().or_else(|| known.and_then(|known| known.name.clone()));
     let mark = Mark { id: new.id.clone(), state: new.state, name, by: by.clone(), at };
-    audit_mark(context, by.clone(), &new.person, &mark, counts);
+    audit_mark(context, by.clone(), &new.person, &mark, counts, visits);
     if counts {
         let roll_call = &mut context.state.roll_call;
         roll_call.started_at.get_or_insert(now);
@@ -241,14 +244,14 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor) {
     }
 }
 
-fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &Mark, counts: bool) {
+fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &Mark, counts: bool, visits: &LastVisits) {
     let data = [
         ("person", Value::String(person.clone())),
         ("state", Value::from(mark.state.map_or("undone", MarkState::as_str))),
         ("at", Value::from(mark.at.to_rfc3339())),
         ("counts", Value::Bool(counts)),
     ];
-    let data = data.into_iter().chain(visit_of(context.state, person).map(|visit| ("instance", visit)));
+    let data = data.into_iter().chain(visits.get(person).map(|visit| ("instance", Value::from(visit.as_str()))));
     // The only record of the name of a person who was not on the list.
     context.audit(by, "muster.marked", mark.name.as_ref().unwrap_or(person), Value::object(data));
 }
@@ -261,20 +264,29 @@ pub(crate) fn split_at_emergency(context: &mut ApplyContext, before: &RollCall) 
     }
     audit_end(context, before, Actor::system(), None);
     let remaining = context.state.roll_call.marks.clone();
+    let visits = last_visits(context.state, remaining.keys());
     for (person, mark) in remaining.iter().filter(|(_, mark)| mark.state.is_some()) {
-        audit_mark(context, Actor::system(), person, mark, true);
+        audit_mark(context, Actor::system(), person, mark, true, &visits);
     }
     context.state.roll_call.started_at = (!remaining.is_empty()).then_some(context.now);
     context.state.roll_call.links = None;
 }
 
-/// The id of the visit for which a visitor has come last, so that the mark is among its records.
-fn visit_of(state: &State, person: &Arc<str>) -> Option<Value> {
-    if state.semantics < DOORS || state.people.contains_key(person) {
-        return None;
+/// By visitor: the visit for which they have come last, so that their mark is among its records.
+type LastVisits = BTreeMap<Arc<str>, InstanceId>;
+
+/// Reads the visits once for all `people`: an emergency waits for it.
+fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a Arc<str>>) -> LastVisits {
+    let visitors: BTreeSet<&Arc<str>> = people.into_iter().filter(|person| !state.people.contains_key(*person)).collect();
+    if state.semantics < DOORS || visitors.is_empty() {
+        return LastVisits::new();
     }
-    let own = state.visits.iter().filter(|(_, visit)| visit.journey.as_ref().is_some_and(|journey| journey.visitor_id == *person));
-    own.max_by_key(|(_, visit)| (visit.state.is_present(), visit.arrived_at)).map(|(id, _)| Value::from(id.as_str()))
+    let all = state.visits.iter().filter_map(|(id, visit)| Some((&visit.journey.as_ref()?.visitor_id, id, visit)));
+    let mut own: Vec<_> = all.filter(|(visitor, ..)| visitors.contains(visitor)).collect();
+    own.sort_by_key(|(_, _, visit)| (visit.state.is_present(), visit.arrived_at));
+    let mut last = LastVisits::new();
+    last.extend(own.into_iter().map(|(visitor, id, _)| (visitor.clone(), id.clone())));
+    last
 }
 
 /// A mark of an earlier day says nothing about this emergency.

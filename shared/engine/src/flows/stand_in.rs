@@ -11,7 +11,7 @@ pub(crate) const FOR_ALARMS: &[&str] = &["role:operator"];
 
 /// `to`, or else the first stand-in that an active person holds for the building.
 pub(crate) fn recipient(state: &State, to: Arc<str>, site: Option<&SiteId>, stand_ins: &[&str]) -> Arc<str> {
-    let is_held = |to: &str| state.people.values().any(|person| permission::is_recipient(state, person, to, site));
+    let is_held = |to: &str| permission::has_recipient(state, to, site);
     if state.semantics < DOORS || !to.starts_with("role:") || is_held(&to) {
         return to;
     }

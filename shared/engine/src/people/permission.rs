@@ -87,6 +87,11 @@ pub fn is_recipient(state: &State, person: &Person, to: &str, site: Option<&Site
         }
 }
 
+/// Whether `to` means anybody, as in [`is_recipient`].
+pub fn has_recipient(state: &State, to: &str, site: Option<&SiteId>) -> bool {
+    state.people.values().any(|person| is_recipient(state, person, to, site))
+}
+
 /// Where [`Verb::Approve`] is needed to answer a work item for `to` that belongs to `site`.
 pub fn place_of_answer(state: &State, to: &str, site: Option<&SiteId>) -> Place {
     let named = to.strip_prefix("role:").and_then(|role| meaning(state, role).1).map(SiteId::new);
