@@ -85,6 +85,7 @@ async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &
     assert!(send("Please answer now.").await.contains("less than a minute ago"));
 
     let message = mail.message_to("anna@example.com").await;
+    assert!(message.contains("Anna Host:"), "a family can share an address: {message}");
     let token = message.split("/safe/").nth(1).and_then(|rest| rest.split_whitespace().next()).expect("a link");
     let (link, anna) = (format!("/safe/{token}"), Browser::of(Api::new(gus.api.base.clone(), "")));
     assert!(anna.page(&link).await.contains("Anna Host"));
@@ -99,7 +100,8 @@ async fn people_answer_by_link_and_the_report_names_the_others(api: &Api, gus: &
     assert_eq!(gus.api.get("/muster/hq").await.data()["totals"]["safe"], 0, "a stranger may read the former address");
     let again = mail.message_to("host@example.com").await;
     let token = again.split("/safe/").nth(1).and_then(|rest| rest.split_whitespace().next()).expect("a new link");
-    assert!(again.contains("Please answer.") && anna.page(&format!("/safe/{token}")).await.contains("Anna Host"));
+    assert!(again.contains("Please answer.") && again.contains("Anna Host:"));
+    assert!(anna.page(&format!("/safe/{token}")).await.contains("Anna Host"));
     readdress("anna@example.com").await;
     let question = wait_for(&anna, &link, "Anna Host").await;
     assert!(question.contains("once you are in a safe place"), "in a lockdown, that is not outside: {question}");

@@ -51,7 +51,9 @@ impl<'a> Warning<'a> {
     pub fn of(mesh: &'a State, of_site: &'a RollCall, site: &SiteId, released_since: Option<Timestamp>, now: Timestamp) -> Self {
         let began = alarm_at(mesh, site, released_since);
         let newest = [&mesh.roll_call, of_site].into_iter().filter_map(|group| group.messages.get(site)).max_by_key(|message| message.at);
-        let sent = newest.filter(|sent| now.since(sent.at) <= IDLE_MAX_MS && began.is_none_or(|began| began <= sent.at.plus(SKEW_MAX_MS)));
+        // A lockdown sends no message, and must not show that of the fire before it.
+        let from = began.or(of_site.safe_from);
+        let sent = newest.filter(|sent| now.since(sent.at) <= IDLE_MAX_MS && from.is_none_or(|from| from <= sent.at.plus(SKEW_MAX_MS)));
         let message = sent.filter(|sent| of_site.last_finished_at.is_none_or(|finished| finished < sent.at));
         Self { message, is_missing: began.is_some() && sent.is_none() }
     }
@@ -100,6 +102,16 @@ mod tests {
             let roll_call = RollCall { last_finished_at: finished_at.map(Timestamp), ..RollCall::default() };
             let warning = Warning::of(&mesh, &roll_call, &site.into(), released_since.map(Timestamp), Timestamp(300_000));
             assert_eq!((warning.message.is_some(), warning.is_missing), expected, "{site} {released_since:?} {finished_at:?}");
+        }
+    }
+
+    #[test]
+    fn a_later_lockdown_does_not_show_the_message_of_a_fire() {
+        let mesh = mesh_with_message();
+        for (emergency_since, is_shown) in [(99_000, true), (200_000, false)] {
+            let roll_call = RollCall { safe_from: Some(Timestamp(emergency_since)), ..RollCall::default() };
+            let warning = Warning::of(&mesh, &roll_call, &"hq".into(), None, Timestamp(300_000));
+            assert_eq!((warning.message.is_some(), warning.is_missing), (is_shown, false), "{emergency_since}");
         }
     }
 

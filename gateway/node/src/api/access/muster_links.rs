@@ -78,7 +78,7 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
         recipients.insert(person.id.clone(), address.clone().ok());
         let sent_to = address.as_ref().ok().map(address_hash);
         let link = SafeLink { site: site.clone(), person: person.id.as_str().into(), sent_at: now, sent_to };
-        sends.push(send_one(&app, &mailer, &body, link, address, until));
+        sends.push(send_one(&app, &mailer, &body, &person.name, link, address, until));
     }
     let outcomes: Vec<Result<(), NotReached>> = futures::stream::iter(sends).buffered(CONNECTIONS_MAX).collect().await;
     let missed = people.iter().zip(outcomes).filter_map(|(person, outcome)| {
@@ -132,7 +132,8 @@ impl Mailing {
             let Some(address) = address.ok().filter(|address| used.as_ref() != Some(address)) else { continue };
             let (mailer, sent_to) = (mail::mailer(app)?, Some(address_hash(&address)));
             let link = SafeLink { site: self.site.clone(), person: person.as_str().into(), sent_at: self.sent_at, sent_to };
-            if send_one(app, &mailer, &self.message, link, Ok(address.clone()), Instant::now() + SEND_TIME_MAX).await
+            let Some(row) = own_row(app, &self.site, &link.person)? else { continue };
+            if send_one(app, &mailer, &self.message, &row.name, link, Ok(address.clone()), Instant::now() + SEND_TIME_MAX).await
                 == Err(NotReached::Unavailable)
             {
                 break;
@@ -167,13 +168,15 @@ async fn send_one(
     app: &App,
     mailer: &Mailer,
     message: &SafeMessage,
+    name: &str,
     link: SafeLink,
     to: Result<Address, NotReached>,
     until: Instant,
 ) -> Result<(), NotReached> {
     let to = to?;
     let token = app.authenticator.safe_token(&link).filter(|_| Instant::now() < until).ok_or(NotReached::Unavailable)?;
-    let text = format!("{}\n\n{}/safe/{token}\n", message.text.trim(), app.config.public_url());
+    // Several people can have one address, and each link answers for one of them.
+    let text = format!("{}\n\n{name}:\n{}/safe/{token}\n", message.text.trim(), app.config.public_url());
     // A line break would start another header.
     let letter = Letter { subject: message.subject.replace(['\r', '\n'], " "), text, ..Letter::default() };
     let id = format!("{:032x}.{}", rand::random::<u128>(), app.config.node);
