@@ -22,6 +22,7 @@ kiosk-go-in = Bitte gehen Sie hinein. { $host } erwartet Sie.
 kiosk-step-arrived = Angemeldet
 kiosk-step-id = Ausweisdokument
 kiosk-step-answer = Antwort von { $host }
+kiosk-step-any-answer = Antwort
 kiosk-step-pass = Ihr Besucherausweis
 kiosk-evacuation = Feueralarm: Verlassen Sie sofort das Gebäude
 kiosk-evacuation-help = Nehmen Sie den nächsten Ausgang, nicht den Aufzug. Gehen Sie zum Sammelplatz und nennen Sie dort Ihren Namen. Gehen Sie erst zurück, wenn das Personal es erlaubt.

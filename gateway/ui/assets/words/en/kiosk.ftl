@@ -22,6 +22,7 @@ kiosk-go-in = Please go in. { $host } is expecting you.
 kiosk-step-arrived = Checked in
 kiosk-step-id = Identity document
 kiosk-step-answer = Answer from { $host }
+kiosk-step-any-answer = Answer
 kiosk-step-pass = Your pass
 kiosk-evacuation = Fire alarm: leave the building now
 kiosk-evacuation-help = Use the nearest exit, and not the lifts. Go to the muster point and give your name there. Do not go back in until the staff allow it.
