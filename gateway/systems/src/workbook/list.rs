@@ -157,7 +157,7 @@ fn tidy(cell: &Data) -> String {
         '\r' | '\n' => Some('\n'),
         // They shape Persian and Indian names.
         '\u{200c}' | '\u{200d}' => (!shown.contains('@')).then_some(c),
-        '０'..='９' | '＠'..='Ｚ' | 'ａ'..='ｚ' | '．' => char::from_u32(u32::from(c) - u32::from('０') + u32::from('0')),
+        '０'..='９' | '＠'..='Ｚ' | 'ａ'..='ｚ' | '．' => char::from_u32(u32::from(c) - (u32::from('０') - u32::from('0'))),
         _ if c.is_whitespace() => Some(' '),
         _ => (!c.is_control() && !is_invisible(c)).then_some(c),
     };
