@@ -212,6 +212,39 @@ fn of_two_namesakes_in_one_company_the_one_with_that_host_checks_in() {
 }
 
 #[test]
+fn somebody_who_fits_the_invitations_of_two_people_is_taken_for_neither() {
+    let kim = |email: Option<&str>, company: Option<&str>| Visitor {
+        name: "Kim Lee".into(),
+        email: email.map(Into::into),
+        company: company.map(Into::into),
+        ..Visitor::default()
+    };
+    // The company of the second invitation, what is typed, and the visit that is checked in.
+    for (company, typed, expected) in [
+        ("Medix", kim(None, None), "typed"),
+        ("Acme", kim(None, Some("Acme")), "typed"),
+        ("Medix", kim(None, Some("Medix")), "second"),
+        ("Acme", kim(Some("kim2@example.org"), None), "second"),
+    ] {
+        let mut groups = groups();
+        let (at, by) = (groups.mesh.at, Actor::user("rita"));
+        for (id, email, company) in [("first", "kim1@example.org", "Acme"), ("second", "kim2@example.org", company)] {
+            let booking = Booking { visitor: kim(Some(email), Some(company)), ..booking("", VisitKind::Invited, at, HOUR) };
+            apply(&mut groups.mesh, VisitCommand::Invite { id: id.into(), booking, repeats: Vec::new(), by: by.clone() }).unwrap();
+        }
+        groups.relay();
+        let known = known_visitor(&groups.mesh.state, &typed, Some("anna")).map(|known| known.id.to_string());
+        assert_eq!(known.as_deref(), (expected == "second").then_some("visitor-second"), "the roll call has a row for each id: {typed:?}");
+        let booking = Booking { visitor: typed.clone(), ..booking("", VisitKind::WalkIn, at, HOUR) };
+        apply(&mut groups.site, VisitCommand::WalkIn { id: "typed".into(), booking, proof: Proof::Name, is_id_checked: false, by })
+            .unwrap();
+        groups.relay();
+        let visits = groups.mesh.state.visits.iter().filter(|(_, visit)| visit.state != VisitState::Expected);
+        assert_eq!(visits.map(|(id, _)| id.as_str()).collect::<Vec<_>>(), [expected], "{typed:?}");
+    }
+}
+
+#[test]
 fn an_invitation_after_a_walk_in_is_for_a_further_visit() {
     let mut groups = groups();
     walk_in(&mut groups.site, "morning", "Tom Vine").unwrap();
