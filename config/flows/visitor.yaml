@@ -404,7 +404,9 @@ do:
                     metadata: { spalla/milestone: { title: Admission, expect: { ended: false } } }
                     switch:
                       - over: { when: .ended, then: exit }
-                      - admitted: { then: changedMeanwhile }
+                      - admitted: { then: afterAnswer }
+                # A block or an entry of the watch list can be added while the host is asked.
+                - afterAnswer: { call: checkWatchList, then: pass }
 
                 - changedMeanwhile: { if: .revision != $context.compared, call: checkWatchList }
                 - pass: { call: givePass, export: { as: '$context + { sent: .credentialId }' }, metadata: { spalla/milestone: Pass } }

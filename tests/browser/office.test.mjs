@@ -162,12 +162,15 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   const invitation = await office.mailbox.read(guest, /^Invitation/);
   await nina.waitForURL((url) => url.pathname !== "/visits/new");
   const visit = new URL(nina.url()).pathname;
-  await operator.open(visit);
-  await operator.getByText("Block this visitor").click();
-  await operator.fill("#block_reason", "Threatened a colleague");
-  await operator.save("block-visitor");
-  await operator.locator("form[action='/blocks']").getByRole("button").click();
-  await operator.waitForURL(/\/blocks/);
+  const block = async () => {
+    await operator.open(visit);
+    await operator.getByText("Block this visitor").click();
+    await operator.fill("#block_reason", "Threatened a colleague");
+    await operator.save("block-visitor");
+    await operator.locator("form[action='/blocks']").getByRole("button").click();
+    await operator.waitForURL(/\/blocks/);
+  };
+  await block();
   await operator.open("/visits");
   await operator.shows("Blocked");
   await operator.save("blocked-desk");
@@ -184,31 +187,49 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   await phone.save("blocked-phone");
 
   // The office has no guard, so the operator is asked. An approval lifts no block.
-  const answer = async (hint, before) => {
-    const question = await until("security is asked", async () => {
+  const nextQuestion = (before) =>
+    until("security is asked", async () => {
       await operator.open("/my-work");
       const link = await operator.locator("a.item", { hasText: "Security check: can Bert Barred visit?" }).getAttribute("href", { timeout: 1_000 });
       return link !== before && link;
     });
+  const answer = async (hint, before) => {
+    const question = await nextQuestion(before);
     await operator.open(question);
     await operator.shows(hint);
-    await operator.save(before ? "block-lifted-question" : "blocked-question");
+    await operator.save(hint.includes("lifted") ? "block-lifted-question" : "blocked-question");
     await operator.click("button[value=approve]");
     await operator.waitForURL(/done=/);
     return question;
   };
+  const lift = async () => {
+    await operator.open("/blocks");
+    await hold(operator, operator.getByRole("button", { name: "Lift the block" }));
+  };
   const first = await answer("lift the block under “Blocks” first");
-  await until("security is asked again", async () => {
-    await operator.open(visit);
-    const text = await operator.innerText("main");
-    return text.includes("Cleared by security") && text.includes("Security check: can Bert Barred visit?");
-  });
+  await nextQuestion(first);
   assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/), office.mailbox.all(NINA, /^Admit Bert/)], [openings, [], []]);
 
-  await operator.open("/blocks");
-  await hold(operator, operator.getByRole("button", { name: "Lift the block" }));
-  await answer("The block has been lifted", first);
-  await phone.goto((await office.mailbox.read(NINA, /^Admit Bert Barred\?$/)).link);
+  await lift();
+  const second = await answer("The block has been lifted", first);
+  const question = await office.mailbox.read(NINA, /^Admit Bert Barred\?$/);
+
+  // A block that comes while the host is asked: after an approval against the warning, security is asked.
+  await block();
+  await phone.goto(question.link);
+  await phone.getByText("Blocked: do not let Bert Barred in").waitFor();
+  assert.doesNotMatch(await phone.innerText("body"), /Threatened/);
   await phone.press("Send them up");
+  const third = await answer("lift the block under “Blocks” first", second);
+  await nextQuestion(third);
+  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/)], [openings, []]);
+  await lift();
+  await answer("The block has been lifted", third);
   await office.mailbox.read(guest, /^Your pass/);
+
+  await block();
+  await until("the pass is hidden", async () => {
+    await phone.goto(invitation.link);
+    return (await phone.innerText("h1")).includes("please go to reception") && (await phone.locator(".pass").count()) === 0;
+  });
 });
