@@ -85,6 +85,10 @@ async fn settings_and_password_survive_a_rotation_and_a_restore() {
     assert_eq!(set_server(node, server.port, Some(PASSWORD)).await.status, 200);
     json_output(&node.cli(&["organisation", "set", "--title", "Acme", "--visits-kept-days", "30", "--json"]));
     json_output(&node.cli(&["mesh", "rotate", "--ca", &ca, "--json"]));
+    until("the rotation is in the audit trail", async || {
+        node.api.get("/audit?action=mesh.authorities-changed").await.data().as_array()?.first().map(drop)
+    })
+    .await;
 
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("mesh.backup").display().to_string();

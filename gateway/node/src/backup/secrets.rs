@@ -39,7 +39,8 @@ impl BackupSecrets {
                 if !stored.is_empty() && !fits(&key) {
                     return Err(BackupError::Refused(format!(
                         "the authority in {} cannot decrypt the secrets in the backup, so nothing was restored; use the folder `mesh-ca` \
-                         that the mesh had when the backup was made, or leave out --ca and enter the secrets again",
+                         that the mesh had when the backup was made (a rotation keeps it there as `former-DATE`), or leave out --ca and \
+                         enter the secrets again",
                         folder.display()
                     )));
                 }

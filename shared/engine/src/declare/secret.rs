@@ -29,8 +29,13 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &SecretCommand) -> Rep
                 return Err(Rejection::new("forbidden", format!("gateway {node} was removed from the mesh")));
             }
             secrets.keys.retain(|node, _| !roster.is_removed(*node));
-            if secrets.keys.insert(*node, keys.clone()).as_ref() == Some(keys) {
+            let before = secrets.keys.insert(*node, keys.clone());
+            if before.as_ref() == Some(keys) {
                 return Ok(Accepted::Duplicate);
+            }
+            if before.is_some_and(|before| before.own == keys.own) {
+                let data = Value::object([("authorities", Value::array(keys.authorities.iter().cloned().map(Value::String).collect()))]);
+                context.audit(Actor::system(), "mesh.authorities-changed", node.to_string(), data);
             }
             Ok(Accepted::Applied)
         }

@@ -75,6 +75,7 @@ record-login-denied = Ein Gerät konnte sich nicht anmelden: { $what }
 record-publish-denied = { $what } hat etwas gesendet, das es nicht senden darf
 record-site-unreachable = { $what } ist nicht erreichbar
 record-site-caught-up = { $what } ist wieder verbunden, und alles ist eingetragen
+record-mesh-authorities-changed = Gateway { $what } vertraut anderen Zertifizierungsstellen als zuvor
 record-mesh-joined = Ein Gateway ist beigetreten: { $what }
 record-mesh-removed = { $who } hat Gateway { $what } entfernt
 record-note = { $what }: { $text }

@@ -75,6 +75,7 @@ record-login-denied = A device could not log in: { $what }
 record-publish-denied = { $what } sent something that it is not allowed to send
 record-site-unreachable = { $what } cannot be reached
 record-site-caught-up = { $what } is connected again, and everything it did is recorded
+record-mesh-authorities-changed = Gateway { $what } trusts other authorities than before
 record-mesh-joined = A gateway joined: { $what }
 record-mesh-removed = { $who } removed gateway { $what }
 record-note = { $what }: { $text }
