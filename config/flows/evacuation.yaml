@@ -1,7 +1,8 @@
 # A confirmed fire evacuates its building and the others in the setting `buildings`; by default, all. Each building is made safe by a flow of its
 # own. Everybody who may be inside gets a message; the roll call shows who was not reached. People check in at the muster points or
 # are marked on the roll call, and missing people are searched for. The doors return to their schedule after the all-clear.
-# Every alarm releases the doors, so this flow must not be a singleton. An alarm for buildings that are being evacuated does nothing else.
+# Every alarm releases the doors, so this flow must not be a singleton. An alarm for buildings that are being evacuated does nothing else,
+# except during a drill.
 document:
   dsl: '1.0.3'
   namespace: spalla
@@ -117,6 +118,21 @@ do:
                   with:
                     type: spalla.site.evacuating
                     data: '${ { incident: $workflow.id, buildings: $context.buildings, alarm: $context.alarm } }'
+  # People must not take a fire for the drill that is going on.
+  - correctDrill:
+      if: $context.buildings == [] and $context.alarmed != []
+      try:
+        - broadcastAgain:
+            call: notify.broadcast:1.0.0@default
+            with:
+              audience: '${ "site:" + ($context.alarmed | join(",")) }'
+              template: evacuate-now
+              data: '${ { source: $context.source, subject: $settings.subject, text: $settings.message, onlyAfterDrill: true } }'
+      catch:
+        do:
+          - noteFailedCorrection:
+              call: audit.note:1.0.0@default
+              with: { subject: '${ $workflow.id }', text: the evacuation message has reached no one }
   - checkRepeated:
       switch:
         - repeatedAlarm: { when: '$context.buildings == []', then: end }

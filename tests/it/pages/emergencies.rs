@@ -75,14 +75,8 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     for text in [RESOURCES, SEARCH, "{ kind: settings, flow: spalla/evacuation }"] {
         node.api.declare(text).await;
     }
-    let connect = async |device| {
-        let login = declare_device(node, device).await;
-        let device = Device::connect(&login, Version::V5).await;
-        wait_device_online(node, "site:hq", &login).await;
-        device
-    };
-    let gate = connect(json!({ "id": "hq/gate", "profile": "turnstile", "title": "Main gate" })).await;
-    let panel = connect(json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
+    let gate = connect(node, json!({ "id": "hq/gate", "profile": "turnstile", "title": "Main gate" })).await;
+    let panel = connect(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
     let gus = Browser::log_in(&node.api, "gus").await;
     let passage = |direction: &str| json!({ "id": direction, "direction": direction, "holder": "anna@example.com" });
     gate.publish_event("passed", &passage("in")).await.expect("acknowledged");
@@ -110,6 +104,58 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     let all_clear = items.data().as_array().unwrap().iter().find(|item| item["kind"] == "approval").expect("the question");
     let page = gus.page(&format!("/my-work/{}", all_clear["id"].as_str().unwrap())).await;
     assert!(page.contains("Ida Unlisted") && page.contains("One person is missing or needs help."), "{page}");
+}
+
+#[tokio::test]
+async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody_who_needed_help_before() {
+    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::init(PROGRAM, &["hq"]));
+    let server = ServerInFile { server: format!("smtp://127.0.0.1:{}", mail.port), from: "door@example.com".into(), login: None };
+    mesh.configure(0, |config| config.notify.mail = Some(server));
+    mesh.start_all();
+    mesh.wait_ready().await;
+    let node = &mesh.nodes[0];
+    for text in [RESOURCES, "{ kind: settings, flow: spalla/evacuation }"] {
+        node.api.declare(text).await;
+    }
+    let gate = connect(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
+    let panel = connect(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
+    let gus = Browser::log_in(&node.api, "gus").await;
+    let post = async |path, body| assert_eq!(node.api.post_with_retry(path, &body).await.status, 200);
+    let mark = async |mark| post("/muster/hq/marks", json!({ "marks": [mark] })).await;
+    gate.publish_event("passed", &json!({ "id": "in", "direction": "in", "holder": "anna@example.com" })).await.expect("acknowledged");
+    wait_for(&gus, "/muster/hq", "Anna Host").await;
+    mark(json!({ "id": "ida", "name": "Ida Unlisted", "state": "needs-help" })).await;
+    post("/muster/hq/label", json!({ "is_drill": true })).await;
+    until("the label is in force", async || (node.api.get("/muster/hq").await.data()["is_drill"] == true).then_some(())).await;
+    panel.publish_event("fire-confirmed", &json!({ "id": "drill" })).await.expect("acknowledged");
+    assert!(mail.message_to("anna@example.com").await.contains("Subject: Drill: Fire alarm"));
+    until("the evacuation waits for both", async || {
+        let instances = node.api.get("/instances?group=mesh").await;
+        let evacuation =
+            instances.data().as_array()?.iter().find(|row| row["flow"].as_str().is_some_and(|flow| flow.contains("evacuation")))?;
+        let details = node.api.get(&format!("/instances/{}", evacuation["id"].as_str()?)).await;
+        (details.data()["context"]["missing"] == json!(["added:ida", "anna@example.com"])).then_some(())
+    })
+    .await;
+
+    post("/muster/hq/label", json!({ "is_drill": false })).await;
+    wait_for(&gus, "/muster/hq", "It announced a drill.").await;
+    panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
+    until("a second message corrects the first", async || {
+        mail.message_to("anna@example.com").await.contains("Subject: Not a drill: Fire alarm").then_some(())
+    })
+    .await;
+    for person in ["anna@example.com", "added:ida"] {
+        mark(json!({ "person": person, "state": "safe" })).await;
+    }
+    wait_for(&gus, "/my-work", "All clear for re-entry?").await;
+}
+
+async fn connect(node: &Node, device: serde_json::Value) -> Device {
+    let login = declare_device(node, device).await;
+    let device = Device::connect(&login, Version::V5).await;
+    wait_device_online(node, "site:hq", &login).await;
+    device
 }
 
 async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {

@@ -146,6 +146,9 @@ pub struct MusterMessage {
     pub reached: u32,
     /// The doors do not show who is inside, so it went to everybody.
     pub to_everybody: bool,
+    /// Its subject began with "Drill:".
+    #[serde(default)]
+    pub is_drill: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

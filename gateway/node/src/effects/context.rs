@@ -85,6 +85,8 @@ pub struct ExecutorContext {
     /// Opening commands that this process has passed to the link or was about to. Pruned by the dispatcher.
     published: Mutex<BTreeSet<EffectId>>,
     proposals: Semaphore,
+    /// Held while a message corrects that of a drill, so that the further alarms of one fire send no more.
+    pub(super) drill_correction: tokio::sync::Mutex<()>,
 }
 
 impl ExecutorContext {
@@ -122,6 +124,7 @@ impl ExecutorContext {
             links,
             published: Mutex::default(),
             proposals: Semaphore::new(PROPOSALS_MAX),
+            drill_correction: tokio::sync::Mutex::default(),
         })
     }
 

@@ -137,6 +137,13 @@ async fn send_to_named(context: &ExecutorContext, effect: &Effect, notification:
 }
 
 async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, notification: Notification<'_>) -> Outcome {
+    let is_evacuation = notification.template == EVACUATION;
+    let is_drill = is_evacuation && is_drill(context, notification.data);
+    let is_correction = is_evacuation && notification.data.get("onlyAfterDrill").and_then(Value::as_bool) == Some(true);
+    let _turn = if is_correction { Some(context.drill_correction.lock().await) } else { None };
+    if is_correction && (is_drill || !follows_drill(&context.group.state().read(), sites)) {
+        return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]);
+    }
     let (at, mut audience) = (context.group.now(), Audience::default());
     for site in sites {
         // One lock at a time.
@@ -144,9 +151,14 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
         let Some(known) = groups.map(|group| Known::of(&group.state().read(), site)).reduce(Known::merge) else { continue };
         audience.add_building(&context.mesh().state().read(), notification.to, site, &known, at);
     }
-    let is_evacuation = notification.template == EVACUATION;
-    let is_drill = is_evacuation && is_drill(context, notification.data);
-    let data = is_evacuation.then(|| evacuation_data(&context.mesh().state().read(), sites, notification.data, is_drill));
+    let prefix = if is_drill {
+        "Drill: "
+    } else if is_correction {
+        "Not a drill: "
+    } else {
+        ""
+    };
+    let data = is_evacuation.then(|| evacuation_data(&context.mesh().state().read(), sites, notification.data, prefix));
     let notification = Notification { data: data.as_ref().unwrap_or(notification.data), ..notification };
     // The last tenth of the time is for the roll calls.
     let until = notification.until - notification.until.saturating_duration_since(Instant::now()) / 10;
@@ -157,7 +169,7 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     );
     delivery.not_reached.retain(|person, _| !guests.contains(person));
     if is_evacuation {
-        record(context, &audience, &delivery, at).await;
+        record(context, &audience, &delivery, at, is_drill).await;
     }
     delivery.outcome(notification.template, is_posted)
 }
@@ -172,11 +184,16 @@ fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
     group.state().read().roll_call.expects_alarm(now)
 }
 
-/// `data` with a subject, and a text that ends with the names of the buildings.
-fn evacuation_data(mesh: &State, sites: &BTreeSet<SiteId>, data: &Value, is_drill: bool) -> Value {
+/// Whether the newest evacuation message of one of the buildings was that of a drill.
+fn follows_drill(state: &State, sites: &BTreeSet<SiteId>) -> bool {
+    sites.iter().any(|site| state.roll_call.messages.get(site).is_some_and(|message| message.is_drill))
+}
+
+/// `data` with a subject that begins with `prefix`, and a text that ends with the names of the buildings.
+fn evacuation_data(mesh: &State, sites: &BTreeSet<SiteId>, data: &Value, prefix: &str) -> Value {
     let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
     let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
-    let subject = if is_drill { format!("Drill: {subject}") } else { subject.to_owned() };
+    let subject = format!("{prefix}{subject}");
     let title = |site: &SiteId| mesh.sites.get(site.as_str()).map(|known| known.title.to_string()).filter(|title| !title.is_empty());
     let names: Vec<String> = sites.iter().map(|site| title(site).unwrap_or_else(|| site.to_string())).collect();
     let others = data.as_object().into_iter().flatten().map(|(key, value)| (&**key, value.clone()));
@@ -304,7 +321,7 @@ async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notifi
 }
 
 /// Commits the outcome for the roll call of each building.
-async fn record(context: &ExecutorContext, audience: &Audience, delivery: &Delivery, at: Timestamp) {
+async fn record(context: &ExecutorContext, audience: &Audience, delivery: &Delivery, at: Timestamp, is_drill: bool) {
     if context.group.state().read().semantics < DOORS {
         return;
     }
@@ -328,7 +345,8 @@ async fn record(context: &ExecutorContext, audience: &Audience, delivery: &Deliv
                     None => _ = sent_to.insert(person.clone()),
                 }
             }
-            let message = EvacuationMessage { at, recipients, reached, is_to_everybody: building.is_everybody, not_reached, sent_to };
+            let message =
+                EvacuationMessage { at, recipients, reached, is_to_everybody: building.is_everybody, not_reached, sent_to, is_drill };
             commit(context, MusterCommand::RecordMessage { site: site.clone(), message }).await;
         }
     }

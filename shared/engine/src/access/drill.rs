@@ -1,7 +1,6 @@
 //! The label that makes a roll call a drill. It changes messages and reports, and never what a door does.
 
 use crate::context::ApplyContext;
-use crate::state::muster::MarkState;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 
@@ -15,6 +14,6 @@ pub(crate) fn set(context: &mut ApplyContext, is_drill: bool, by: Actor) {
 pub(crate) fn handle_emergency(context: &mut ApplyContext) {
     if context.state.roll_call.drill_since.is_some() && !context.state.roll_call.expects_alarm(context.now) {
         set(context, false, Actor::system());
-        context.state.roll_call.marks.retain(|_, mark| mark.state != Some(MarkState::Safe));
+        context.state.roll_call.end_safe_marks(|_| true);
     }
 }

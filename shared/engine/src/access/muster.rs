@@ -136,10 +136,27 @@ fn announce_marks(context: &mut ApplyContext, marks: &[NewMark]) {
     let data = Value::object([
         ("safe", people(|state| state == Some(MarkState::Safe))),
         ("notSafe", people(|state| state != Some(MarkState::Safe))),
-        ("sought", people(|state| matches!(state, Some(MarkState::Missing | MarkState::NeedsHelp)))),
+        ("sought", people(is_sought)),
         ("atMs", Value::Int(context.now.millis())),
     ]);
     announce(context, MARKED_EVENT, data);
+}
+
+/// An evacuation has reached the building. It learns of the people who were missing or needed help before. It ignores marks from before
+/// `since`, its start by the clock of the mesh group.
+pub(crate) fn announce_sought(context: &mut ApplyContext, since: Timestamp) {
+    let marks = context.state.roll_call.marks.iter().filter(|(_, mark)| is_sought(mark.state));
+    let sought: Vec<Value> = marks.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| Value::String(person.clone())).collect();
+    if sought.is_empty() {
+        return;
+    }
+    let (sought, at) = (Value::array(sought), Value::Int(context.now.max(since).millis()));
+    let data = Value::object([("safe", Value::array(Vec::new())), ("notSafe", sought.clone()), ("sought", sought), ("atMs", at)]);
+    announce(context, MARKED_EVENT, data);
+}
+
+fn is_sought(state: Option<MarkState>) -> bool {
+    matches!(state, Some(MarkState::Missing | MarkState::NeedsHelp))
 }
 
 fn announce(context: &mut ApplyContext, kind: &str, data: Value) {

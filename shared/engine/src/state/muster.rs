@@ -88,6 +88,9 @@ pub struct EvacuationMessage {
     /// Whom it has reached, except for staff if it went to everybody. In parts, too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub sent_to: BTreeSet<Arc<str>>,
+    /// Its subject said so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_drill: bool,
 }
 
 /// The people on the list who had no mark at the end of a roll call.
@@ -138,6 +141,18 @@ impl RollCall {
     /// Whether an alarm at this time belongs to a drill. One after the all-clear does not.
     pub fn expects_alarm(&self, now: Timestamp) -> bool {
         self.drill_since.is_some_and(|since| now.since(since) <= DRILL_LEAD_MS && self.emergency_ended_at <= Some(since))
+    }
+
+    /// Removes the marks *safe* that `is_old` selects. Somebody whom a warden has added is on the list only by their mark, so they become
+    /// missing instead.
+    pub fn end_safe_marks(&mut self, is_old: impl Fn(&Mark) -> bool) {
+        self.marks.retain(|_, mark| {
+            if mark.state != Some(MarkState::Safe) || !is_old(mark) {
+                return true;
+            }
+            (mark.state, mark.by) = (Some(MarkState::Missing), Actor::system());
+            mark.name.is_some()
+        });
     }
 
     pub fn is_unused(&self) -> bool {

@@ -154,7 +154,15 @@ fn the_outcome_of_an_evacuation_message_arrives_in_parts_and_is_forgotten_after_
     let mut record = |at, person: &str| {
         let not_reached = [(person.into(), NotReached::NoAddress)].into();
         let sent_to = Default::default();
-        let message = EvacuationMessage { at: Timestamp(at), recipients: 9, reached: 7, is_to_everybody: false, not_reached, sent_to };
+        let message = EvacuationMessage {
+            at: Timestamp(at),
+            recipients: 9,
+            reached: 7,
+            is_to_everybody: false,
+            not_reached,
+            sent_to,
+            is_drill: false,
+        };
         harness.apply(Command::Muster(MusterCommand::RecordMessage { site: "hq".into(), message })).reply.unwrap();
         harness
             .state

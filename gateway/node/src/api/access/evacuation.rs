@@ -82,7 +82,8 @@ mod tests {
 
     fn mesh_with_message() -> State {
         let (not_reached, sent_to) = ([("cem".into(), NotReached::NoAddress)].into(), ["anna".into()].into());
-        let message = EvacuationMessage { at: SENT_AT, recipients: 2, reached: 1, is_to_everybody: false, not_reached, sent_to };
+        let message =
+            EvacuationMessage { at: SENT_AT, recipients: 2, reached: 1, is_to_everybody: false, not_reached, sent_to, is_drill: false };
         let mut mesh = State::new(GroupId::mesh());
         mesh.roll_call.messages.insert("hq".into(), message);
         mesh

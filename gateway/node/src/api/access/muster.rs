@@ -88,6 +88,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         recipients: message.recipients.saturating_add(u32::try_from(missed.len() - message.not_reached.len()).unwrap_or(u32::MAX)),
         reached: message.reached,
         to_everybody: message.is_to_everybody,
+        is_drill: message.is_drill,
     });
     drop(mesh);
     let doors_offline_since = doors_offline_since(&group.state().read(), &site).map(Time);

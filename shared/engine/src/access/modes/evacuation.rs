@@ -68,6 +68,7 @@ pub(crate) fn handle(context: &mut ApplyContext, report: &EvacuationReport) -> R
     match evacuation {
         Some(evacuation) => {
             release(context, &site, &evacuation);
+            crate::access::muster::announce_sought(context, evacuation.since);
             if report.is_cut_off {
                 ask(context, &site, evacuation);
             }

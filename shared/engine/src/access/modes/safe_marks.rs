@@ -5,8 +5,6 @@ use crate::context::ApplyContext;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::door_mode::ModeOrder;
-use crate::state::muster::MarkState;
-use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 
 /// Wardens begin at the siren, which can sound this long before the panel confirms the fire.
@@ -24,14 +22,7 @@ pub(super) fn order_begins(context: &mut ApplyContext, order: &ModeOrder) {
     let follows_another = door_modes.orders.iter().any(|other| other.mode != order.mode)
         || roll_call.emergency_ended_at.is_some_and(|ended| since.since(ended) <= LEAD_MS);
     let from = Timestamp(since.millis().saturating_sub_unsigned(if follows_another { 0 } else { LEAD_MS }));
-    roll_call.marks.retain(|_, mark| {
-        if mark.state != Some(MarkState::Safe) || from <= mark.at {
-            return true;
-        }
-        // Only the mark keeps somebody on the list whom a warden has added.
-        (mark.state, mark.by) = (Some(MarkState::Missing), Actor::system());
-        mark.name.is_some()
-    });
+    roll_call.end_safe_marks(|mark| mark.at < from);
     roll_call.safe_from = roll_call.safe_from.max(Some(from));
     context.changed(Topic::Muster);
 }

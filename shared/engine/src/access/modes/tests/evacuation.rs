@@ -171,10 +171,12 @@ fn a_fire_long_after_the_announcement_of_a_drill_is_no_drill() {
         let mut building = Building::new("shelly-strike");
         building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: Actor::user("anna") }));
         let mark = NewMark { id: "1".into(), person: "ben".into(), name: None, state: Some(MarkState::Safe), at: building.group.at };
-        building.apply(Command::Muster(MusterCommand::Mark { marks: vec![mark], by: Actor::user("anna") }));
+        let added = NewMark { id: "2".into(), person: "added:2".into(), name: Some("Bea".into()), ..mark.clone() };
+        building.apply(Command::Muster(MusterCommand::Mark { marks: vec![mark, added], by: Actor::user("anna") }));
         building.wait_s(seconds);
         building.confirm_fire();
-        assert_eq!(building.group.state.roll_call.count(MarkState::Safe), usize::from(is_drill));
+        let marks = MarkState::ALL.map(|state| building.group.state.roll_call.count(state));
+        assert_eq!(marks, if is_drill { [2, 0, 0] } else { [0, 0, 1] });
         assert_eq!((building.group.state.roll_call.drill_since.is_some(), is_open(&building)), (is_drill, true));
     }
 }
