@@ -396,7 +396,9 @@ do:
                 - approval:
                     call: askHost
                     with: { question: '${ "Admit " + $context.name + "?" }', choices: [ approve, coming, reject ], receptionChoices: [ approve, reject ] }
-                - afterCorrection: { if: .choice == null, call: checkWatchList, then: needsApproval }
+                # An approval does not count if the visitor was blocked meanwhile.
+                - readBlock: { call: visit.wait, output: { as: '$input + { blocked }' } }
+                - afterCorrection: { if: '.choice == null or (.blocked == true and .choice != "reject")', call: checkWatchList, then: needsApproval }
                 - recordApproval:
                     call: visit.record
                     with: { step: '${ if .choice == "approve" or .choice == "coming" then "admitted" else "refused" end }', by: '${ .by }', choice: '${ .choice }', comment: '${ .comment }' }
@@ -404,9 +406,7 @@ do:
                     metadata: { spalla/milestone: { title: Admission, expect: { ended: false } } }
                     switch:
                       - over: { when: .ended, then: exit }
-                      - admitted: { then: afterAnswer }
-                # A block or an entry of the watch list can be added while the host is asked.
-                - afterAnswer: { call: checkWatchList, then: pass }
+                      - admitted: { then: changedMeanwhile }
 
                 - changedMeanwhile: { if: .revision != $context.compared, call: checkWatchList }
                 - pass: { call: givePass, export: { as: '$context + { sent: .credentialId }' }, metadata: { spalla/milestone: Pass } }

@@ -370,21 +370,6 @@ expect:
   visit: { state: inside }
   called: [ { function: visit.notify, with: { about: pass } } ]
 ---
-scenario: 'A visitor is blocked while the host is asked: the pass is sent only after the block is lifted'
-given:
-  resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]
-  site: hq
-  responses:
-    - { function: visit.screen, response: { entries: [] }, times: 1 }
-    - { function: visit.screen, response: { entries: [ blocked ] }, times: 1 }
-when:
-  - visit: { action: walk-in, name: Vera, email: vera@example.org, host: anna@example.com }
-  - person: { who: anna@example.com, choose: approve }
-  - expect: { workItems: [ { to: 'role:guard' } ], grants: 0, notCalled: [ { function: visit.notify, with: { about: pass } } ] }
-  - person: { who: gus@example.com, choose: approve }
-expect:
-  called: [ { function: visit.notify, with: { about: pass } } ]
----
 scenario: Security stops an invited visitor, who gets a plain cancellation
 given:
   resources: [ ../flows/visitor.yaml, ../flows/invitation.yaml, ../profiles, ../three-buildings/devices.yaml, ../people.yaml, ../areas.yaml ]

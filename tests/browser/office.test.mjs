@@ -214,7 +214,7 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   const second = await answer("The block has been lifted", first);
   const question = await office.mailbox.read(NINA, /^Admit Bert Barred\?$/);
 
-  // A block that comes while the host is asked: after an approval against the warning, security is asked.
+  // A block that comes while the host is asked: an approval against the warning does not count.
   await block();
   await phone.goto(question.link);
   await phone.getByText("Blocked: do not let Bert Barred in").waitFor();
@@ -225,6 +225,9 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/)], [openings, []]);
   await lift();
   await answer("The block has been lifted", third);
+  const again = await until("the host is asked again", async () => office.mailbox.all(NINA, /^Admit Bert/).find((mail) => mail.link !== question.link));
+  await phone.goto(again.link);
+  await phone.press("Send them up");
   await office.mailbox.read(guest, /^Your pass/);
 
   await block();

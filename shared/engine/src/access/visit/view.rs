@@ -1,6 +1,7 @@
 //! A visit as flows see it.
 
 use super::hours::Hours;
+use crate::access::blocks;
 use crate::state::State;
 use crate::state::visit::Visit;
 use spalla_shared::id::InstanceId;
@@ -24,7 +25,8 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
     let id_check = journey.id_check.as_ref();
     let id_check = id_check.map(|check| Value::object([("valid", Value::Bool(check.is_valid)), ("by", Value::from(check.by.as_str()))]));
     let is_on_time = visit.arrived_at.is_some_and(|at| Hours::of(state, visit).is_on_day_of(at)) && !journey.was_late();
-    Value::object([
+    let blocked = blocks::find(state, Some(&journey.visitor_id), None).map(|_| ("blocked", Value::Bool(true)));
+    let fields = [
         ("visit", Value::from(id.as_str())),
         ("reference", Value::String(journey.reference.clone().unwrap_or_else(|| id.as_str().into()))),
         ("site", visit.site.as_ref().map_or(Value::Null, |site| Value::from(site.as_str()))),
@@ -47,5 +49,6 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
         ("idCheck", id_check.unwrap_or_default()),
         ("admitted", Value::Bool(journey.is_admitted)),
         ("credentialId", text(&visit.credential)),
-    ])
+    ];
+    Value::object(fields.into_iter().chain(blocked))
 }
