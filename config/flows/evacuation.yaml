@@ -242,16 +242,33 @@ do:
                               to: ${ "role:" + $settings.fire_chiefs }
                               title: ${ "People are still missing in " + $context.names + ". Open this task for their names and last doors." }
                               data: '${ { missing: $context.missing, rollCalls: $context.buildings } }'
-  - allClear:
+  # Votes from before a further alarm do not count.
+  - untilClear:
       metadata: { spalla/milestone: All clear }
-      call: human.approval:1.0.0@default
-      with:
-        to: ${ "role:" + $settings.fire_chiefs }
-        question: '${ "All clear for re-entry? " + $context.names }'
-        choices: [ all-clear ]
-        quorum: ${ $settings.approvals }
-        data: '${ { rollCalls: $context.buildings } }'
-      export: { as: '$context + { allClear: true, cleared: $context.buildings }' }
+      fork:
+        compete: true
+        branches:
+          - allClear:
+              call: human.approval:1.0.0@default
+              with:
+                to: ${ "role:" + $settings.fire_chiefs }
+                question: '${ "All clear for re-entry? " + $context.names }'
+                choices: [ all-clear ]
+                quorum: ${ $settings.approvals }
+                data: '${ { rollCalls: $context.buildings } }'
+              export: { as: '$context + { allClear: true, cleared: $context.buildings }' }
+          - nextAlarm:
+              listen:
+                to:
+                  one:
+                    with:
+                      type: spalla.device.fire-confirmed
+                      source: '${ startswith("/sites/") and (split("/")[2] | IN($context.buildings[])) }'
+                      historical: ${ . != true }
+  - checkClear:
+      switch:
+        - alarm: { when: $context.allClear != true, then: untilClear }
+        - clear: { then: findCleared }
   # A building that another instance evacuates stays released until the all-clear of that one.
   - findCleared:
       call: device.list:1.0.0@default

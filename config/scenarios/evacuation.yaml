@@ -4,10 +4,10 @@ given:
   resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
-  - expect: { instance: evacuation, at: [ allClear ], deviceCommands: { release: 12, recallToGround: 3, resume: 0 }, emitted: [ { type: spalla.site.evacuating } ] }
+  - expect: { instance: evacuation, at: [ allClear, nextAlarm ], deviceCommands: { release: 12, recallToGround: 3, resume: 0 }, emitted: [ { type: spalla.site.evacuating } ] }
   - expect: { called: [ { function: notify.broadcast, with: { to: 'site:depot,hq,plant', template: evacuate-now } } ] }
   - person: { who: max@example.com, choose: all-clear }
-  - expect: { instance: evacuation, at: [ allClear ] }
+  - expect: { instance: evacuation, at: [ allClear, nextAlarm ] }
   - person: { who: cleo@example.com, choose: all-clear }
 expect:
   instance: evacuation
@@ -24,7 +24,7 @@ given:
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
   - wait: PT5M
-  - expect: { instance: evacuation, at: [ allClear ], running: 2 }
+  - expect: { instance: evacuation, at: [ allClear, nextAlarm ], running: 2 }
   - person: { who: gus@example.com, complete: {}, task: openByHand }
   - expect: { running: 1 }
   - person: { who: max@example.com, choose: all-clear }
@@ -79,7 +79,7 @@ when:
   - event: { type: spalla.device.checkin, source: /sites/plant/devices/muster-1, data: { personId: paul } }
   - expect: { instance: evacuation, at: [ collect, tenMinutes ] }
   - event: { type: spalla.device.checkin, source: /sites/hq/devices/muster-1, data: { personId: vera } }
-  - expect: { instance: evacuation, at: [ allClear ] }
+  - expect: { instance: evacuation, at: [ allClear, nextAlarm ] }
   - person: { who: max@example.com, choose: all-clear }
   - person: { who: cleo@example.com, choose: all-clear }
 expect:
@@ -102,7 +102,7 @@ when:
   - event: { type: spalla.site.roll-call-finished, source: /sites/hq, data: { safe: [ vera ] } }
 expect:
   instance: evacuation
-  at: [ allClear ]
+  at: [ allClear, nextAlarm ]
 ---
 scenario: 'The marks of the wardens count at once, and so does one that is undone'
 given:
@@ -120,7 +120,7 @@ when:
   - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [ paul ], notSafe: [] } }
 expect:
   instance: evacuation
-  at: [ allClear ]
+  at: [ allClear, nextAlarm ]
 ---
 scenario: 'Somebody whom no door has seen holds the all-clear back while a warden reports them as missing'
 given:
@@ -135,7 +135,7 @@ when:
   - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [], notSafe: [ ida ], sought: [] } }
 expect:
   instance: evacuation
-  at: [ allClear ]
+  at: [ allClear, nextAlarm ]
 ---
 scenario: 'A person is missing: after ten minutes, the fire chiefs get a work item for the search'
 given:
@@ -148,7 +148,7 @@ when:
   - wait: PT2M
   - expect: { instance: evacuation, workItems: [ { to: 'role:fire-chief', text: '${ startswith("People are still missing") }', data: { missing: [ vera ], rollCalls: [ depot, hq, plant ] } } ] }
   - person: { who: max@example.com, complete: {} }
-  - expect: { instance: evacuation, at: [ allClear ] }
+  - expect: { instance: evacuation, at: [ allClear, nextAlarm ] }
   - person: { who: max@example.com, choose: all-clear }
   - person: { who: cleo@example.com, choose: all-clear }
 expect:
@@ -167,7 +167,7 @@ when:
   - event: { type: spalla.device.checkin, source: /sites/hq/devices/muster-1, data: { personId: vera } }
 expect:
   instance: evacuation
-  at: [ allClear ]
+  at: [ allClear, nextAlarm ]
   workItems: [ { to: 'role:fire-chief', kind: approval } ]
 ---
 scenario: 'The all-clear of the second fire chief is missing: the doors are still released after a week'
@@ -179,7 +179,7 @@ when:
   - wait: P7D
 expect:
   instance: evacuation
-  at: [ allClear ]
+  at: [ allClear, nextAlarm ]
   deviceCommands: { release: 12, resume: 0 }
 ---
 scenario: 'One building without groups and lifts: all its doors are released'
@@ -230,6 +230,20 @@ when:
   - expect: { running: 1, deviceCommands: { release: 24 }, emitted: [ { type: spalla.site.evacuating } ], workItems: [ { kind: approval } ] }
   - person: { who: max@example.com, choose: all-clear, task: allClear }
   - person: { who: cleo@example.com, choose: all-clear, task: allClear }
+expect:
+  deviceCommands: { resume: 12 }
+  running: 0
+---
+scenario: A vote from before a further alarm does not count
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - person: { who: max@example.com, choose: all-clear, task: allClear }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
+  - person: { who: cleo@example.com, choose: all-clear, task: allClear }
+  - expect: { deviceCommands: { resume: 0 } }
+  - person: { who: max@example.com, choose: all-clear, task: allClear }
 expect:
   deviceCommands: { resume: 12 }
   running: 0

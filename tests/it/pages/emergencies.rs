@@ -108,9 +108,9 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
 
 #[tokio::test]
 async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody_who_needed_help_before() {
-    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::init(PROGRAM, &["hq"]));
+    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::init(PROGRAM, &["hq", "plant"]));
     let server = ServerInFile { server: format!("smtp://127.0.0.1:{}", mail.port), from: "door@example.com".into(), login: None };
-    mesh.configure(0, |config| config.notify.mail = Some(server));
+    (0..2).for_each(|index| mesh.configure(index, |config| config.notify.mail = Some(server.clone())));
     mesh.start_all();
     mesh.wait_ready().await;
     let node = &mesh.nodes[0];
@@ -119,6 +119,7 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
     }
     let gate = connect(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     let panel = connect(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
+    let other_panel = connect(&mesh.nodes[1], json!({ "id": "plant/panel", "profile": "fire-panel" })).await;
     let gus = Browser::log_in(&node.api, "gus").await;
     let post = async |path, body| assert_eq!(node.api.post_with_retry(path, &body).await.status, 200);
     let mark = async |mark| post("/muster/hq/marks", json!({ "marks": [mark] })).await;
@@ -126,7 +127,13 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
     wait_for(&gus, "/muster/hq", "Anna Host").await;
     mark(json!({ "id": "ida", "name": "Ida Unlisted", "state": "needs-help" })).await;
     post("/muster/hq/label", json!({ "is_drill": true })).await;
-    until("the label is in force", async || (node.api.get("/muster/hq").await.data()["is_drill"] == true).then_some(())).await;
+    let wait_for_label = async |is_drill: bool| {
+        for node in &mesh.nodes {
+            let has_it = async || (node.api.try_get("/muster/hq").await?.data()["is_drill"] == is_drill).then_some(());
+            until(&format!("the label of the drill is {is_drill}"), has_it).await;
+        }
+    };
+    wait_for_label(true).await;
     panel.publish_event("fire-confirmed", &json!({ "id": "drill" })).await.expect("acknowledged");
     assert!(mail.message_to("anna@example.com").await.contains("Subject: Drill: Fire alarm"));
     until("the evacuation waits for both", async || {
@@ -138,23 +145,30 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
     })
     .await;
 
-    post("/muster/hq/label", json!({ "is_drill": false })).await;
-    wait_for(&gus, "/muster/hq", "It announced a drill.").await;
-    panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
+    wait_for(&gus, "/muster/plant", "It announced a drill.").await;
+    other_panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
     until("a second message corrects the first", async || {
         mail.message_to("anna@example.com").await.contains("Subject: Not a drill: Fire alarm").then_some(())
     })
     .await;
+    wait_for_label(false).await;
+    gate.publish_event("passed", &json!({ "id": "late", "direction": "in", "holder": "ben" })).await.expect("acknowledged");
+    wait_for(&gus, "/muster/hq", "Ben Porter").await;
     for person in ["anna@example.com", "added:ida"] {
         mark(json!({ "person": person, "state": "safe" })).await;
     }
-    wait_for(&gus, "/my-work", "All clear for re-entry?").await;
+    let all_clear = until("the guards are asked for the all-clear", async || {
+        let items = node.api.get("/work-items?group=mesh").await;
+        Some(items.data().as_array()?.iter().find(|item| item["kind"] == "approval")?["id"].as_str()?.to_owned())
+    })
+    .await;
+    wait_for(&gus, &format!("/my-work/{all_clear}"), "Not seen:</strong> Ben Porter<").await;
 }
 
 async fn connect(node: &Node, device: serde_json::Value) -> Device {
     let login = declare_device(node, device).await;
     let device = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, "site:hq", &login).await;
+    wait_device_online(node, &format!("site:{}", node.site), &login).await;
     device
 }
 

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Every active person, and the guests of all buildings.
-const ALL: &str = "all";
+pub const ALL: &str = "all";
 /// Followed by the names of buildings, with commas between them.
 const SITES: &str = "site:";
 

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use spalla_api::letters::{Draft, Mail};
 use spalla_consensus::{GroupRef, Mesh, ProposeError, Receipt};
 use spalla_engine::{Command, Effect, Owner};
-use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId};
+use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId, SiteId};
 use spalla_systems::http::HttpClient;
 use spalla_systems::mail::Mailer;
 use spalla_systems::notification_webhook::Webhook;
@@ -103,8 +103,13 @@ impl ExecutorContext {
     /// The other group that commands the device. For the mesh group it is that of the device's site, also if this gateway is at another
     /// one, provided that it has a replica.
     pub(super) fn other_group_of(&self, device: &DeviceId) -> Option<GroupRef> {
-        let of_site = || self.replicas.upgrade()?.group(&GroupId::of_site(&device.site()));
+        let of_site = || self.replica_of(&device.site());
         self.group.id().site().is_none().then(of_site).flatten().or_else(|| self.other_group.clone())
+    }
+
+    /// The group of the site, if this gateway has a replica of it.
+    pub(super) fn replica_of(&self, site: &SiteId) -> Option<GroupRef> {
+        self.replicas.upgrade()?.group(&GroupId::of_site(site))
     }
 
     pub fn new(

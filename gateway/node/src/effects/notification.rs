@@ -18,7 +18,7 @@ use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
 use spalla_engine::{Command, Effect, Outcome, State};
 use spalla_shared::connector::SEND;
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{Actor, DeviceId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
@@ -144,12 +144,17 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     if is_correction && (is_drill || !follows_drill(&context.group.state().read(), sites)) {
         return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]);
     }
+    if is_evacuation && !is_drill {
+        end_drills(context, sites);
+    }
+    // The message of the drill may have gone to everybody, and to people who have left since.
+    let to = if is_correction { audience::ALL } else { notification.to };
     let (at, mut audience) = (context.group.now(), Audience::default());
     for site in sites {
         // One lock at a time.
         let groups = std::iter::once(&context.group).chain(&context.other_group);
         let Some(known) = groups.map(|group| Known::of(&group.state().read(), site)).reduce(Known::merge) else { continue };
-        audience.add_building(&context.mesh().state().read(), notification.to, site, &known, at);
+        audience.add_building(&context.mesh().state().read(), to, site, &known, at);
     }
     let prefix = if is_drill {
         "Drill: "
@@ -182,6 +187,19 @@ fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
     let Some(group) = group.filter(|group| group.id().site() == Some(SiteId::new(site)) && !group.freshness().stale) else { return false };
     let now = group.now();
     group.state().read().roll_call.expects_alarm(now)
+}
+
+/// Removes the label of a drill from the roll calls of the buildings. The message does not wait for it. If it fails, the roll call asks the
+/// wardens to do it.
+fn end_drills(context: &ExecutorContext, sites: &BTreeSet<SiteId>) {
+    let groups = sites.iter().filter_map(|site| context.replica_of(site));
+    for group in groups.filter(|group| group.state().read().roll_call.drill_since.is_some()) {
+        tokio::spawn(async move {
+            if let Err(error) = group.propose(Command::Muster(MusterCommand::Label { is_drill: false, by: Actor::system() })).await {
+                tracing::warn!(group = %group.id(), %error, "cannot remove the label of a drill at a fire");
+            }
+        });
+    }
 }
 
 /// Whether the newest evacuation message of one of the buildings was that of a drill.
