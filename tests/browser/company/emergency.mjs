@@ -32,5 +32,6 @@ export async function giveAllClear(guard, question) {
   await guard.open("/my-work");
   await guard.shows(question);
   await guard.follow(question);
+  await guard.save("all-clear");
   await guard.press("All clear");
 }
