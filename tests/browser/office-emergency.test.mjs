@@ -107,7 +107,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await until("both are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "2"));
   await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
-  await giveAllClear(gwen, "All clear for re-entry?");
+  assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "both were safe");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
   await office.operator.open("/audit");
   await office.operator.open(await office.operator.locator(".visit-case h3 a").first().getAttribute("href"));

@@ -118,7 +118,7 @@ async fn door_names(client: &Client, item: &WorkItemRow) -> Vec<String> {
 }
 
 /// For each building in `rollCalls` of the item's data that the person may view: its people who are in `missing`, or are marked as
-/// missing or in need of help; and the others who have no mark.
+/// missing or in need of help; and, during a roll call, the others who have no mark.
 async fn roll_calls(client: &Client, item: &WorkItemRow) -> Vec<Value> {
     let texts = |key: &str| -> Vec<String> { serde_json::from_value(item.data[key].clone()).unwrap_or_default() };
     let (sites, missing) = (texts("rollCalls"), texts("missing"));
@@ -128,7 +128,10 @@ async fn roll_calls(client: &Client, item: &WorkItemRow) -> Vec<Value> {
         let is_sought =
             |person: &MusterPerson| missing.contains(&person.id) || person.mark.as_ref().is_some_and(|mark| mark.state != "safe");
         let (people, others): (Vec<MusterPerson>, Vec<MusterPerson>) = list.data.people.into_iter().partition(is_sought);
-        let not_seen: Vec<String> = others.into_iter().filter(|person| person.mark.is_none()).map(|person| person.name).collect();
+        // After a roll call is finished, those who were safe have no mark either.
+        let is_running = list.data.started_at.is_some();
+        let not_seen: Vec<String> =
+            others.into_iter().filter(|person| is_running && person.mark.is_none()).map(|person| person.name).collect();
         if !people.is_empty() || !missing.is_empty() || !not_seen.is_empty() {
             found.push(json!({ "site": site, "people": people, "not_seen": not_seen }));
         }

@@ -27,11 +27,13 @@ export async function decide(guard, site, button, reason, hours) {
   await hold(guard, guard.locator("#lockdown").getByRole("button", { name: button }));
 }
 
-// Gives the all-clear on the page My work.
+// Gives the all-clear on the page My work. Returns the text of its page.
 export async function giveAllClear(guard, question) {
   await guard.open("/my-work");
   await guard.shows(question);
   await guard.follow(question);
   await guard.save("all-clear");
+  const text = await guard.innerText("main");
   await guard.press("All clear");
+  return text;
 }
