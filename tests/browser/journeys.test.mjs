@@ -518,20 +518,3 @@ test("a page of another address cannot send forms", async () => {
   const [response] = await Promise.all([foreign.waitForNavigation(), foreign.evaluate(() => document.forms[0].submit())]);
   assert.equal(response.status(), 403);
 });
-
-test("nothing moves under a finger", async () => {
-  const page = await as("rita");
-  await page.open("/visits");
-  await page.locator("html:not(.is-stale)").waitFor();
-  const list = await page.locator("#visits").boundingBox();
-  const moving = setInterval(() => page.mouse.move(700, list.y + 5 + Math.random() * 20).catch(() => {}), 500);
-  try {
-    await demo.addVisitor();
-    await page.locator(".waiting-changes").waitFor({ timeout: 60_000 });
-    // Once the mouse rests, the changes are shown without a click.
-    await page.locator(".waiting-changes").dispatchEvent("click");
-    await page.locator(".waiting-changes").waitFor({ state: "detached" });
-  } finally {
-    clearInterval(moving);
-  }
-});

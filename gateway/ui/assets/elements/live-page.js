@@ -4,7 +4,7 @@
 //   It comes from the same page, or from the one in `data-source` of this element.
 // - With `data-poll`, it is also replaced every ten seconds: the changes of other buildings are not in the stream.
 // - Without a sign of life for two seconds, the page is marked as old, and buttons with `data-opens` stop working.
-// - Nothing moves below a finger: while a part is being used, its changes wait behind a button.
+// - Nothing moves below a finger: while a part is being used, its changes wait behind a button, or until it is at rest.
 
 const SILENCE_MAX = 2000;
 // A part that was touched this long ago is no longer in use.
@@ -12,6 +12,7 @@ const USE_TIME = 4000;
 const POLL_INTERVAL = 10000;
 // Changes within this time are read together.
 const PAUSE = 150;
+const RETRY_TIME = 3000;
 // A form or link that has not replaced the page after this time was a download, or was cancelled.
 const LEAVE_TIME = 30000;
 
@@ -24,6 +25,7 @@ class LivePage extends HTMLElement {
     this.append(this.lost);
     this.used = new WeakMap();
     this.outdated = new Set();
+    this.waiting = new Set();
     this.changed = new WeakSet();
     this.addEventListener("change", (event) => this.changed.add(event.target));
     for (const kind of ["pointerdown", "pointermove", "keydown", "scroll"]) {
@@ -36,7 +38,10 @@ class LivePage extends HTMLElement {
     window.addEventListener("pageshow", () => (this.leftAt = 0));
     this.loaded = Date.now();
     this.connect();
-    this.timer = setInterval(() => this.check(), 500);
+    this.timer = setInterval(() => {
+      this.check();
+      this.resume();
+    }, 500);
     this.poll = setInterval(() => {
       const parts = [...this.querySelectorAll(".frame [data-poll]")].filter((part) => !this.isUsed(part));
       this.replace(parts.map((part) => part.id));
@@ -96,6 +101,13 @@ class LivePage extends HTMLElement {
     if (part) this.used.set(part, Date.now());
   }
 
+  // Somebody who has saved a form expects its result at once.
+  refreshAfterSave() {
+    this.used = new WeakMap();
+    this.lastUse = 0;
+    this.refresh(null);
+  }
+
   // `data-steady`: its changes move nothing. `data-shifts`: it moves what is below, so it waits until the whole page is at rest.
   isUsed(part) {
     if ("steady" in part.dataset) return false;
@@ -109,13 +121,16 @@ class LivePage extends HTMLElement {
     const concerns = (part) => topics === null || part.dataset.live.split(" ").some((topic) => topics.includes(topic));
     const parts = [...this.querySelectorAll(".frame [data-live]")].filter(concerns);
     const used = parts.filter((part) => this.isUsed(part));
-    used.forEach((part) => ("shifts" in part.dataset ? this.postpone(part) : this.offer(part)));
+    used.forEach((part) => this.waiting.add(part.id));
+    used.filter((part) => !("shifts" in part.dataset)).forEach((part) => this.offer(part));
     this.replace(parts.filter((part) => !used.includes(part)).map((part) => part.id));
   }
 
-  postpone(part) {
-    clearTimeout(this.postponed);
-    this.postponed = setTimeout(() => this.refresh(part.dataset.live.split(" ")), USE_TIME);
+  // Shows the waiting changes of the parts that have come to rest.
+  resume() {
+    if (this.waiting.size === 0) return;
+    const parts = [...this.querySelectorAll(".frame [data-live]")].filter((part) => this.waiting.has(part.id) && !this.isUsed(part));
+    this.replace(parts.map((part) => part.id));
   }
 
   offer(part) {
@@ -130,7 +145,10 @@ class LivePage extends HTMLElement {
 
   // Reads the page again and takes over the parts with these ids. One request at a time: changes that arrive meanwhile cause one more.
   async replace(ids) {
-    ids.forEach((id) => this.outdated.add(id));
+    for (const id of ids) {
+      this.waiting.delete(id);
+      this.outdated.add(id);
+    }
     if (this.loading || this.outdated.size === 0) return;
     this.loading = true;
     while (this.outdated.size > 0) {
@@ -147,12 +165,17 @@ class LivePage extends HTMLElement {
         // Somebody else has logged in, in another tab, or the person has lost the role.
         if (response.status === 403) return this.leave(() => location.assign("/"));
         if (response.ok) this.show(wanted, new DOMParser().parseFromString(await response.text(), "text/html"));
+        else if (response.status >= 500) this.retry(wanted);
       } catch {
-        // The gateway is not reachable. When the stream is back, everything is read again.
-        break;
+        this.retry(wanted);
       }
     }
     this.loading = false;
+  }
+
+  // The stream reports a change only once, and can stay up while a request fails.
+  retry(ids) {
+    setTimeout(() => ids.forEach((id) => this.waiting.add(id)), RETRY_TIME);
   }
 
   // An answer ends the page that it is sent from. Leaving now would cancel its request, and show the answer as somebody else's.

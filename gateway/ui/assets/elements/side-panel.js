@@ -1,6 +1,6 @@
 // Shows the page of a link with `data-panel` beside the current one. Its forms are sent in place, and its parts with `data-live` stay current.
 
-/** @typedef {HTMLElement & { refresh(topics: string[] | null): void, isUsed(part: Element): boolean, morph(part: Element, current: Element): void }} LivePage */
+/** @typedef {HTMLElement & { refreshAfterSave(): void, isUsed(part: Element): boolean, morph(part: Element, current: Element): void }} LivePage */
 
 // Changes within this time are read together.
 const PAUSE = 300;
@@ -75,7 +75,7 @@ class SidePanel extends HTMLElement {
       if (response.redirected && isElsewhere) return location.assign(response.url);
       if (problem || !page.querySelector(".frame")) this.refuse(form, problem?.textContent ?? this.dataset.unknown);
       else if (turn === this.turn) this.show(response.redirected ? response.url : this.address, page);
-      this.page.refresh(null);
+      this.page.refreshAfterSave();
     } catch {
       this.refuse(form, this.dataset.unknown);
     } finally {

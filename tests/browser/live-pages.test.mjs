@@ -1,0 +1,76 @@
+// A page stays current without a reload, and nothing moves under a finger.
+
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { until } from "./demo.mjs";
+import { Gateway } from "./single-gateway.mjs";
+
+let gateway;
+before(async () => {
+  gateway = await Gateway.start();
+  await name("Door");
+});
+after(() => gateway?.stop());
+
+const name = (title) => gateway.api("/apply", `{ kind: device, id: soho/door, profile: room-lock, title: ${title} }`);
+const row = (page, title) => page.locator("#devices tr", { hasText: title });
+
+// The clock of the page stands still, so that a touch stays recent on a slow machine too.
+async function openDevices(context, query = "") {
+  const page = await gateway.as("olga@example.com");
+  context.after(() => page.context().close());
+  await page.clock.setFixedTime(Date.now());
+  await page.goto(`/devices${query}`);
+  await settled(page);
+  return page;
+}
+
+const settled = (page) => until("no request is under way", () => page.locator("live-page").evaluate((live) => live.heard && !live.loading));
+
+async function touchList(page) {
+  await page.hover("#devices tbody tr");
+  await settled(page);
+}
+
+test("a change waits behind a button while its list is in use", async (context) => {
+  const page = await openDevices(context);
+  await touchList(page);
+  await name("Store");
+  await page.locator(".waiting-changes").waitFor();
+  assert.equal(await row(page, "Store").count(), 0);
+  await page.click(".waiting-changes");
+  await row(page, "Store").waitFor();
+  assert.equal(await page.locator(".waiting-changes").count(), 0);
+});
+
+test("a change that has waited is shown when the mouse rests", async (context) => {
+  const page = await openDevices(context);
+  await touchList(page);
+  await name("Kitchen");
+  await page.locator(".waiting-changes").waitFor();
+  // The clock runs on. After a leap, the page would take itself for old and read everything.
+  await page.clock.setSystemTime(await page.evaluate(() => Date.now()));
+  await row(page, "Kitchen").waitFor();
+});
+
+for (const [query, title] of [["", "Archive"], ["?online=no", "Cellar"]]) {
+  test(`what is saved in the side panel is shown at once in /devices${query}`, async (context) => {
+    const page = await openDevices(context, query);
+    await page.locator("#devices").getByRole("link", { name: "Edit" }).click();
+    await page.fill("side-panel #title", title);
+    await page.click("side-panel button.primary");
+    await row(page, title).waitFor();
+  });
+}
+
+for (const [failure, title, answer] of [["an error", "Garage", (route) => route.fulfill({ status: 503 })], ["no response", "Attic", (route) => route.abort()]]) {
+  test(`a change is read again after ${failure}`, async (context) => {
+    const page = await openDevices(context);
+    let failedAt;
+    // One change can cause several requests in a row.
+    await page.route("**/devices", (route) => (Date.now() - (failedAt ??= Date.now()) < 1000 ? answer(route) : route.continue()));
+    await name(title);
+    await row(page, title).waitFor();
+    assert.ok(failedAt);
+  });
+}
