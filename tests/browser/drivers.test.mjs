@@ -5,7 +5,8 @@ import { createSocket } from "node:dgram";
 import { after, before, test } from "node:test";
 import { addOsdpDoor, osdpReader } from "./company/osdp.mjs";
 import { until } from "./demo.mjs";
-import { Gateway, screenshot } from "./single-gateway.mjs";
+import { screenshot } from "./screenshot.mjs";
+import { Gateway } from "./single-gateway.mjs";
 
 let gateway, page, reader;
 before(async () => {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { until } from "./demo.mjs";
-import { Gateway, screenshot } from "./single-gateway.mjs";
+import { screenshot } from "./screenshot.mjs";
+import { Gateway } from "./single-gateway.mjs";
 
 const OLGA = "olga@example.com";
 const FLOWS = `

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Gateway, screenshot, startMailServer } from "./single-gateway.mjs";
+import { screenshot } from "./screenshot.mjs";
+import { Gateway, startMailServer } from "./single-gateway.mjs";
 
 const PASSWORD = "of the mail server";
 const LOGO = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 80 40"><rect width="80" height="40" rx="8" fill="teal"/><script>document.title = "ran"</script></svg>`;

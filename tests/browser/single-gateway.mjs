@@ -1,15 +1,13 @@
 // One new gateway in an empty folder, and a mail server for it.
 
 import { execFileSync, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Demo, PROGRAM, until } from "./demo.mjs";
 import { freePorts } from "./ports.mjs";
-
-const SCREENSHOTS = new URL("../../target/screenshots/", import.meta.url).pathname;
 
 export class Gateway {
   // The machine runs in UTC, so the building `soho` has no time zone.
@@ -63,11 +61,6 @@ export class Gateway {
     await page.waitForURL((url) => url.pathname !== "/login");
     return page;
   }
-}
-
-export function screenshot(page, name) {
-  mkdirSync(SCREENSHOTS, { recursive: true });
-  return page.screenshot({ path: `${SCREENSHOTS}${name}.png`, fullPage: true });
 }
 
 // Accepts mail after a login with `password`. `messages` has the text of each, with quoted-printable decoded.

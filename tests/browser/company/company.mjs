@@ -3,17 +3,17 @@
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Demo, PROGRAM, until } from "../demo.mjs";
 import { freePorts } from "../ports.mjs";
+import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
 import { Link } from "./link.mjs";
 import { Mailbox } from "./mailbox.mjs";
 
-const SCREENSHOTS = new URL("../../../target/screenshots/", import.meta.url).pathname;
 const PASSWORD = "a long password for the tests";
 export const PHONE = { viewport: { width: 390, height: 844 } };
 export const TABLET = { viewport: { width: 820, height: 1100 } };
@@ -138,7 +138,7 @@ export class Company {
       until(`the page shows ${text}`, async () => (await page.locator("main").getByText(text).first().isVisible()) || void (await page.reload()), time).catch(async (error) => {
         throw new Error(`${error.message}\n${await page.innerText("body")}`);
       });
-    page.save = (name) => (mkdirSync(SCREENSHOTS, { recursive: true }), page.screenshot({ path: `${SCREENSHOTS}${this.name}-${name}.png`, fullPage: true }));
+    page.save = (name) => screenshot(page, `${this.name}-${name}`);
     return page;
   }
 
