@@ -9,19 +9,16 @@ use super::audience::{self, Audience};
 use super::channels::{Channels, Contact, MESSAGES_AT_ONCE, PHONE, Sent};
 use super::connection_call;
 use super::context::ExecutorContext;
+use super::evacuation_message::{EVACUATION, Evacuation};
 use crate::visits::people_inside::Known;
 use futures::StreamExt;
 use lettre::Address;
-use spalla_engine::access::muster::MARKS_PER_COMMAND_MAX;
-use spalla_engine::command::MusterCommand;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
-use spalla_engine::state::muster::{EvacuationMessage, NotReached};
-use spalla_engine::{Command, Effect, Outcome, State};
+use spalla_engine::state::muster::NotReached;
+use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::connector::SEND;
-use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::id::SiteId;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
-use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_systems::mail::{self, Mailer};
 use spalla_systems::outcome::{done, failed};
@@ -34,22 +31,12 @@ use tokio::time::Instant;
 const CHAT_TIME_MAX: Duration = Duration::from_secs(20);
 /// Characters of a chat message: the limit of Slack.
 const CHAT_TEXT_LEN_MAX: usize = 4_000;
-/// The template whose outcome roll calls show.
-const EVACUATION: &str = "evacuate-now";
-/// For an evacuation message whose flow states none.
-const EVACUATION_TEXTS: [(&str, &str); 2] = [
-    ("subject", "Fire alarm: leave the building now"),
-    ("text", "There is a fire alarm. If you are in one of these buildings, leave it now and go to the muster point. Do not use the lifts."),
-];
 /// People whom the result names. It counts all, and a roll call names all.
 const NAMED_MAX: usize = 100;
 /// A webhook that does not respond must not hold back the outcome of the e-mails.
 const WEBHOOK_TIME_MAX: Duration = Duration::from_secs(50);
 /// Messages to the phones of guests that are posted at the same time.
 const POSTS_MAX: usize = 8;
-/// For each part of the outcome of an evacuation message; they outlast the election of a leader.
-const PROPOSALS_MAX: usize = 5;
-const PROPOSAL_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy)]
 struct Notification<'a> {
@@ -137,18 +124,14 @@ async fn send_to_named(context: &ExecutorContext, effect: &Effect, notification:
 }
 
 async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, notification: Notification<'_>) -> Outcome {
-    let is_evacuation = notification.template == EVACUATION;
-    let is_drill = is_evacuation && is_drill(context, notification.data);
-    let is_correction = is_evacuation && notification.data.get("onlyAfterDrill").and_then(Value::as_bool) == Some(true);
-    let _turn = if is_correction { Some(context.drill_correction.lock().await) } else { None };
-    if is_correction && (is_drill || !follows_drill(&context.group.state().read(), sites)) {
-        return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]);
-    }
-    if is_evacuation && !is_drill {
-        end_drills(context, sites);
-    }
-    // The message of the drill may have gone to everybody, and to people who have left since.
-    let to = if is_correction { audience::ALL } else { notification.to };
+    let evacuation = match notification.template {
+        EVACUATION => match Evacuation::begin(context, sites, notification.data).await {
+            None => return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]),
+            needed => needed,
+        },
+        _ => None,
+    };
+    let to = evacuation.as_ref().map_or(notification.to, |evacuation| evacuation.audience(notification.to));
     let (at, mut audience) = (context.group.now(), Audience::default());
     for site in sites {
         // One lock at a time.
@@ -156,14 +139,7 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
         let Some(known) = groups.map(|group| Known::of(&group.state().read(), site)).reduce(Known::merge) else { continue };
         audience.add_building(&context.mesh().state().read(), to, site, &known, at);
     }
-    let prefix = if is_drill {
-        "Drill: "
-    } else if is_correction {
-        "Not a drill: "
-    } else {
-        ""
-    };
-    let data = is_evacuation.then(|| evacuation_data(&context.mesh().state().read(), sites, notification.data, prefix));
+    let data = evacuation.as_ref().map(|evacuation| evacuation.data(&context.mesh().state().read(), sites, notification.data));
     let notification = Notification { data: data.as_ref().unwrap_or(notification.data), ..notification };
     // The last tenth of the time is for the roll calls.
     let until = notification.until - notification.until.saturating_duration_since(Instant::now()) / 10;
@@ -173,50 +149,10 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
         post_to_audience(context, &audience, Notification { until: until.min(Instant::now() + WEBHOOK_TIME_MAX), ..notification }),
     );
     delivery.not_reached.retain(|person, _| !guests.contains(person));
-    if is_evacuation {
-        record(context, &audience, &delivery, at, is_drill).await;
+    if let Some(evacuation) = &evacuation {
+        evacuation.record(context, &audience, &delivery.not_reached, at).await;
     }
     delivery.outcome(notification.template, is_posted)
-}
-
-/// Whether the building of the alarm has announced a drill. In doubt, the fire is real.
-fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
-    let source = data.get("source").and_then(Value::as_str).and_then(|source| source.strip_prefix("/sites/")?.split_once("/devices/"));
-    let Some((site, name)) = source else { return false };
-    let group = context.other_group_of(&DeviceId::new(format!("{site}/{name}")));
-    let Some(group) = group.filter(|group| group.id().site() == Some(SiteId::new(site)) && !group.freshness().stale) else { return false };
-    let now = group.now();
-    group.state().read().roll_call.expects_alarm(now)
-}
-
-/// Removes the label of a drill from the roll calls of the buildings. The message does not wait for it. If it fails, the roll call asks the
-/// wardens to do it.
-fn end_drills(context: &ExecutorContext, sites: &BTreeSet<SiteId>) {
-    let groups = sites.iter().filter_map(|site| context.replica_of(site));
-    for group in groups.filter(|group| group.state().read().roll_call.drill_since.is_some()) {
-        tokio::spawn(async move {
-            if let Err(error) = group.propose(Command::Muster(MusterCommand::Label { is_drill: false, by: Actor::system() })).await {
-                tracing::warn!(group = %group.id(), %error, "cannot remove the label of a drill at a fire");
-            }
-        });
-    }
-}
-
-/// Whether the newest evacuation message of one of the buildings was that of a drill.
-fn follows_drill(state: &State, sites: &BTreeSet<SiteId>) -> bool {
-    sites.iter().any(|site| state.roll_call.messages.get(site).is_some_and(|message| message.is_drill))
-}
-
-/// `data` with a subject that begins with `prefix`, and a text that ends with the names of the buildings.
-fn evacuation_data(mesh: &State, sites: &BTreeSet<SiteId>, data: &Value, prefix: &str) -> Value {
-    let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
-    let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
-    let subject = format!("{prefix}{subject}");
-    let title = |site: &SiteId| mesh.sites.get(site.as_str()).map(|known| known.title.to_string()).filter(|title| !title.is_empty());
-    let names: Vec<String> = sites.iter().map(|site| title(site).unwrap_or_else(|| site.to_string())).collect();
-    let others = data.as_object().into_iter().flatten().map(|(key, value)| (&**key, value.clone()));
-    let texts = [("subject", Value::from(subject)), ("text", Value::from(format!("{text}\n\n{}", names.join("\n"))))];
-    Value::object(others.filter(|(key, _)| !matches!(*key, "subject" | "text")).chain(texts))
 }
 
 /// By e-mail and through channels. The second way takes those whom the first has missed; an evacuation takes both at once.
@@ -336,48 +272,6 @@ async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notifi
     }
     let accepted: Vec<Option<Arc<str>>> = futures::stream::iter(posts).buffer_unordered(POSTS_MAX).collect().await;
     (is_posted, accepted.into_iter().flatten().collect())
-}
-
-/// Commits the outcome for the roll call of each building.
-async fn record(context: &ExecutorContext, audience: &Audience, delivery: &Delivery, at: Timestamp, is_drill: bool) {
-    if context.group.state().read().semantics < DOORS {
-        return;
-    }
-    let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-    for (site, building) in &audience.buildings {
-        let (missed, sent): (Vec<&Arc<str>>, Vec<&Arc<str>>) =
-            building.people.iter().partition(|person| delivery.not_reached.contains_key(*person));
-        let (recipients, reached) = (count(building.people.len()), count(sent.len()));
-        let named: Vec<&Arc<str>> = {
-            let mesh = context.mesh().state().read();
-            missed
-                .into_iter()
-                .chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.people.contains_key(*person)))
-                .collect()
-        };
-        for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
-            let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
-            for &person in named.iter().skip(first).take(MARKS_PER_COMMAND_MAX) {
-                match delivery.not_reached.get(person) {
-                    Some(reason) => _ = not_reached.insert(person.clone(), *reason),
-                    None => _ = sent_to.insert(person.clone()),
-                }
-            }
-            let message =
-                EvacuationMessage { at, recipients, reached, is_to_everybody: building.is_everybody, not_reached, sent_to, is_drill };
-            commit(context, MusterCommand::RecordMessage { site: site.clone(), message }).await;
-        }
-    }
-}
-
-async fn commit(context: &ExecutorContext, command: MusterCommand) {
-    for _ in 0..PROPOSALS_MAX {
-        if context.group.propose(Command::Muster(command.clone())).await.is_ok() {
-            return;
-        }
-        tokio::time::sleep(PROPOSAL_DELAY).await;
-    }
-    tracing::error!("cannot record whom an evacuation message has not reached; the roll call names fewer of them than it counts");
 }
 
 impl Delivery {

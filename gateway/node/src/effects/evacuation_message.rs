@@ -1,0 +1,148 @@
+//! What sets the message of an evacuation apart from other notifications: its text, drills, and its outcome in the roll calls.
+
+use super::audience::{self, Audience};
+use super::context::ExecutorContext;
+use spalla_engine::access::muster::MARKS_PER_COMMAND_MAX;
+use spalla_engine::command::MusterCommand;
+use spalla_engine::state::muster::{EvacuationMessage, NotReached};
+use spalla_engine::{Command, State};
+use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::semantics::DOORS;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::MutexGuard;
+
+/// The name of its template.
+pub const EVACUATION: &str = "evacuate-now";
+/// For an evacuation message whose flow states none.
+const EVACUATION_TEXTS: [(&str, &str); 2] = [
+    ("subject", "Fire alarm: leave the building now"),
+    ("text", "There is a fire alarm. If you are in one of these buildings, leave it now and go to the muster point. Do not use the lifts."),
+];
+/// For each part of the outcome of an evacuation message; they outlast the election of a leader.
+const PROPOSALS_MAX: usize = 5;
+const PROPOSAL_DELAY: Duration = Duration::from_secs(1);
+
+/// A message that is being sent.
+pub struct Evacuation<'a> {
+    is_drill: bool,
+    /// The message corrects that of a drill, and no other can do so meanwhile.
+    correction: Option<MutexGuard<'a, ()>>,
+}
+
+impl<'a> Evacuation<'a> {
+    /// A real fire ends the drills in `sites`. `None`: `data` asks for a correction, and there is nothing to correct.
+    pub async fn begin(context: &'a ExecutorContext, sites: &BTreeSet<SiteId>, data: &Value) -> Option<Self> {
+        let is_drill = is_drill(context, data);
+        let is_correction = data.get("onlyAfterDrill").and_then(Value::as_bool) == Some(true);
+        let correction = if is_correction { Some(context.drill_correction.lock().await) } else { None };
+        if is_correction && (is_drill || !follows_drill(&context.group.state().read(), sites)) {
+            return None;
+        }
+        if !is_drill {
+            end_drills(context, sites);
+        }
+        Some(Self { is_drill, correction })
+    }
+
+    /// A correction goes to everybody: the message of the drill may have done so, or have reached people who have left since.
+    pub fn audience<'to>(&self, to: &'to str) -> &'to str {
+        if self.correction.is_some() { audience::ALL } else { to }
+    }
+
+    /// `data` with a subject that tells drill and fire apart, and a text that ends with the names of the buildings.
+    pub fn data(&self, mesh: &State, sites: &BTreeSet<SiteId>, data: &Value) -> Value {
+        let prefix = match (self.is_drill, &self.correction) {
+            (true, _) => "Drill: ",
+            (false, Some(_)) => "Not a drill: ",
+            (false, None) => "",
+        };
+        let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
+        let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
+        let subject = format!("{prefix}{subject}");
+        let title = |site: &SiteId| mesh.sites.get(site.as_str()).map(|known| known.title.to_string()).filter(|title| !title.is_empty());
+        let names: Vec<String> = sites.iter().map(|site| title(site).unwrap_or_else(|| site.to_string())).collect();
+        let others = data.as_object().into_iter().flatten().map(|(key, value)| (&**key, value.clone()));
+        let texts = [("subject", Value::from(subject)), ("text", Value::from(format!("{text}\n\n{}", names.join("\n"))))];
+        Value::object(others.filter(|(key, _)| !matches!(*key, "subject" | "text")).chain(texts))
+    }
+
+    /// Commits the outcome for the roll call of each building. `reasons`: why people were not reached.
+    pub async fn record(&self, context: &ExecutorContext, audience: &Audience, reasons: &BTreeMap<Arc<str>, NotReached>, at: Timestamp) {
+        if context.group.state().read().semantics < DOORS {
+            return;
+        }
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        for (site, building) in &audience.buildings {
+            let (missed, sent): (Vec<&Arc<str>>, Vec<&Arc<str>>) = building.people.iter().partition(|person| reasons.contains_key(*person));
+            let (recipients, reached) = (count(building.people.len()), count(sent.len()));
+            let named: Vec<&Arc<str>> = {
+                let mesh = context.mesh().state().read();
+                missed
+                    .into_iter()
+                    .chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.people.contains_key(*person)))
+                    .collect()
+            };
+            for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
+                let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
+                for &person in named.iter().skip(first).take(MARKS_PER_COMMAND_MAX) {
+                    match reasons.get(person) {
+                        Some(reason) => _ = not_reached.insert(person.clone(), *reason),
+                        None => _ = sent_to.insert(person.clone()),
+                    }
+                }
+                let message = EvacuationMessage {
+                    at,
+                    recipients,
+                    reached,
+                    is_to_everybody: building.is_everybody,
+                    not_reached,
+                    sent_to,
+                    is_drill: self.is_drill,
+                };
+                commit(context, MusterCommand::RecordMessage { site: site.clone(), message }).await;
+            }
+        }
+    }
+}
+
+/// Whether the building of the alarm has announced a drill. In doubt, the fire is real.
+fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
+    let source = data.get("source").and_then(Value::as_str).and_then(|source| source.strip_prefix("/sites/")?.split_once("/devices/"));
+    let Some((site, name)) = source else { return false };
+    let group = context.other_group_of(&DeviceId::new(format!("{site}/{name}")));
+    let Some(group) = group.filter(|group| group.id().site() == Some(SiteId::new(site)) && !group.freshness().stale) else { return false };
+    let now = group.now();
+    group.state().read().roll_call.expects_alarm(now)
+}
+
+/// Removes the label of a drill from the roll calls of the buildings. The message does not wait for it. If it fails, the roll call asks the
+/// wardens to do it.
+fn end_drills(context: &ExecutorContext, sites: &BTreeSet<SiteId>) {
+    let groups = sites.iter().filter_map(|site| context.replica_of(site));
+    for group in groups.filter(|group| group.state().read().roll_call.drill_since.is_some()) {
+        tokio::spawn(async move {
+            if let Err(error) = group.propose(Command::Muster(MusterCommand::Label { is_drill: false, by: Actor::system() })).await {
+                tracing::warn!(group = %group.id(), %error, "cannot remove the label of a drill at a fire");
+            }
+        });
+    }
+}
+
+/// Whether the newest evacuation message of one of the buildings was that of a drill.
+fn follows_drill(state: &State, sites: &BTreeSet<SiteId>) -> bool {
+    sites.iter().any(|site| state.roll_call.messages.get(site).is_some_and(|message| message.is_drill))
+}
+
+async fn commit(context: &ExecutorContext, command: MusterCommand) {
+    for _ in 0..PROPOSALS_MAX {
+        if context.group.propose(Command::Muster(command.clone())).await.is_ok() {
+            return;
+        }
+        tokio::time::sleep(PROPOSAL_DELAY).await;
+    }
+    tracing::error!("cannot record whom an evacuation message has not reached; the roll call names fewer of them than it counts");
+}
