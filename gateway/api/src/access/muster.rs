@@ -51,7 +51,8 @@ endpoints! {
         access: Needs(Verb::Approve, Scope::Site),
     }
 
-    /// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals.
+    /// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals. During a fire release or a lockdown, the
+    /// marks `missing` and `needs-help` begin the next roll call.
     FinishRollCall {
         route: POST "/api/v1/muster/{site}/finish",
         path: { site: String },

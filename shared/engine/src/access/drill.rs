@@ -1,5 +1,6 @@
 //! The label that makes a roll call a drill. It changes messages and reports, and never what a door does.
 
+use super::modes::DoorMode;
 use crate::context::ApplyContext;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
@@ -16,4 +17,11 @@ pub(crate) fn handle_emergency(context: &mut ApplyContext) {
         set(context, false, Actor::system());
         context.state.roll_call.end_safe_marks(|_| true);
     }
+}
+
+/// Whether the label has expired and the building is not released yet. The message about a fire can be faster than the release, and must
+/// then leave the label to [`handle_emergency`], which also ends the marks.
+pub(crate) fn is_left_to_release(context: &ApplyContext) -> bool {
+    let is_released = context.state.door_modes.orders.iter().any(|order| order.mode == DoorMode::Released);
+    !is_released && !context.state.roll_call.expects_alarm(context.now)
 }

@@ -5,6 +5,7 @@
 //! `checkin` at a muster point reader --> marks the person as safe
 //! outcome of an evacuation message ----> who was not reached; in the group whose flow has sent it
 //! finish, or 12 hours without a mark --> all marks are removed; the audit trail keeps them
+//! finish during an emergency ----------> who is missing or needs help begins the next roll call
 //! ```
 
 use super::{drill, presence};
@@ -96,7 +97,7 @@ pub(crate) fn handle_expiry(context: &mut ApplyContext) {
 fn label(context: &mut ApplyContext, is_drill: bool, by: &Actor) -> Reply {
     check_supported(context.state)?;
     semantics::require(context.state, DOORS)?;
-    if context.state.roll_call.drill_since.is_some() == is_drill {
+    if context.state.roll_call.drill_since.is_some() == is_drill || *by == Actor::system() && drill::is_left_to_release(context) {
         return Ok(Accepted::Duplicate);
     }
     drill::set(context, is_drill, by.clone());
@@ -113,10 +114,26 @@ fn finish_if_current(context: &mut ApplyContext, started_at: Timestamp, by: &Act
         }
         Some(_) => {
             announce_finish(context);
-            finish(context, by.clone(), not_seen);
+            let finished = finish(context, by.clone(), not_seen);
+            if !context.state.door_modes.orders.is_empty() {
+                keep_sought(context, finished);
+            }
             Ok(Accepted::Applied)
         }
     }
+}
+
+/// The search goes on, and somebody whom a warden has added is on the list only by their mark.
+fn keep_sought(context: &mut ApplyContext, finished: RollCall) {
+    let RollCall { mut marks, drill_since, emergency_ended_at, .. } = finished;
+    marks.retain(|_, mark| is_sought(mark.state));
+    if marks.is_empty() {
+        return;
+    }
+    let roll_call = &mut context.state.roll_call;
+    (roll_call.marks, roll_call.drill_since, roll_call.emergency_ended_at) = (marks, drill_since, emergency_ended_at);
+    restart(context);
+    expire_at(context.state, Some(context.now.plus(IDLE_MAX_MS)));
 }
 
 /// Flows learn who is safe, so that an evacuation does not search for people whom the wardens have found.
@@ -127,17 +144,17 @@ fn announce_finish(context: &mut ApplyContext) {
     announce(context, FINISHED_EVENT, data);
 }
 
-/// Flows learn what counts now for the people of these marks.
-fn announce_marks(context: &mut ApplyContext, marks: &[NewMark]) {
+/// Flows learn what counts now for these people.
+fn announce_marks(context: &mut ApplyContext, people: &[Arc<str>], at: Timestamp) {
     let people = |has: fn(Option<MarkState>) -> bool| {
-        let counts = |new: &&NewMark| context.state.roll_call.marks.get(&new.person).is_some_and(|mark| has(mark.state));
-        Value::array(marks.iter().filter(counts).map(|mark| Value::String(mark.person.clone())).collect())
+        let counts = |person: &&Arc<str>| context.state.roll_call.marks.get(*person).is_some_and(|mark| has(mark.state));
+        Value::array(people.iter().filter(counts).cloned().map(Value::String).collect())
     };
     let data = Value::object([
         ("safe", people(|state| state == Some(MarkState::Safe))),
         ("notSafe", people(|state| state != Some(MarkState::Safe))),
         ("sought", people(is_sought)),
-        ("atMs", Value::Int(context.now.millis())),
+        ("atMs", Value::Int(at.millis())),
     ]);
     announce(context, MARKED_EVENT, data);
 }
@@ -146,13 +163,10 @@ fn announce_marks(context: &mut ApplyContext, marks: &[NewMark]) {
 /// `since`, its start by the clock of the mesh group.
 pub(crate) fn announce_sought(context: &mut ApplyContext, since: Timestamp) {
     let marks = context.state.roll_call.marks.iter().filter(|(_, mark)| is_sought(mark.state));
-    let sought: Vec<Value> = marks.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| Value::String(person.clone())).collect();
-    if sought.is_empty() {
-        return;
+    let sought: Vec<Arc<str>> = marks.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| person.clone()).collect();
+    if !sought.is_empty() {
+        announce_marks(context, &sought, context.now.max(since));
     }
-    let (sought, at) = (Value::array(sought), Value::Int(context.now.max(since).millis()));
-    let data = Value::object([("safe", Value::array(Vec::new())), ("notSafe", sought.clone()), ("sought", sought), ("atMs", at)]);
-    announce(context, MARKED_EVENT, data);
 }
 
 fn is_sought(state: Option<MarkState>) -> bool {
@@ -234,7 +248,8 @@ fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply 
         }
     }
     if reply == Accepted::Applied {
-        announce_marks(context, marks);
+        let people: Vec<Arc<str>> = marks.iter().map(|mark| mark.person.clone()).collect();
+        announce_marks(context, &people, context.now);
     }
     Ok(reply)
 }
@@ -274,12 +289,17 @@ fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &M
 }
 
 /// An emergency has begun. If it has removed marks *safe* from the roll call `before`, that one gets its report, and the remaining marks
-/// begin the next. Reports are read from the audit trail, so these marks are recorded again.
+/// begin the next.
 pub(crate) fn split_at_emergency(context: &mut ApplyContext, before: &RollCall) {
     if context.state.roll_call.count(MarkState::Safe) == before.count(MarkState::Safe) {
         return;
     }
     audit_end(context, before, Actor::system(), None);
+    restart(context);
+}
+
+/// Begins a roll call with the marks that the last one has left. Reports are read from the audit trail, so these are recorded again.
+fn restart(context: &mut ApplyContext) {
     let remaining = context.state.roll_call.marks.clone();
     let visits = last_visits(context.state, remaining.keys());
     for (person, mark) in remaining.iter().filter(|(_, mark)| mark.state.is_some()) {
@@ -312,15 +332,19 @@ fn forget_old_marks(context: &mut ApplyContext) {
     context.state.roll_call.marks.retain(|_, mark| now.since(mark.at) <= IDLE_MAX_MS);
 }
 
-fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) {
+fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) -> RollCall {
     expire_at(context.state, None);
     let next = RollCall { last_finished_at: Some(context.now), ..RollCall::default() };
     let finished = std::mem::replace(&mut context.state.roll_call, next);
     audit_end(context, &finished, by, not_seen);
+    finished
 }
 
 fn audit_end(context: &mut ApplyContext, roll_call: &RollCall, by: Actor, not_seen: Option<&NotSeen>) {
-    let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(roll_call.count(state) as i64)));
+    // These have come in again since their mark.
+    let outdated: BTreeSet<&Arc<str>> = not_seen.iter().flat_map(|not_seen| &not_seen.people).collect();
+    let count = |state| roll_call.marks.iter().filter(|(person, mark)| mark.state == Some(state) && !outdated.contains(person)).count();
+    let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(count(state) as i64)));
     let started_at = roll_call.started_at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     let not_seen = not_seen.into_iter().flat_map(|NotSeen { count, people }| {

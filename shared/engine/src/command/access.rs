@@ -72,7 +72,7 @@ pub enum AntiPassbackCommand {
 pub enum MusterCommand {
     /// Marks people. The first mark starts the roll call.
     Mark { marks: Vec<NewMark>, by: Actor },
-    /// Ends the roll call that started at this time, and removes its marks.
+    /// Ends the roll call that started at this time, and removes its marks. In an emergency, those of sought people stay.
     Finish {
         started_at: Timestamp,
         by: Actor,

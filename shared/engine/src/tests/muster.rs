@@ -6,6 +6,7 @@ use crate::fixture::{event, test_state};
 use crate::record::RecordBody;
 use crate::state::changes::Topic;
 use crate::state::muster::MarkState::{self, Missing, NeedsHelp, Safe};
+use crate::state::muster::NotSeen;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
 
@@ -94,6 +95,21 @@ fn marks_from_before_the_end_of_a_roll_call_do_not_start_the_next_one() {
     mark(&mut harness, &[new_mark("3", "uwe", Some(Safe), 25)]).unwrap();
     assert_eq!(state_of(&harness, "uwe"), Some(Safe));
     assert!(finish(&mut harness, started_at).is_err(), "a request to finish the previous roll call was repeated");
+}
+
+#[test]
+fn the_totals_count_somebody_once_who_came_in_again_after_their_mark() {
+    let mut harness = site();
+    mark(&mut harness, &[new_mark("1", "vera", Some(Safe), 0), new_mark("2", "uwe", Some(Safe), 0)]).unwrap();
+    let (started_at, not_seen) = (harness.state.roll_call.started_at.unwrap(), Some(NotSeen { count: 1, people: vec!["vera".into()] }));
+    harness.apply(Command::Muster(MusterCommand::Finish { started_at, by: Actor::user("gus"), not_seen })).reply.unwrap();
+    let totals = harness.records.iter().find_map(|record| match record {
+        RecordBody::Audit(record) if &*record.action == "muster.finished" => {
+            Some(["safe", "open"].map(|key| record.data.get(key)?.as_i64()))
+        }
+        _ => None,
+    });
+    assert_eq!(totals, Some([Some(1); 2]));
 }
 
 #[test]

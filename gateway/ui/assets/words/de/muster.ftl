@@ -28,7 +28,7 @@ muster-doors-offline = Auf dieser Liste fehlen vielleicht Personen: Mindestens e
 muster-isolated = Das Gebäude ist von den anderen getrennt. Die Liste zeigt, was seine eigenen Türen melden und was vorher bekannt war.
 muster-printed = Gedruckt am { $date } um { $time }
 muster-finish = Zählung beenden
-muster-finish-help = Läuft seit { $time }. Alle Einträge verschwinden aus dieser Liste. Das Protokoll behält sie.
+muster-finish-help = Läuft seit { $time }. Die Einträge verschwinden aus dieser Liste, das Protokoll behält sie. Während eines Notfalls bleibt auf der Liste, wer vermisst wird oder Hilfe braucht.
 muster-finish-open = { $count ->
     [one] Eine Person ist noch nicht als sicher gemeldet.
    *[other] { $count } Personen sind noch nicht als sicher gemeldet.

@@ -28,7 +28,7 @@ muster-doors-offline = People may be missing from this list: at least one door h
 muster-isolated = The building is cut off from the others. The list shows what its own doors report, and what was known before.
 muster-printed = Printed on { $date } at { $time }
 muster-finish = Finish the roll call
-muster-finish-help = In progress since { $time }. All marks are removed from this list. The records keep them.
+muster-finish-help = In progress since { $time }. The marks are removed from this list, and the records keep them. During an emergency, people who are missing or need help stay on the list.
 muster-finish-open = { $count ->
     [one] One person is not marked as safe.
    *[other] { $count } people are not marked as safe.

@@ -243,6 +243,67 @@ fn whoever_was_safe_in_one_emergency_is_not_in_the_next() {
 }
 
 #[test]
+fn whoever_is_sought_stays_on_a_roll_call_that_is_finished_in_an_emergency() {
+    type Action = fn(&mut Building);
+    let (fire, nothing): (Action, Action) = (Building::confirm_fire, |_| ());
+    // Before the marks, after them, and whether the emergency lasts.
+    let cases: [(Action, Action, bool); 4] = [
+        (fire, nothing, true),
+        (|building| _ = building.lock_down(), nothing, true),
+        (fire, |building| building.vote("all-clear"), false),
+        (nothing, nothing, false),
+    ];
+    for (case, (before, after, lasts)) in cases.into_iter().enumerate() {
+        let mut building = Building::new("shelly-strike");
+        let by = Actor::user("anna");
+        building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: by.clone() }));
+        before(&mut building);
+        let at = building.group.at;
+        let marks =
+            [("ben", MarkState::Safe), ("added:Eli", MarkState::NeedsHelp), ("cleo", MarkState::Missing)].map(|(person, state)| NewMark {
+                id: person.into(),
+                person: person.into(),
+                name: person.strip_prefix("added:").map(Into::into),
+                state: Some(state),
+                at,
+            });
+        building.apply(Command::Muster(MusterCommand::Mark { marks: marks.to_vec(), by: by.clone() }));
+        after(&mut building);
+        building.wait_s(60);
+        let started_at = building.group.state.roll_call.started_at.unwrap();
+        building.apply(Command::Muster(MusterCommand::Finish { started_at, by, not_seen: None }));
+
+        let next = &building.group.state.roll_call;
+        assert_eq!(MarkState::ALL.map(|state| next.count(state)), if lasts { [0, 1, 1] } else { [0; 3] }, "case {case}");
+        assert_eq!([next.started_at > Some(started_at), next.expires_at.is_some(), next.drill_since.is_some()], [lasts; 3], "case {case}");
+        let in_next_report = building.group.records.iter().rev().filter_map(|record| match record {
+            RecordBody::Audit(record) if record.action.starts_with("muster.") => Some(record),
+            _ => None,
+        });
+        let names: Vec<&str> =
+            in_next_report.take_while(|record| &*record.action == "muster.marked").map(|record| &*record.subject).collect();
+        assert_eq!(names, if lasts { vec!["cleo", "Eli"] } else { Vec::new() }, "case {case}");
+    }
+}
+
+#[test]
+fn a_fire_after_a_forgotten_label_ends_the_safe_marks_whether_its_message_or_its_release_comes_first() {
+    for is_message_first in [true, false] {
+        let mut building = Building::new("shelly-strike");
+        building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: Actor::user("anna") }));
+        building.wait_s(16 * 60);
+        let mark = NewMark { id: "1".into(), person: "ben".into(), name: None, state: Some(MarkState::Safe), at: building.group.at };
+        building.apply(Command::Muster(MusterCommand::Mark { marks: vec![mark], by: Actor::user("anna") }));
+        if is_message_first {
+            building.apply(Command::Muster(MusterCommand::Label { is_drill: false, by: Actor::system() }));
+        }
+        building.confirm_fire();
+        let roll_call = &building.group.state.roll_call;
+        assert_eq!((roll_call.count(MarkState::Safe), roll_call.drill_since), (0, None), "{is_message_first}");
+    }
+}
+
+#[test]
 fn without_guards_the_doors_of_a_fire_are_a_task_for_wardens_or_operators() {
     for (role, for_alarms) in [("guard", "role:guard"), ("fire-warden", "role:operator"), ("operator", "role:operator")] {
         let mut building =
