@@ -10,7 +10,7 @@ use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::access::rules::Titled;
-use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, OpenAlarmQuery, ShowAlarm, is_danger_to_life};
+use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, OpenAlarmQuery, ShowAlarm, danger_to_life};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::instances::{InstanceItem, InstanceQuery, ListInstances};
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
@@ -67,7 +67,7 @@ impl OpenAlarms {
             all.devices.extend(alarms.devices);
             all.has_more |= alarms.has_more;
         }
-        all.shown.sort_by_key(|alarm| std::cmp::Reverse((is_danger_to_life(alarm.alarm.as_deref()), alarm.at)));
+        all.shown.sort_by_key(|alarm| std::cmp::Reverse((danger_to_life(alarm.alarm.as_deref()), alarm.at)));
         all.has_more |= all.shown.len() > OPEN_MAX;
         all.shown.truncate(OPEN_MAX);
         for alarm in all.shown.iter().take(FULL_CARDS) {
@@ -101,7 +101,7 @@ impl OpenAlarms {
         alarms.retain(|alarm| door.is_none_or(|door| with_contact(door).any(|id| alarm.device.as_ref() == Some(id))));
         let devices = alarms.iter().filter_map(|alarm| alarm.device.clone()).collect();
         let has_more = alarms.len() > OPEN_MAX;
-        alarms.sort_by_key(|alarm| !is_danger_to_life(alarm.alarm.as_deref()));
+        alarms.sort_by_key(|alarm| std::cmp::Reverse(danger_to_life(alarm.alarm.as_deref())));
         alarms.truncate(OPEN_MAX);
         let ids = alarms.iter().filter_map(|alarm| Some(alarm.device.as_ref()?.as_str())).collect::<Vec<_>>().join(",");
         let query = DeviceQuery { ids: Some(ids), limit: Some(OPEN_MAX), ..DeviceQuery::default() };

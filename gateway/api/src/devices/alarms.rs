@@ -50,9 +50,13 @@ endpoints! {
     }
 }
 
-/// `hazard` is left out: it can be gas, or only a leak.
-pub fn is_danger_to_life(kind: Option<&str>) -> bool {
-    matches!(kind, Some("fire-suspected" | "fire-confirmed" | "panic" | "medical"))
+/// 2 for a danger to life, 1 for a suspected one, else 0. `hazard` has 0: it can be gas, or only a leak.
+pub fn danger_to_life(kind: Option<&str>) -> u8 {
+    match kind {
+        Some("fire-confirmed" | "panic" | "medical") => 2,
+        Some("fire-suspected") => 1,
+        _ => 0,
+    }
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]

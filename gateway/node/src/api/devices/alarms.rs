@@ -10,7 +10,7 @@ use crate::auth::Principal;
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Raw;
 use spalla_api::devices::alarms::{
-    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture, is_danger_to_life,
+    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture, danger_to_life,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_broker::clock::wall_now;
@@ -60,7 +60,7 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
 
 /// A text that sorts dangers to life first, then the newest.
 fn position(item: &WorkItem) -> String {
-    format!("{},{:020},{}", u8::from(!is_danger_to_life(kind_of(item))), i64::MAX.abs_diff(item.created_at.millis()), item.id)
+    format!("{:03},{:020},{}", u8::MAX - danger_to_life(kind_of(item)), i64::MAX.abs_diff(item.created_at.millis()), item.id)
 }
 
 fn kind_of(item: &WorkItem) -> Option<&str> {
@@ -157,7 +157,7 @@ pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm>
     for_each(app, |state, site, item| {
         let is_waiting = item.claimed_by.is_none() && item.handling.snoozed_until.is_none_or(|until| until <= now);
         let kind = kind_of(item);
-        let danger = (is_danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown")));
+        let danger = (danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown")));
         let rank = (is_waiting, sight.may_answer(state, item, Some(site)), danger, item.handling.repeated_at.unwrap_or(item.created_at));
         if sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
             urgent = Some((rank, site.clone(), item.clone()));
