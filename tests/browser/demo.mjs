@@ -8,6 +8,8 @@ import { chromium } from "playwright-core";
 
 // `SPALLA` names another program than that of the last build.
 export const PROGRAM = process.env.SPALLA ?? new URL("../../target/debug/spalla", import.meta.url).pathname;
+// Without a graphics card, the animation of an alarm takes the processor from the gateways.
+export const BROWSER = { viewport: { width: 1280, height: 860 }, locale: "en-GB", reducedMotion: "reduce" };
 const START_TIME_MAX = 240_000;
 
 export class Demo {
@@ -55,7 +57,7 @@ export class Demo {
 
   // A browser without a login. `page.problems` collects errors of scripts and violations of the content policy.
   async page(options = {}) {
-    const context = await this.browser.newContext({ viewport: { width: 1280, height: 860 }, locale: "en-GB", ...options });
+    const context = await this.browser.newContext({ ...BROWSER, ...options });
     const page = await context.newPage();
     page.problems = [];
     page.on("pageerror", (error) => page.problems.push(error.message));

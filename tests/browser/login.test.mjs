@@ -79,6 +79,14 @@ test("a person logs in a machine without a browser", async () => {
   assert.match(whoami.stdout, /user:gus@example.com/);
 });
 
+async function logInAtProvider(page, name) {
+  await page.fill("[name=login]", name);
+  await page.fill("[name=password]", "any");
+  await page.click("button[type=submit]");
+  // The provider asks whether Spalla may see the data.
+  await page.getByRole("button", { name: "Continue" }).click();
+}
+
 test("single sign-on: the provider says who it is and gives roles, and a password works without it", async () => {
   const page = await as("rita");
   await page.context().clearCookies();
@@ -97,11 +105,7 @@ test("single sign-on: the provider says who it is and gives roles, and a passwor
         await page.click("a:has-text('Acme')");
         return page.url().startsWith(provider.issuer);
       });
-      await page.fill("[name=login]", name);
-      await page.fill("[name=password]", "any");
-      await page.click("button[type=submit]");
-      // The provider asks whether Spalla may see the data.
-      await page.click("button[type=submit]");
+      await logInAtProvider(page, name);
       await page.waitForURL((url) => url.origin === demo.named);
     };
     await logIn("nora@example.com,others");
@@ -140,16 +144,13 @@ roles = { guards = ["viewer"], acme = ["acme:administrator"] }
         await page.click("a[href*='single-sign-on']");
         return page.url().startsWith(provider.issuer);
       });
-      await page.fill("[name=login]", name);
-      await page.fill("[name=password]", "any");
-      await page.click("button[type=submit]");
-      await page.click("button[type=submit]");
+      await logInAtProvider(page, name);
       await page.waitForURL((url) => url.origin === address);
     };
     await logIn("nora@example.com,others");
     assert.match(await page.textContent(".banner.bad"), /no access|no role/);
     await logIn("nora@example.com,guards");
-    assert.match(await page.textContent("h1"), /nora@example.com/);
+    assert.match(await page.textContent("h1"), /nora@example.com/, await page.innerText("main"));
     assert.equal(await page.locator("nav a[href='/meshes']").count(), 0, "a viewer connects no meshes");
     await logIn("nora@example.com,acme");
     assert.equal(await page.locator("nav a[href='/meshes']").count(), 1);

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { Demo, PROGRAM, until } from "./demo.mjs";
+import { BROWSER, Demo, PROGRAM, until } from "./demo.mjs";
 import { freePorts } from "./ports.mjs";
 
 export class Gateway {
@@ -50,7 +50,7 @@ export class Gateway {
 
   // A browser without a login.
   async page(options = {}) {
-    const context = await this.browser.newContext({ viewport: { width: 1280, height: 860 }, locale: "en-GB", baseURL: this.address, ...options });
+    const context = await this.browser.newContext({ ...BROWSER, baseURL: this.address, ...options });
     return context.newPage();
   }
 
