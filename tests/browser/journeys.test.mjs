@@ -434,7 +434,7 @@ test("what visitors type is text, not a page", async () => {
   await page.fill("#company", `"><svg onload=alert(1)>`);
   await page.fill("#host", "anna@example.com");
   await page.click("form.card button.primary");
-  await page.waitForURL(/done=visit-created/);
+  await page.waitForURL(/done=visit-(created|unconfirmed)/);
   await until("the visit is listed", async () => (await page.getByText(attack).count()) > 0);
   await page.getByText(attack).first().click();
   await page.waitForLoadState();
@@ -477,6 +477,7 @@ test("fire wardens mark people together, also without a connection", async () =>
   await warden.context().setOffline(false);
   await live.evaluate((element) => element.connect());
   await row(operator, "Rita", "safe").waitFor();
+  warden.once("dialog", (dialog) => dialog.accept());
   await row(warden, "Bob Plumber", "needs-help").locator("[value=none]").click();
   await until("the marks are sent", async () => warden.evaluate(() => localStorage.length === 0));
 

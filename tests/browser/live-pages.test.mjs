@@ -35,8 +35,10 @@ async function touchList(page) {
 test("a change waits behind a button while its list is in use", async (context) => {
   const page = await openDevices(context);
   await touchList(page);
+  const place = await page.locator("#devices").boundingBox();
   await name("Store");
   await page.locator(".waiting-changes").waitFor();
+  assert.deepEqual(await page.locator("#devices").boundingBox(), place);
   assert.equal(await row(page, "Store").count(), 0);
   await page.click(".waiting-changes");
   await row(page, "Store").waitFor();

@@ -126,10 +126,11 @@ class LivePage extends HTMLElement {
     this.replace(parts.filter((part) => !used.includes(part)).map((part) => part.id));
   }
 
-  // Shows the waiting changes of the parts that have come to rest.
+  // Shows the waiting changes of the parts that have come to rest. A mouse on a button is about to press it.
   resume() {
     if (this.waiting.size === 0) return;
-    const parts = [...this.querySelectorAll(".frame [data-live]")].filter((part) => this.waiting.has(part.id) && !this.isUsed(part));
+    const isAimedAt = (part) => part.previousElementSibling?.classList.contains("waiting-changes") && part.querySelector("button:hover");
+    const parts = [...this.querySelectorAll(".frame [data-live]")].filter((part) => this.waiting.has(part.id) && !this.isUsed(part) && !isAimedAt(part));
     this.replace(parts.map((part) => part.id));
   }
 
@@ -139,7 +140,7 @@ class LivePage extends HTMLElement {
     button.type = "button";
     button.className = "waiting-changes";
     button.textContent = this.dataset.changes;
-    button.addEventListener("click", () => this.replace([part.id]));
+    button.addEventListener("click", () => this.replace([part.id, ...this.waiting]));
     part.before(button);
   }
 

@@ -9,7 +9,8 @@ const RETRY_TIME = 3000;
 const REQUEST_TIME_MAX = 10_000;
 // Without a sign of life for this long, there is no connection.
 const SILENCE_MAX = 3000;
-const USE_TIME = 4000;
+// A warden looks up between two marks, and a phone does not tell that a finger is on its way.
+const USE_TIME = 30_000;
 // Changes within this time are read together. A long list takes more work, so it is read less often.
 const PAUSE = 1000;
 const PAUSE_PER_ROW = 4;
@@ -36,6 +37,7 @@ class MusterList extends HTMLElement {
     // The page has only a part of the people, so the gateway searches and counts.
     this.isPartial = "partial" in this.dataset;
     this.opened = Date.now();
+    this.used = Date.now();
     this.clock = 0;
     this.page = this.closest("live-page");
     this.changed = (event) => (event.detail === null || event.detail.some((topic) => TOPICS.includes(topic))) && this.plan();
@@ -43,7 +45,7 @@ class MusterList extends HTMLElement {
     this.addEventListener("submit", (event) => this.submit(event));
     this.addEventListener("click", (event) => this.click(event));
     this.addEventListener("input", (event) => event.target.type === "search" && this.choose({ search: event.target.value }));
-    for (const kind of ["pointerdown", "keydown"]) this.addEventListener(kind, () => (this.used = Date.now()));
+    for (const kind of ["pointerdown", "pointermove", "keydown"]) this.addEventListener(kind, () => (this.used = Date.now()));
     this.scrolled = () => (this.used = Date.now());
     addEventListener("scroll", this.scrolled, { passive: true });
     this.timer = setInterval(() => this.tick(), 1000);
@@ -66,6 +68,7 @@ class MusterList extends HTMLElement {
     const id = randomId();
     const name = form.elements.name?.value.trim();
     const person = form.elements.person?.value || `added:${id}`;
+    if (event.submitter.value === "none" && person.startsWith("added:") && !this.confirmRemoval(form.closest(".person"))) return;
     const mark = { id, person, name, state: event.submitter.value, at: new Date(Date.now() + this.clock).toISOString() };
     this.marks.push(mark);
     this.refused = "";
@@ -77,6 +80,11 @@ class MusterList extends HTMLElement {
     }
     this.paint();
     this.send();
+  }
+
+  // Somebody whom a warden has added is on the list only by their mark.
+  confirmRemoval(row) {
+    return confirm(this.dataset.remove.replace("%", () => row.querySelector("strong").textContent));
   }
 
   click(event) {
@@ -107,13 +115,19 @@ class MusterList extends HTMLElement {
   // A marked person stays visible until the next choice, so that nothing moves below the thumb.
   choose(filter) {
     Object.assign(this.filter, filter);
-    const wanted = folded(this.filter.search.trim());
-    for (const row of this.rows.children) {
-      const matches = [".name strong", ".seen"].some((part) => folded(row.querySelector(part).textContent).includes(wanted));
-      row.hidden = !matches || (this.filter.show !== "" && this.filter.show !== row.dataset.state);
-    }
+    for (const row of this.rows.children) row.hidden = !this.isChosen(row);
     for (const tab of this.querySelectorAll("[data-show]")) tab.ariaCurrent = tab.dataset.show === this.filter.show ? "true" : null;
     this.count();
+  }
+
+  isChosen(row) {
+    const wanted = folded(this.filter.search.trim());
+    const matches = [".name strong", ".seen"].some((part) => folded(row.querySelector(part).textContent).includes(wanted));
+    return matches && [row.dataset.state, ""].includes(this.filter.show);
+  }
+
+  isUsed() {
+    return Date.now() - this.used < USE_TIME || (matchMedia("(hover: hover)").matches && this.rows.querySelector("button:hover") !== null);
   }
 
   // Shows the marks that the list from the gateway does not have yet, and the numbers.
@@ -151,7 +165,11 @@ class MusterList extends HTMLElement {
 
   tick() {
     if (this.marks.some((mark) => !mark.sent) && Date.now() - (this.tried ?? 0) > RETRY_TIME) this.send();
-    if (!this.querySelector("[data-apply]").hidden && Date.now() - this.used > USE_TIME) this.arrange();
+    if (!this.isUsed()) {
+      if (!this.querySelector("[data-apply]").hidden) this.arrange();
+      // “The roll call is finished” must not be there at the next fire.
+      document.querySelector("main > .banner.good")?.remove();
+    }
     const heard = Math.max(this.page?.heard ?? 0, this.heard ?? 0);
     const unsent = this.marks.filter((mark) => !mark.sent).length;
     const texts = [this.refused];
@@ -249,7 +267,7 @@ class MusterList extends HTMLElement {
     this.tick();
   }
 
-  // Updates the rows where they are. People who came or left wait while the list is in use.
+  // Updates the rows where they are. While the list is in use, people who came are at its end, and those who left stay.
   take(list) {
     this.isPartial ||= "partial" in list.dataset;
     if (this.isPartial) {
@@ -270,9 +288,11 @@ class MusterList extends HTMLElement {
     }
     const shown = new Set([...this.rows.children].map((row) => row.dataset.person));
     const isSame = shown.size === this.next.size && [...shown].every((person) => this.next.has(person));
-    const button = this.querySelector("[data-apply]");
-    button.hidden = isSame || Date.now() - (this.used ?? 0) > USE_TIME;
-    if (!isSame && button.hidden) this.arrange();
+    for (const [person, row] of this.next) {
+      if (!shown.has(person)) this.rows.append(Object.assign(row.cloneNode(true), { hidden: !this.isChosen(row) }));
+    }
+    if (!isSame) this.querySelector("[data-apply]").hidden = false;
+    if (!isSame && !this.isUsed()) this.arrange();
     this.paint();
   }
 
@@ -280,9 +300,9 @@ class MusterList extends HTMLElement {
     const unsent = new Set(this.marks.map((mark) => mark.person));
     const known = new Map([...this.rows.children].map((row) => [row.dataset.person, row]));
     let following = null;
-    for (const [person, next] of [...this.next].reverse()) {
-      const row = known.get(person) ?? next;
-      if (row === next || row.nextElementSibling !== following) this.rows.insertBefore(row, following);
+    for (const person of [...this.next.keys()].reverse()) {
+      const row = known.get(person);
+      if (row.nextElementSibling !== following) this.rows.insertBefore(row, following);
       following = row;
     }
     for (const [person, row] of known) if (!this.next.has(person) && !unsent.has(person)) row.remove();
