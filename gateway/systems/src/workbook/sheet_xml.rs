@@ -41,7 +41,7 @@ pub(super) fn set_cells(sheet: &str, cells: &Cells) -> Result<String, String> {
             Event::Start(tag) | Event::Empty(tag) if tag.local_name().as_ref() == "row" => {
                 let row =
                     attribute(tag, "r").and_then(|number| number.parse::<usize>().ok()).map_or(next_row, |number| number.saturating_sub(1));
-                next_row = row + 1;
+                next_row = row.saturating_add(1);
                 let later = rows.split_off(&row);
                 editor.new_rows(std::mem::replace(&mut rows, later))?;
                 match rows.remove(&row) {
@@ -127,7 +127,7 @@ impl<'x> Editor<'x> {
                 Event::End(end) if end.local_name().as_ref() == "row" => break,
                 Event::Start(cell) | Event::Empty(cell) if cell.local_name().as_ref() == "c" => {
                     let column = attribute(cell, "r").and_then(|name| column_of(&name)).unwrap_or(next_column);
-                    next_column = column + 1;
+                    next_column = column.saturating_add(1);
                     let later = cells.split_off(&column);
                     self.new_cells(row, std::mem::replace(&mut cells, later));
                     let Some(new) = cells.remove(&column) else {
