@@ -4,9 +4,16 @@ import json
 from collections import namedtuple
 from urllib.parse import quote
 
+import access_system
+import cloud
+import devices
+import directory
 import inputs
 import mqtt
+import pages
+import printers
 import senders
+import zkteco
 from inputs import call, compute, computed_names, computed_text, connector, csv, door, flow, in_days, many, names, nested, person, resource
 from senders import command, connection_response, file, folder, get, hook, http, post, run
 
@@ -21,8 +28,8 @@ LARGE = Cap(5, 256)
 CELLS = Cap(5, 768)
 
 # `name` is the start of a row of limits.md, optionally followed by " / " and the part of it. For each of the `sizes`, `make` builds the
-# input and `send` delivers it. The answer must match the regular expression `refusal`.
-Case = namedtuple("Case", "name sizes refusal send make cap", defaults=[SMALL])
+# input and `send` delivers it. The answer must match the regular expression `refusal`. The size `accepted` must not be refused.
+Case = namedtuple("Case", "name sizes refusal send make cap accepted", defaults=[SMALL, None])
 
 ANN = "people/ann@example.com"
 APPLY, PEOPLE, VISITS = post("apply"), post("people-sheets"), post("visit-lists?site=hq")
@@ -32,8 +39,10 @@ FIXTURES = [
     resource("site"),
     resource("profile", name="bell"),
     door(),
-    person(),
+    person(roles=["host"]),
     resource("area", name="lobby"),
+    resource("area", name="main-entrance"),
+    {"kind": "settings", "flow": "spalla/visitor", "values": {"approval": "never", "photo": True}},
     resource("pool", name="keys", units=[{"name": "key"}]),
     resource("access-group", name="staff"),
     resource("webhook", name="hook", id=".id"),
@@ -108,6 +117,8 @@ CASES = [
     Case("hold of a door / reason", beyond(500), "500 characters", post("door-control/hq/door/hold"),
          lambda n: {"minutes": 1, "reason": "x" * n}),
     Case("held_after_seconds", [4, *beyond(DAY)], "at least 5,|at most 86400", APPLY, lambda n: door(alarms={"held_after_seconds": n})),
+    Case("names in the form for new", beyond(200), "At most 200 people", pages.add_members, lambda n: ["ann@example.com"] * n,
+         accepted=200),
     Case("one call of access.lastUse", beyond(100, 10), "at most 100 ids", run,
          lambda n: call("access.lastUse", area="lobby", people=computed_names(n))),
     Case("entries in each list", beyond(64), "at most 64 items", APPLY, lambda n: resource("client", subscribe=names(n))),
@@ -209,6 +220,7 @@ CASES = [
     Case("claims of a credential", beyond(512), "larger than 512", run,
          lambda n: call("credential.issue", holder="a", validUntil=in_days(1), claims={"a": computed_text(n)})),
     Case("doors of a grant", beyond(1000, 4), "doors.*1000", run, inputs.grant),
+    Case("tokens and links in one", beyond(64, 10), "more than 64 tokens", senders.http_tokens, int, accepted=64),
     Case("a workbook / bytes", [64 * MIB + 1], "larger than 67108864", senders.read_workbook, lambda n: inputs.workbook().rjust(n)),
     Case("a workbook / rows", beyond(100_000, 10), "at most 100000 rows", senders.read_workbook, lambda n: inputs.workbook(rows=n), LARGE),
     Case("a workbook / columns", beyond(256, 60), "256 columns", senders.read_workbook, lambda n: inputs.workbook(columns=n)),
@@ -240,6 +252,26 @@ CASES = [
     Case("interval of a feed", [29, 1], "at least PT30S", APPLY, lambda n: connector(feeds=inputs.feeds(every=f"PT{n}S"))),
     Case("a connector for an access / streams", beyond(4), "at most 4 streams", APPLY, lambda n: inputs.streams(count=n)),
     Case("a connector for an access / steps", beyond(16), "at most 16 items", APPLY, lambda n: inputs.streams(steps=n)),
+    Case("a meeting in a calendar / guests", beyond(200, 25), "skipped.*more than 200 guests", senders.caldav,
+         lambda n: inputs.meetings(guests=n), accepted=200),
+    Case("a meeting in a calendar / dates", beyond(100), "skipped.*more than 100 dates", senders.caldav, lambda n: inputs.meetings(dates=n),
+         accepted=100),
+    Case("a meeting in a calendar / rule", beyond(500), "skipped.*rule of repetition is not valid", senders.caldav,
+         lambda n: inputs.meetings(rule="FREQ=WEEKLY".ljust(n, ";")), accepted=500),
+    Case("a meeting in a calendar / past days", [2_020_000, 100_000_000], "skipped.*began too long ago", senders.caldav,
+         lambda n: inputs.meetings(n // 20_000, days_ago=20_000, rule="FREQ=WEEKLY;COUNT=9999"), LARGE, accepted=2_000_000),
+    Case("LDAP: memberships / memberships", beyond(200_000, 10), "at most 200000 such", directory.search(groups="(cn=*)"), directory.nested,
+         LARGE, accepted=200_000),
+    Case("LDAP: memberships / further ranges", beyond(100), "cannot be read completely", directory.search(), directory.ranges,
+         accepted=100),
+    Case("a ZKTeco access controller / rows", beyond(4 * MIB, 25), "missing or incomplete", zkteco.rows, int, accepted=4 * MIB),
+    Case("a QR code of another", [256 * KIB + 4, 8 * MIB], "no picture", access_system.qr_code, lambda n: "iVBORw0KGgo".ljust(n, "A"),
+         accepted=256 * KIB),
+    Case("a ZKTeco terminal / requests", [5], "closed", zkteco.requests, int, accepted=4),
+    Case("a ZKTeco terminal / bytes", beyond(4 * MIB, 25), "^413", zkteco.log, lambda n: zkteco.entry(0).ljust(n), accepted=4 * MIB),
+    Case("a ZKTeco terminal / minutes old", beyond(23 * 60), "entry-ignored", zkteco.log, lambda n: zkteco.entry(-n), accepted=23 * 60 - 1),
+    Case("a ZKTeco terminal / minutes ahead", beyond(30), "entry-ignored", zkteco.log, zkteco.entry, accepted=30),
+    Case("entries on a page of an LDAP", beyond(1000), "must be 1 to 1000", directory.page_size, int, accepted=1000),
     Case("body of a call / body", beyond(256 * KIB, 15), "^413.*262144", hook(), lambda n: b'{"id": "a"}'.ljust(n)),
     Case("body of a call / form", beyond(4 * MIB, 25), "^413.*4194304", FORM, lambda n: inputs.multipart(1, n)),
     Case("body of a call / data", beyond(64 * KIB, 3), "^413.*more than 65536", hook(), lambda n: {"id": "a", "a": "x" * n}),
@@ -270,11 +302,22 @@ CASES = [
     Case("a topic of a convention / parameter", beyond(256), "256 characters", APPLY,
          lambda n: door(id="hq/strike", profile="tasmota-strike", parameters={"topic": "x" * n})),
     Case("events, and proposed / events", beyond(64), "events.*limit of 64", senders.decode, lambda n: [{}] * n),
+    Case("payload of a command", beyond(64 * KIB, 10), "longer than 65536", mqtt.command, int, accepted=64 * KIB),
+    Case("picture of a camera / bytes", beyond(640 * KIB), "no-picture.*655360", devices.still, inputs.jpeg, accepted=640 * KIB),
     Case("entries under each key", [65], "more than 64 entries", APPLY, inputs.modbus),
+    Case("Modbus: a response / registers", beyond(32, 2), r"requests for \[32, ", devices.modbus_registers, int, accepted=32),
+    Case("Modbus: a response / milliseconds", [900], "no-answer", devices.modbus_delay, int, accepted=300),
+    Case("ONVIF: a response", beyond(512 * KIB), "larger than 524288", devices.onvif_response, int, accepted=512 * KIB),
+    Case("ONVIF: pulls / items of the data", beyond(8), "^8 items", devices.onvif_items, lambda n: ["x"] * n, accepted=8),
+    Case("ONVIF: pulls / bytes of an item", beyond(128), "^0 items", devices.onvif_items, lambda n: ["x" * n], accepted=128),
+    Case("SIA: a frame / bytes", beyond(4 * KIB, 15), "closed", devices.sia, lambda n: devices.sia_frame(length=n), accepted=4095),
+    Case("SIA: a frame / codes", beyond(32, 25), '"DUH"', devices.sia, devices.sia_frame, accepted=32),
     Case("CONNECT packet", beyond(8 * KIB, 7), "closed", mqtt.connect, lambda n: {"will": "x" * n}),
     Case("client id", beyond(256, 25), "CONNACK 0x85", mqtt.connect, lambda n: {"client_id": "x" * n}),
     Case("topic or filter / topic", beyond(1024, 60), "0x00, DISCONNECT 0x90", mqtt.publish, lambda n: ("event/" + "x" * n, {})),
     Case("topic or filter / filter", beyond(1024, 60), "SUBACK 0x8f", mqtt.subscribe, lambda n: "x" * n),
+    # Other access control systems
+    Case("pages of a comparison", [50_001], "more than 50000 pages", access_system.comparison, int, LARGE, accepted=50_000),
     # People and logins
     Case("list of people / bytes", beyond(4 * MIB, 25), "^413.*4194304", PEOPLE, lambda n: csv().ljust(n)),
     Case("list of people / rows", beyond(5000, 19), "too large: at most 5000 rows", PEOPLE, csv),
@@ -317,12 +360,19 @@ CASES = [
     Case("length of a visit / days", beyond(366), "366 days at most", post("visits"), lambda n: inputs.visit(until=in_days(1 + n))),
     Case("length of a visit / start", beyond(732), "two years ahead", post("visits"),
          lambda n: inputs.visit(until=in_days(n + 1)) | {"from": in_days(n)}),
+    Case("photo of a visitor", beyond(100 * KIB, 25), "at most 102400 bytes", pages.photo, inputs.jpeg, accepted=100 * KIB),
     Case("scan of a document", beyond(4 * KIB), "not the complete code", post("id-documents/read"),
          lambda n: {"scan": inputs.PASSPORT.ljust(n)}),
     Case("printers / number", [1001], "at most 1000 can", APPLY, lambda n: many("printer", n)),
     Case("printers / width", [29, *beyond(160)], "at least 30|at most 160", APPLY, lambda n: resource("printer", width_mm=n)),
+    Case("print job; waiting / response", beyond(8 * KIB, 10_000), "does not respond with IPP", printers.ipp_response, int,
+         accepted=8 * KIB),
+    Case("logo or photo on a badge / pixels", [16_004_000, 1_000_000_000], "left out", printers.logo, inputs.png, LARGE,
+         accepted=16_000_000),
+    Case("logo or photo on a badge / nesting", beyond(32, 1000), "left out", printers.logo, inputs.drawing, accepted=32),
     Case("visits of one repeating", [271, 27_000], "270 visits", post("visits"),
          lambda n: inputs.visit(repeat={"every": "day", "last_day": in_days(n)[:10]})),
+    Case("visits in one request", beyond(200, 5), "^200 are registered", pages.import_visits, int, LARGE, accepted=200),
     Case("entries of the watch list / spellings", beyond(20), "20 spellings", post("watch-list"),
          lambda n: {"names": names(n, "Ann B"), "reason": "x"}),
     Case("a warden's message / subject", beyond(200), "200 characters", post("muster/hq/links"),
@@ -342,6 +392,33 @@ CASES = [
          lambda n: f"audit/report?site=hq&from={in_days(1 - n)[:10]}&until={in_days(0)[:10]}"),
     Case("spalla policy test / days", beyond(366), "between 1 and 366", lambda gateway, path: post(path)(gateway, resource("policy")),
          lambda n: f"policies/test?days={n}"),
+    Case("snooze of an alarm", [0, *beyond(60)], "invalid.*1 to 60 minutes", devices.snooze, int, accepted=60),
     Case("scenarios in one request", beyond(20), "at most 20 can", post("flows/test"),
          lambda n: {"resources": json.dumps(flow()), "scenarios": inputs.scenarios(n)}),
+]
+
+# Their senders get a control plane instead of a gateway.
+CLOUD_CASES = [
+    Case("a message to the control", beyond(MIB), "at most 1048576|DISCONNECT 0x95", cloud.message, int, accepted=MIB),
+    Case("response of a mesh to a remote", [512 * KIB + 1, 640 * KIB], "more than 524288 bytes", cloud.remote_still, inputs.jpeg,
+         accepted=512 * KIB),
+    Case("documents of a rollout / bytes", [32 * MIB + 1], "limit of 33554432", cloud.post("rollouts"), lambda n: {"documents": "#" * n},
+         LARGE),
+    Case("documents of a rollout / resources", [100_001, 500_000], "documents.*limit of 100000", cloud.post("rollouts"),
+         lambda n: {"documents": many("access-group", n)}, LARGE),
+    Case("documents of a rollout / aliases", [10**5, 10**12], "more than 100000 nodes", cloud.post("rollouts"),
+         lambda n: {"documents": inputs.aliases(n)}),
+    Case("pause of a rollout / pause", beyond(10_080), "at most 10080", cloud.post("rollouts"),
+         lambda n: {"documents": many("access-group", 1), "soak_minutes": n}, accepted=10_080),
+    Case("pause of a rollout / lockdown", beyond(10_080), "1 to 10080", cloud.post("lockdowns"), lambda n: {"reason": "x", "minutes": n},
+         accepted=10_080),
+    Case("pause of a rollout / escalation", beyond(10_080), "0 to 10080", cloud.post("alarm-routes"),
+         lambda n: {"url": "https://pager.invalid", "after_minutes": n}, accepted=10_080),
+    Case("reason of a lockdown", beyond(500), "1 to 500 characters", cloud.post("lockdowns"), lambda n: {"reason": "ü" * n, "minutes": 1},
+         accepted=500),
+    Case("labels of a building", beyond(20), "can have 20 labels", cloud.labels, names, accepted=20),
+    Case("period of a report or / report", beyond(1830), "0 to 1830 days", get,
+         lambda n: f"report?from={in_days(-n)[:10]}&until={in_days(0)[:10]}", accepted=1830),
+    Case("period of a report or / export", beyond(1830), "0 to 1830 days", get,
+         lambda n: f"events/export?format=csv&from={in_days(-n)[:10]}&until={in_days(0)[:10]}", accepted=1830),
 ]

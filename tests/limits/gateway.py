@@ -7,9 +7,10 @@ import resource
 import socket
 import subprocess
 import time
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from http.client import HTTPConnection
 from pathlib import Path
+from urllib.parse import quote
 
 HOST = "127.0.0.1"
 SECRET = "a-secret-for-the-check-of-limits"
@@ -47,21 +48,12 @@ def memory_mib(process, field):
     return int(found[1]) // 1024 if found else 0
 
 
-class Gateway:
-    def __init__(self, program, root):
-        self.program, self.root, self.folder = program, root, root / "mesh/hq"
-        self.process, self.command_mib = None, 0
-        self.mqtt_port, _, self.api_port, _ = ports = free_ports(4)
-        code, output = self.command("init", "mesh", "--site", "hq", "--ports", ",".join(map(str, ports)))
-        if code != 0:
-            raise RuntimeError(output)
-        with (self.folder / "spalla.toml").open("a") as config:
-            config.write("\n[http_calls]\nallow_local = true\n")
-        for name in ("secrets", "workbooks"):
-            (self.folder / name).mkdir(exist_ok=True)
-        (self.folder / "secrets/hook").touch(0o600)
-        (self.folder / "secrets/hook").write_text(SECRET)
-        self.token = (self.folder / "api.token").read_text().strip()
+class Server:
+    """A process of the program with an HTTP API. `options` precede each command, and `run` is the one that serves."""
+
+    def __init__(self, program, root, api_port, run, options=()):
+        self.program, self.root, self.api_port, self.run, self.options = program, root, api_port, run, options
+        self.process, self.command_mib, self.token, self.log = None, 0, "", root / f"{api_port}.log"
 
     def __enter__(self):
         return self
@@ -71,17 +63,16 @@ class Gateway:
 
     def spawn(self, arguments, log):
         with log.open("w") as output:
-            words = [self.program, "--config", self.folder / "spalla.toml", *arguments]
+            words = [self.program, *self.options, *arguments]
             process = subprocess.Popen(words, cwd=self.root, env={"HOME": self.root}, stdout=output, stderr=output)
         resource.prlimit(process.pid, resource.RLIMIT_DATA, (DATA_BYTES_MAX, DATA_BYTES_MAX))
         return process
 
     def start(self):
-        log = self.root / "gateway.log"
-        self.process = self.spawn(["run"], log)
+        self.process = self.spawn(self.run, self.log)
         wait_for(lambda: self.process.poll() is not None or self.is_ready())
         if self.process.returncode is not None:
-            raise RuntimeError(log.read_text())
+            raise RuntimeError(self.log.read_text())
         self.idle_mib = memory_mib(self.process, "RssAnon")
 
     def stop(self):
@@ -109,6 +100,13 @@ class Gateway:
             process.kill()
         return process.wait(), log.read_text()
 
+    def output(self, *arguments):
+        """Runs a command that must succeed."""
+        code, output = self.command(*arguments)
+        if code != 0:
+            raise RuntimeError(output)
+        return output
+
     def request(self, method, path, body=b"", headers=None):
         """A path without a leading slash is one of the API."""
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json", **(headers or {})}
@@ -127,9 +125,6 @@ class Gateway:
             raise OSError(f"{method} {path}: {text}")
         return json.loads(text)["data"]
 
-    def declare(self, *documents):
-        self.data("POST", "apply", b"\n---\n".join(map(encode, documents)))
-
     def cpu_seconds(self):
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
         commands = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -141,8 +136,48 @@ class Gateway:
         self.seconds_before, self.mib_before, self.command_mib = self.cpu_seconds(), memory_mib(self.process, "VmHWM"), 0
 
     def usage(self):
-        """CPU seconds and growth of peak memory since `start_measuring`, of the gateway and the command together."""
+        """CPU seconds and growth of peak memory since `start_measuring`, of the server and the command together."""
         return self.cpu_seconds() - self.seconds_before, max(0, memory_mib(self.process, "VmHWM") - self.mib_before) + self.command_mib
 
     def retained_mib(self):
         return memory_mib(self.process, "RssAnon") - self.idle_mib
+
+
+class Gateway(Server):
+    def __init__(self, program, root):
+        *ports, self.sia_port, self.zkteco_port = free_ports(6)
+        self.mqtt_port, _, api_port, _ = ports
+        self.folder = root / "mesh/hq"
+        config = self.folder / "spalla.toml"
+        super().__init__(program, root, api_port, ["run"], ["--config", config])
+        self.output("init", "mesh", "--site", "hq", "--ports", ",".join(map(str, ports)))
+        devices = f'\n[devices]\nsia = "{HOST}:{self.sia_port}"\nzkteco = "{HOST}:{self.zkteco_port}"\n'
+        text = re.sub(r"(?m)^(sia|zkteco) = .*\n", "", config.read_text()).replace("\n[devices]\n", devices)
+        config.write_text(text + "\n[http_calls]\nallow_local = true\n")
+        for name in ("secrets", "workbooks"):
+            (self.folder / name).mkdir(exist_ok=True)
+        self.write_secret("hook", SECRET)
+        self.token = (self.folder / "api.token").read_text().strip()
+
+    def write_secret(self, name, content):
+        (self.folder / "secrets" / name).touch(0o600)
+        (self.folder / "secrets" / name).write_bytes(encode(content))
+
+    def declare(self, *documents):
+        self.data("POST", "apply", b"\n---\n".join(map(encode, documents)))
+        wait_for(self.is_mirrored, pause_s=0.02)
+
+    def is_mirrored(self):
+        """Whether the group of the site has all declarations."""
+        groups = {group["group"]: group for group in self.data("GET", "status")["groups"]}
+        return (groups.get("site:hq", {}).get("mirrored_index") or 0) >= groups["mesh"]["declared_index"]
+
+    @contextmanager
+    def declared(self, *documents):
+        """Deletes them afterwards, so that the gateway stops calling their mocks."""
+        self.declare(*documents)
+        try:
+            yield
+        finally:
+            for document in reversed(documents):
+                self.data("DELETE", f"resources/{document['kind']}/{quote(document.get('id') or document['name'], safe='')}")

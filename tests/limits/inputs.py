@@ -2,7 +2,9 @@
 
 import io
 import json
+import struct
 import zipfile
+import zlib
 from datetime import datetime, timedelta, timezone
 
 HOURS = {"days": ["mon"], "from": "07:00", "until": "20:00"}
@@ -86,13 +88,18 @@ def connector(**keys):
     return resource("connector", version=1, **defaults | keys)
 
 
+def connection(name, url, **keys):
+    return resource("connection", name=name, connector=name, parameters={"url": url}, **keys)
+
+
 def feeds(**keys):
     return {"all": {"every": "PT1H", "request": {"path": "/"}, "records": ".[]", "map": "{ id }", "emit": "record.changed", **keys}}
 
 
 def streams(count=1, steps=1):
-    stream = {"transport": "poll", "every": "PT5S", "read": {"steps": [{"request": {"path": "/"}}] * steps}}
-    doors = {"door_profile": "biostar-door", "door_id": {"type": "string"}, "commands": {}}
+    stream = {"transport": "poll", "every": "PT5S", "read": {"steps": [{"request": {"path": "/"}}] * steps, "returns": "{ states: [] }"}}
+    commands = dict.fromkeys(["unlock", "release", "resume", "keep-closed"], {"steps": [{"request": {"method": "POST", "path": "/"}}]})
+    doors = {"door_profile": "biostar-door", "door_id": {"type": "string"}, "commands": commands}
     return connector(doors=doors, streams=dict.fromkeys(["status", *names(count - 1)], stream))
 
 
@@ -150,6 +157,24 @@ def svg(length):
     return '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 9 9">'.ljust(length - 6) + "</svg>"
 
 
+def drawing(depth):
+    """A black square, whose element is at this depth below the root."""
+    return svg(0).replace("</svg>", nested(depth - 1, "<g>", "</g>", '<rect width="9" height="9"/>') + "</svg>")
+
+
+def png(pixels, width=4000):
+    """Black, with one bit for each pixel."""
+    height = pixels // width
+    header, rows = struct.pack(">IIB4x", width, height, 1), zlib.compress(bytes((1 + width // 8) * height))
+    chunks = [b"IHDR" + header, b"IDAT" + rows, b"IEND"]
+    return b"\x89PNG\r\n\x1a\n" + b"".join(struct.pack(f">I{len(chunk)}sI", len(chunk) - 4, chunk, zlib.crc32(chunk)) for chunk in chunks)
+
+
+def jpeg(length):
+    """Only its signature is valid."""
+    return b"\xff\xd8\xff\xe0".ljust(length)
+
+
 def multipart(parts, length=1):
     part = '--b\r\nContent-Disposition: form-data; name="{}"\r\n\r\n{}\r\n'
     return "".join(part.format(name, "x" * length) for name in names(parts)) + "--b--\r\n"
@@ -158,6 +183,15 @@ def multipart(parts, length=1):
 def calendar(events):
     event = "BEGIN:VEVENT\r\nUID:{}\r\nDTSTART:20260101T100000Z\r\nEND:VEVENT\r\n"
     return "BEGIN:VCALENDAR\r\n" + "".join(map(event.format, range(events))) + "END:VCALENDAR\r\n"
+
+
+def meetings(count=1, guests=1, dates=1, days_ago=-1, rule=None):
+    start = datetime.now(timezone.utc) - timedelta(days_ago)
+    first, *others = (f"{start + timedelta(minutes=number):%Y%m%dT%H%M%SZ}" for number in range(dates))
+    lines = [f"DTSTART:{first}", "DURATION:PT1H", *(f"RDATE:{date}" for date in others), *([f"RRULE:{rule}"] if rule else [])]
+    lines += [f"ATTENDEE:mailto:{name}@a.test" for name in names(guests)]
+    events = (line for name in names(count) for line in ["BEGIN:VEVENT", f"UID:{name}", *lines, "END:VEVENT"])
+    return "\r\n".join(["BEGIN:VCALENDAR", *events, "END:VCALENDAR"])
 
 
 def csv(rows=1, columns=2, name="Ann"):

@@ -3,7 +3,8 @@
 import socket
 from contextlib import contextmanager, suppress
 
-from senders import NAMES
+import inputs
+from senders import NAMES, run
 
 from gateway import HOST, SECRET, TIMEOUT_S, encode
 
@@ -38,6 +39,15 @@ def exchange(connection, data):
 
 
 @contextmanager
+def logged_in(port, user, password):
+    with socket.create_connection((HOST, port), TIMEOUT_S) as connection:
+        answer = exchange(connection, packet(0x10, string("MQTT") + b"\x05\xc2\0\0\0" + b"".join(map(string, ("", user, password)))))
+        if answer != "CONNACK 0x00":
+            raise OSError(answer)
+        yield connection
+
+
+@contextmanager
 def session(gateway, client_id="limits", will=""):
     """Logs in as a new device. Yields the socket, the prefix of its topics, and the answer."""
     device = f"hq/{next(NAMES)}"
@@ -63,3 +73,15 @@ def publish(gateway, message):
 def subscribe(gateway, topic):
     with session(gateway) as (connection, prefix, _):
         return exchange(connection, packet(0x82, b"\0\1\0" + string(prefix + topic) + b"\0"))
+
+
+def command(gateway, length):
+    """Returns the error of a command whose convention makes a payload of this length."""
+    name = next(NAMES)
+    capability = {"id": "bell", "type": "sensor", "commands": {"ring": {"class": "neutral", "ack": "none"}}}
+    ring = {"publish": {"topic": f"{name}/ring", "payload": f'"x" * {length}'}}
+    gateway.declare(inputs.resource("profile", name=name, capabilities=[capability], convention={"commands": {"ring": ring}}))
+    gateway.data("POST", "devices", {"id": f"hq/{name}", "profile": name, "password": SECRET})
+    with logged_in(gateway.mqtt_port, f"hq/{name}", SECRET) as connection:
+        exchange(connection, packet(0x82, b"\0\1\0" + string(f"{name}/ring") + b"\0"))
+        return run(gateway, inputs.call("device.command", command="ring", target=f"hq/{name}"))

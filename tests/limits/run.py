@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
-"""Checks that input beyond the limits of gateway/docs/limits.md is refused, within caps on CPU time and memory. Needs Linux.
+"""Checks that input beyond the limits of gateway/docs/limits.md is refused, within caps on CPU time and memory.
 
-Usage: run.py PROGRAM [PATTERN], where the pattern selects cases by their names.
+Needs Linux and `openssl`. Usage: run.py PROGRAM [PATTERN], where the pattern selects cases by their names.
 """
 
 import re
 import sys
 import tempfile
+from contextlib import contextmanager
 from http.client import HTTPException
 from pathlib import Path
 
+import cloud
 import rows
-from cases import CASES, FIXTURES
+from cases import CASES, CLOUD_CASES, FIXTURES
 
 from gateway import Gateway, NotRefused
 
@@ -19,47 +21,67 @@ from gateway import Gateway, NotRefused
 RESTART_ABOVE_MIB = 32
 
 
-def check(gateway, case, size):
-    """Returns the answer, the faults, the CPU seconds and the growth of peak memory in MiB."""
+def check(server, case, size):
+    """Prints the result. Returns whether it has failed, the CPU seconds and the growth of peak memory in MiB."""
     faults = []
-    gateway.start_measuring()
+    server.start_measuring()
     try:
-        answer = case.send(gateway, case.make(size))
-        if not re.search(case.refusal, answer):
+        answer = case.send(server, case.make(size))
+        if size == case.accepted:
+            faults.append("refused")
+        elif not re.search(case.refusal, answer):
             faults.append(f"the answer lacks /{case.refusal}/")
-    except (NotRefused, OSError, HTTPException) as error:
+    except NotRefused as error:
         answer = repr(error)
-        faults.append("not refused")
-    seconds, mib = gateway.usage()
+        if size != case.accepted:
+            faults.append("not refused")
+    except (OSError, HTTPException) as error:
+        answer = repr(error)
+        faults.append("no answer")
+    seconds, mib = server.usage()
     if seconds > case.cap.seconds:
         faults.append(f"more than {case.cap.seconds} s")
     if mib > case.cap.mib:
         faults.append(f"more than {case.cap.mib} MiB")
-    if not gateway.is_ready():
-        faults.append("the gateway is not ready")
-    return answer, faults, seconds, mib
+    if not server.is_ready():
+        faults.append("the server is not ready")
+    title = f"{case.name}, {size:,}{' is accepted' if size == case.accepted else ''}"
+    detail = f": {'; '.join(faults)}: {' '.join(answer.split())[:300]}" if faults else ""
+    print(f"{'FAIL' if faults else 'ok  '} {seconds:5.2f} s {mib:4} MiB  {title}{detail}", flush=True)
+    return bool(faults), seconds, mib
+
+
+@contextmanager
+def gateway_with_fixtures(program, root):
+    with Gateway(program, root) as gateway:
+        gateway.start()
+        gateway.declare(*FIXTURES)
+        yield gateway
+
+
+def check_all(program, start, cases, pattern):
+    cases = [case for case in cases if re.search(pattern, case.name)]
+    selected = [(case, size) for case in cases for size in [case.accepted, *case.sizes] if size is not None]
+    if not selected:
+        return
+    with tempfile.TemporaryDirectory() as folder, start(Path(program).resolve(), Path(folder)) as server:
+        for case, size in selected:
+            yield check(server, case, size)
+            if not server.is_ready() or server.retained_mib() > RESTART_ABOVE_MIB:
+                server.stop()
+                server.start()
 
 
 def main(program, pattern=""):
-    coverage, problems = rows.check(CASES)
-    selected = [(case, size) for case in CASES if re.search(pattern, case.name) for size in case.sizes]
-    if not selected:
+    coverage, problems = rows.check(CASES + CLOUD_CASES)
+    results = [*check_all(program, gateway_with_fixtures, CASES, pattern), *check_all(program, cloud.with_mesh, CLOUD_CASES, pattern)]
+    if not results:
         sys.exit(f"no case matches {pattern}")
-    failed = most_seconds = most_mib = 0
-    with tempfile.TemporaryDirectory() as folder, Gateway(Path(program).resolve(), Path(folder)) as gateway:
-        gateway.start()
-        gateway.declare(*FIXTURES)
-        for case, size in selected:
-            answer, faults, seconds, mib = check(gateway, case, size)
-            detail = f": {'; '.join(faults)}: {' '.join(answer.split())[:300]}" if faults else ""
-            print(f"{'FAIL' if faults else 'ok  '} {seconds:5.2f} s {mib:4} MiB  {case.name}, {size:,}{detail}", flush=True)
-            failed, most_seconds, most_mib = failed + bool(faults), max(most_seconds, seconds), max(most_mib, mib)
-            if not gateway.is_ready() or gateway.retained_mib() > RESTART_ABOVE_MIB:
-                gateway.stop()
-                gateway.start()
+    failures, seconds, mib = zip(*results, strict=True)
+    failed, most_seconds, most_mib = sum(failures), max(seconds), max(mib)
     for problem in problems:
         print("FAIL", problem)
-    print(f"{len(selected)} cases, {failed} failed; at most {most_seconds:.2f} s of CPU time and {most_mib} MiB of growth\n{coverage}")
+    print(f"{len(results)} cases, {failed} failed; at most {most_seconds:.2f} s of CPU time and {most_mib} MiB of growth\n{coverage}")
     return 1 if failed or problems else 0
 
 

@@ -2,11 +2,9 @@
 
 import itertools
 import json
-import threading
-from contextlib import contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import inputs
+from mocks import mock_system
 
 from gateway import HOST, SECRET, NotRefused, encode, wait_for
 
@@ -96,22 +94,25 @@ def start(gateway, task):
     return gateway.data("POST", "instances", {"flow": f"limits/{name}"})["instance"]
 
 
-def new_guard(gateway):
+def new_person(gateway, role="guard"):
     """Returns the fields of the first login, without the password."""
     person = f"{next(NAMES)}@example.com"
-    gateway.declare(inputs.person(id=person, roles=["guard"]))
+    gateway.declare(inputs.person(id=person, roles=[role]))
     return {"person": person, "code": gateway.data("POST", f"people/{person}/login-code")["code"]}
 
 
+def log_in(gateway, role="guard"):
+    return gateway.data("POST", "login", new_person(gateway, role) | {"password": SECRET})["token"]
+
+
 def first_login(gateway, password):
-    return post("login")(gateway, new_guard(gateway) | {"password": password})
+    return post("login")(gateway, new_person(gateway) | {"password": password})
 
 
 def complete(gateway, answer):
     started = start(gateway, inputs.call("human.task", to="role:guard", title="a", form={"a": "string"}))
     items = wait_for(lambda: gateway.data("GET", f"work-items?instance={started}"))
-    token = gateway.data("POST", "login", new_guard(gateway) | {"password": SECRET})["token"]
-    return http("POST", f"work-items/{items[0]['id']}/complete", {"Authorization": f"Bearer {token}"})(gateway, answer)
+    return http("POST", f"work-items/{items[0]['id']}/complete", {"Authorization": f"Bearer {log_in(gateway)}"})(gateway, answer)
 
 
 def run(gateway, task):
@@ -138,23 +139,6 @@ def read_workbook(gateway, content):
     return run(gateway, inputs.call("sheet.findRow", workbook=name, where={"email": "nobody"}))
 
 
-@contextmanager
-def mock_system(body, content_type="application/json"):
-    """Yields the address of a server that answers with the body, without announcing its length."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            with suppress(OSError):
-                self.wfile.write(f"HTTP/1.0 200 OK\r\nContent-Type: {content_type}\r\n\r\n".encode() + encode(body))
-
-    with HTTPServer((HOST, 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.02,)).start()
-        try:
-            yield f"http://{HOST}:{server.server_port}"
-        finally:
-            server.shutdown()
-
-
 def http_response(**arguments):
     def send(gateway, body):
         with mock_system(body) as url:
@@ -173,35 +157,53 @@ def http_address(gateway, length):
         return run(gateway, inputs.call("http", method="get", endpoint=f'${{ "{url}/" + "x" * {length - len(url) - 1} }}'))
 
 
+def http_tokens(gateway, count):
+    issue = inputs.call("credential.issue", holder="a", validUntil=inputs.in_days(1))
+    with mock_system({}) as url:
+        send = inputs.call("http", method="post", endpoint=url, body=f"${{ [range({count}) as $i | .token] }}")
+        return run(gateway, {"do": [{"issue": issue}, {"send": send}]})
+
+
 def connection_response(response="{}", **request):
     def send(gateway, body):
         name = next(NAMES)
         with mock_system(body, "text/plain" if "decode" in request else "application/json") as url:
             connector = inputs.connector(name=name, operations={"read": {"request": {"path": "/", **request}, "response": response}})
-            gateway.declare(connector, inputs.resource("connection", name=name, connector=name, parameters={"url": url}))
+            gateway.declare(connector, inputs.connection(name, url))
             return run(gateway, inputs.call(f"{name}.read"))
 
     return send
 
 
-def ended_feed(gateway, connection):
-    feed = gateway.data("GET", f"connections/{connection}")["feeds"][0]
-    return feed if feed["problem"] or feed["completed_at"] else None
+def run_feed(gateway, connection):
+    """Returns the problem of its feed, and what it has skipped."""
+    path = f"connections/{connection['name']}"
+
+    def ended():
+        feed = gateway.data("GET", path)["feeds"][0]
+        return feed if feed["problem"] or feed["completed_at"] else None
+
+    with gateway.declared(connection):
+        gateway.data("POST", f"{path}/feeds/{connection['feeds'][0]}/run")
+        feed = wait_for(ended)
+    if feed["records"] and not feed["problem"] and not feed.get("skipped"):
+        raise NotRefused(json.dumps(feed))
+    return json.dumps({"problem": feed["problem"], "skipped": feed.get("skipped")})
 
 
 def feed_response(**keys):
     def send(gateway, body):
         name = next(NAMES)
+        gateway.declare(inputs.connector(name=name, feeds=inputs.feeds(**keys)))
         with mock_system(body) as url:
-            connection = inputs.resource("connection", name=name, connector=name, parameters={"url": url}, feeds=["all"])
-            gateway.declare(inputs.connector(name=name, feeds=inputs.feeds(**keys)), connection)
-            try:
-                gateway.data("POST", f"connections/{name}/feeds/all/run")
-                feed = wait_for(lambda: ended_feed(gateway, name))
-                if not feed["problem"] and not feed["skipped"]:
-                    raise NotRefused(json.dumps(feed))
-                return json.dumps({"problem": feed["problem"], "skipped": feed["skipped"]})
-            finally:
-                gateway.data("DELETE", f"resources/connection/{name}")
+            return run_feed(gateway, inputs.connection(name, url, feeds=["all"]))
 
     return send
+
+
+def caldav(gateway, meeting):
+    gateway.write_secret("calendar", {"hosts": [HOST], "username": "a", "password": SECRET})
+    body = f"<multistatus><response><propstat><prop><calendar-data>{meeting}</calendar-data></prop></propstat></response></multistatus>"
+    with mock_system(body, "application/xml") as url:
+        keys = {"parameters": {"url": url, "domain": "example.com"}, "secrets": {"login": "calendar"}, "feeds": ["visits"]}
+        return run_feed(gateway, inputs.resource("connection", name=next(NAMES), connector="caldav", **keys))
