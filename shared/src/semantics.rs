@@ -73,6 +73,8 @@ pub const MESH_SECRETS: u32 = 3;
 pub const STAGED_DEPLOYS: u32 = 3;
 /// The state names files that gateways keep outside it; sites with more than six floors.
 pub const STORED_FILES: u32 = 3;
+/// The command `RecordStandIn`.
+pub const STAND_INS: u32 = 3;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///

@@ -141,6 +141,52 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
     assert_eq!(*trail.data(), json!([]), "the group must keep its incarnation");
 }
 
+/// The mesh has five voters, so that it keeps its quorum without the removed gateway and one more.
+#[tokio::test]
+async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of_it() {
+    let mut mesh = Mesh::start(PROGRAM, &["hq", "plant", "depot", "lab", "store"]).await;
+    apply(&mesh.nodes[0], STAY_FLOW).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let [outdated, stand_in]: [usize; 2] = until("the group has two replicas at other sites", async || {
+        let learners = group_members(&mesh.nodes[0], "site:hq").await?.into_iter().filter(|(_, voter)| !voter);
+        learners.map(|(node, _)| node as usize - 1).collect::<Vec<_>>().try_into().ok()
+    })
+    .await;
+    let other = (1..5).find(|index| ![outdated, stand_in].contains(index)).unwrap();
+    wait_mirrored(&mesh, "hq", &[outdated, stand_in]).await;
+    until("all gateways vote, with the newest semantics", async || {
+        let is_current = mesh_status(&mesh.nodes[0]).await["semantics"] == spalla_shared::semantics::VERSION;
+        (is_current && group_members(&mesh.nodes[0], "mesh").await?.iter().filter(|(_, voter)| *voter).count() == 5).then_some(())
+    })
+    .await;
+    mesh.nodes[outdated].stop().await;
+    let instance = mesh.nodes[0].api.start_flow("it/stay", &json!({})).await;
+    until("the gateway has left the mesh group", async || {
+        mesh.nodes[other].cli_async(&["mesh", "remove", "1"]).await;
+        group_members(&mesh.nodes[other], "mesh").await?.iter().all(|(node, _)| *node != 1).then_some(())
+    })
+    .await;
+    wait_leader(&mesh.nodes[stand_in], "site:hq", mesh.nodes[stand_in].id).await;
+    let new = mesh.add_gateway(other, "hq", &["--site", "hq"]).await;
+
+    for index in [0, stand_in] {
+        mesh.nodes[index].kill();
+    }
+    for index in [outdated, new] {
+        mesh.nodes[index].start();
+    }
+    mesh.nodes[new].wait_ready().await;
+    until("the leader of the mesh names the stand-in", async || {
+        mesh.nodes.iter().any(|node| node.log().contains("stands in for this site is unreachable")).then_some(())
+    })
+    .await;
+    mesh.nodes[stand_in].start();
+    wait_leader(&mesh.nodes[new], "site:hq", mesh.nodes[new].id).await;
+    assert_eq!(get_instance(&mesh.nodes[new], &instance).await["status"], "running");
+    let trail = mesh.nodes[other].api.get("/audit?limit=100&action=site.incarnation-started").await;
+    assert_eq!(*trail.data(), json!([]), "the group must keep its incarnation");
+}
+
 #[tokio::test]
 async fn a_second_gateway_of_a_site_votes_and_later_replaces_the_first() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;

@@ -69,6 +69,11 @@ impl Mesh {
         })
     }
 
+    /// The index of the newest membership entry in this gateway's replica, committed or not.
+    pub fn membership_index(&self, group: &GroupId) -> Option<u64> {
+        Some(self.find_replica(group).ok()?.status()?.membership_index)
+    }
+
     /// Removes a learner from the group. Leader only.
     pub async fn remove_member(&self, group: &GroupId, node: NodeId) -> Result<(), GroupError> {
         let replica = self.find_replica(group)?;

@@ -94,6 +94,9 @@ pub struct ReplicaStatus {
     pub index: u64,
     /// Voter sets, each of which needs a quorum. Two while a membership change is in progress.
     pub voters: Vec<BTreeSet<NodeId>>,
+    /// Index of the entry that has set the members. 0 from a gateway of release 0.1.0.
+    #[serde(default)]
+    pub membership_index: u64,
     /// This gateway is the group's leader and has a quorum.
     pub is_leader: bool,
 }
@@ -236,12 +239,13 @@ impl Replica {
     pub fn status(&self) -> Option<ReplicaStatus> {
         let (position, incarnation) = self.view.read_with_position(|state| state.incarnation);
         let last = position.last_log_id?;
-        let (voters, is_leader) = self.with_metrics(|metrics| {
+        let (voters, membership_index, is_leader) = self.with_metrics(|metrics| {
             let node_ids = |config: &BTreeSet<u64>| config.iter().copied().map(NodeId).collect();
-            (metrics.membership_config.membership().get_joint_config().iter().map(node_ids).collect(), self.has_leadership(metrics))
+            let voters = metrics.membership_config.membership().get_joint_config().iter().map(node_ids).collect();
+            (voters, metrics.membership_config.log_id().as_ref().map_or(0, |id| id.index), self.has_leadership(metrics))
         });
         let (group, term) = (self.id.clone(), last.committed_leader_id().term);
-        Some(ReplicaStatus { group, incarnation, term, index: last.index, voters, is_leader })
+        Some(ReplicaStatus { group, incarnation, term, index: last.index, voters, membership_index, is_leader })
     }
 
     /// Receives a part of a snapshot, and installs the snapshot when it is complete.

@@ -64,6 +64,7 @@ impl Command {
                 | MemberCommand::Remove { .. }
                 | MemberCommand::Recover { .. }
                 | MemberCommand::StartIncarnation { .. } => BASELINE,
+                MemberCommand::RecordStandIn { .. } => spalla_shared::semantics::STAND_INS,
             },
             Self::Secret(command) => match command {
                 SecretCommand::Declare { checked, .. } => checked.semantics.max(MESH_SECRETS),

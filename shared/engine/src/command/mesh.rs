@@ -121,6 +121,9 @@ pub enum MemberCommand {
     Recover { node: NodeId, site: SiteId, address: Arc<str>, reason: Arc<str>, by: Actor },
     /// Starts a new incarnation of a site group that has permanently lost its quorum.
     StartIncarnation { site: SiteId, incarnation: Incarnation },
+    /// The group of `site` is about to pass its quorum to `node`, a gateway of another site. `membership_index` is the index of the newest
+    /// membership entry in the log of that group.
+    RecordStandIn { site: SiteId, node: NodeId, membership_index: u64 },
 }
 
 /// A gateway from the settings files that a mesh starts with.

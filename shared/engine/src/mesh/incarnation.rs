@@ -18,7 +18,7 @@ use crate::flows::restore;
 use crate::state::State;
 use crate::state::incarnation::{Incarnation, SwitchPoint};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
-use spalla_shared::id::{Actor, GroupId, SiteId};
+use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -110,6 +110,17 @@ pub(crate) fn start(context: &mut ApplyContext, site: &SiteId, incarnation: &Inc
     Ok(Accepted::Applied)
 }
 
+/// Rejected with `not-found`, so that no group passes its quorum to a gateway that was removed meanwhile.
+pub(crate) fn record_stand_in(context: &mut ApplyContext, site: &SiteId, node: NodeId, membership_index: u64) -> Reply {
+    let roster = &mut context.state.roster;
+    if !roster.members.contains_key(&node) || !roster.incarnations.contains_key(site) {
+        return Err(Rejection::new("not-found", format!("gateway {node} or site `{site}` does not belong to this mesh")));
+    }
+    let recorded = roster.stand_ins.entry(node).or_default().entry(site.clone()).or_default();
+    *recorded = membership_index.max(*recorded);
+    Ok(Accepted::Applied)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -118,7 +129,6 @@ mod tests {
     use crate::state::presence::LastSeen;
     use crate::state::relay::{ITEM_SEQ_GAP, RelayItem, RelayPayload};
     use crate::{Command, Entry, apply};
-    use spalla_shared::id::NodeId;
 
     fn apply_member(state: &mut State, command: MemberCommand) -> Reply {
         let entry = Entry { index: state.applied + 1, at: Timestamp(7), command: Command::Member(command) };
@@ -160,6 +170,20 @@ mod tests {
         apply_member(&mut state, recover).unwrap();
         // Gateway 1 of a restored mesh is a new one: it must not start what the lost gateway 1 was to start.
         assert_eq!((of(&state, "depot"), of(&state, "hq")), (incarnation(1, 0), incarnation(0, 0)));
+    }
+
+    #[test]
+    fn stand_in_is_recorded_with_its_newest_index_until_it_is_removed() {
+        let mut state = mesh();
+        state.semantics = spalla_shared::semantics::STAND_INS;
+        let record = |membership_index| MemberCommand::RecordStandIn { site: "depot".into(), node: NodeId(2), membership_index };
+        for index in [7, 40, 7] {
+            apply_member(&mut state, record(index)).unwrap();
+        }
+        assert_eq!(state.roster.stand_ins, [(NodeId(2), [("depot".into(), 40)].into())].into());
+        apply_member(&mut state, MemberCommand::Remove { node: NodeId(2), keep_credentials: false, by: Actor::system() }).unwrap();
+        assert!(apply_member(&mut state, record(50)).is_err());
+        assert!(state.roster.stand_ins.is_empty());
     }
 
     #[test]

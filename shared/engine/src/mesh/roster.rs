@@ -45,6 +45,9 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &MemberCommand) -> Rep
             Ok(reply)
         }
         MemberCommand::StartIncarnation { site, incarnation } => incarnation::start(context, site, incarnation),
+        MemberCommand::RecordStandIn { site, node, membership_index } => {
+            incarnation::record_stand_in(context, site, *node, *membership_index)
+        }
     }
 }
 
@@ -158,6 +161,7 @@ fn remove(context: &mut ApplyContext, node: NodeId, keep_credentials: bool, by: 
     let Some(member) = roster.members.remove(&node) else {
         return Err(Rejection::new("not-found", format!("gateway {node} is not a member of this mesh")));
     };
+    roster.stand_ins.remove(&node);
     connectivity::remove_node(context, node);
     if !keep_credentials {
         identity::remove_signing_keys(context, node);

@@ -24,6 +24,10 @@ pub struct Roster {
     /// The newest incarnation of the group of each site that ever had a gateway.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub incarnations: BTreeMap<SiteId, Incarnation>,
+    /// For each gateway, the other sites whose groups have passed their quorum to it, with the index of their last membership entry before
+    /// that. A replica without a later one cannot tell who votes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub stand_ins: BTreeMap<NodeId, BTreeMap<SiteId, u64>>,
 }
 
 impl Roster {

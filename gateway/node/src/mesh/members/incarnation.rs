@@ -10,6 +10,7 @@
 //! remove`.
 
 use super::Members;
+use super::stand_ins::possible_stand_ins;
 use spalla_consensus::{Mesh, ReplicaStatus};
 use spalla_engine::command::MemberCommand;
 use spalla_engine::state::incarnation::Incarnation;
@@ -19,6 +20,7 @@ use spalla_shared::id::{GroupId, NodeId, SiteId};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Interval between two checks, for as long as a group has no quorum or a gateway does not respond.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -26,6 +28,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const COMPARISON_PAUSE: Duration = Duration::from_millis(50);
 /// Time for a gateway to report its replicas.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time for a silent gateway to return before an incarnation starts without it. It may only be restarting, and have the newest replica.
+const SILENCE_GRACE: Duration = Duration::from_secs(30);
 
 pub struct IncarnationReconciler {
     pub members: Members,
@@ -34,6 +38,15 @@ pub struct IncarnationReconciler {
 /// The site group replicas of each gateway; `None` if it did not respond.
 type ReplicaStatuses = BTreeMap<NodeId, Option<Vec<ReplicaStatus>>>;
 
+/// What the leader remembers of a site group without a quorum.
+#[derive(Default)]
+struct Outage {
+    /// Since when it needs an incarnation.
+    lost_at: Option<Instant>,
+    /// The gateway that the last warning has named.
+    awaited: Option<NodeId>,
+}
+
 impl IncarnationReconciler {
     /// Runs until it is dropped.
     pub async fn run(self) {
@@ -41,6 +54,7 @@ impl IncarnationReconciler {
         let (mut applied, mut leadership) = (group.applied(), group.leadership());
         // The roster and the closed sites for which every site group was found to have a quorum.
         let mut settled_roster = None;
+        let mut outages = BTreeMap::new();
         loop {
             let roster = group.state().read().roster.clone();
             // Not held across the select below: the mesh must be able to stop.
@@ -48,10 +62,11 @@ impl IncarnationReconciler {
             self.start_assigned_incarnations(&mesh, &roster).await;
             if !leadership.borrow_and_update().is_self {
                 settled_roster = None;
+                outages.clear();
             } else {
                 let current = (roster.clone(), closed_sites(&group.state().read()));
                 if settled_roster.as_ref() != Some(&current) {
-                    settled_roster = self.check_site_groups(&mesh, &roster, &current.1).await.then_some(current);
+                    settled_roster = self.check_site_groups(&mesh, &roster, &current.1, &mut outages).await.then_some(current);
                 }
             }
             drop(mesh);
@@ -80,7 +95,7 @@ impl IncarnationReconciler {
     }
 
     /// Proposes new incarnations for the site groups that need one. Returns whether every group has a quorum.
-    async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster, closed: &[SiteId]) -> bool {
+    async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster, closed: &[SiteId], outages: &mut BTreeMap<SiteId, Outage>) -> bool {
         let requests = roster.members.keys().map(|node| async move { (*node, mesh.replica_statuses_at(*node, STATUS_TIMEOUT).await) });
         let mut statuses: ReplicaStatuses = futures::future::join_all(requests).await.into_iter().collect();
         let started: BTreeSet<SiteId> = self.members.group.state().read().nodes.values().map(|node| node.site.clone()).collect();
@@ -95,19 +110,28 @@ impl IncarnationReconciler {
             }
         }
         let has_replica = |site: &&SiteId| statuses.values().flatten().flatten().any(|replica| replica.group == GroupId::of_site(site));
+        let all_responded = statuses.values().all(Option::is_some);
         // A silent gateway may lead the group of a closed site.
-        if statuses.values().all(Option::is_some) {
+        if all_responded {
             sites.extend(closed.iter().filter(has_replica));
         } else {
             is_settled &= closed.is_empty();
         }
         for site in sites {
-            match condition_of(site, roster, &statuses) {
-                GroupCondition::HasQuorum => {}
-                GroupCondition::Waiting => is_settled = false,
+            let (condition, outage) = (condition_of(site, roster, &statuses), outages.entry(site.clone()).or_default());
+            is_settled &= condition == GroupCondition::HasQuorum;
+            match condition {
+                GroupCondition::HasQuorum => *outage = Outage::default(),
+                GroupCondition::Waiting => {}
+                GroupCondition::NeedsStandIn(node) => {
+                    if outage.awaited.replace(node) != Some(node) {
+                        tracing::warn!(%site, %node, "the gateway that stands in for this site is unreachable; start it, or if it is lost for good, remove it with `spalla mesh remove`");
+                    }
+                }
                 GroupCondition::NeedsIncarnation(incarnation) => {
-                    is_settled = false;
-                    self.propose(site, incarnation).await;
+                    if all_responded || outage.lost_at.get_or_insert_with(Instant::now).elapsed() >= SILENCE_GRACE {
+                        self.propose(site, incarnation).await;
+                    }
                 }
             }
         }
@@ -139,6 +163,8 @@ enum GroupCondition {
     /// The group may get a leader, but none has reported yet. Only a leader certainly knows the current voters: a gateway that does not
     /// respond may know newer ones, of which most were removed.
     Waiting,
+    /// This gateway of another site may have the quorum, and has not reported its replica.
+    NeedsStandIn(NodeId),
     NeedsIncarnation(Incarnation),
 }
 
@@ -160,6 +186,15 @@ fn condition_of(site: &SiteId, roster: &Roster, statuses: &ReplicaStatuses) -> G
     };
     if replicas.iter().any(|(_, replica)| replica.is_leader && may_have_quorum(replica)) {
         return GroupCondition::HasQuorum;
+    }
+    if let Some((_, newest)) = newest {
+        for stand_in in possible_stand_ins(site, roster, newest) {
+            let Some((_, own)) = replicas.iter().find(|(node, _)| *node == stand_in) else { return GroupCondition::NeedsStandIn(stand_in) };
+            // After a restart, it may have applied less than other replicas.
+            if own.membership_index > newest.membership_index && may_have_quorum(own) {
+                return GroupCondition::Waiting;
+            }
+        }
     }
     match newest {
         Some((_, replica)) if may_have_quorum(replica) => return GroupCondition::Waiting,
@@ -209,6 +244,7 @@ mod tests {
                 term: 1,
                 index: *index,
                 voters: vec![voters],
+                membership_index: *index,
                 is_leader: false,
             };
             (NodeId(*node), Some(if is_empty { Vec::new() } else { vec![status] }))
@@ -308,5 +344,38 @@ mod tests {
         // Gateway 3 and the third voter 5 were removed.
         let reported = statuses(&[(1, 0, 9, &[3, 4, 5]), (2, 0, 8, &[3, 4, 5]), (4, 0, 9, &[3, 4, 5])]);
         assert_eq!(condition_of_depot(&roster(&REPLACED, (0, 3)), &reported), needs(1, 4));
+    }
+
+    /// Gateway 3 has passed its vote to gateway 1, after the membership entry 9.
+    fn with_stand_in() -> Roster {
+        Roster { stand_ins: [(NodeId(1), [("depot".into(), 9)].into())].into(), ..roster(&REPLACED, (0, 3)) }
+    }
+
+    #[test]
+    fn silent_stand_in_is_awaited_whatever_part_of_the_transfer_a_replica_knows() {
+        let steps: [(u64, &[&[u64]]); 5] = [(5, &[&[3]]), (9, &[&[3]]), (10, &[&[3], &[1]]), (11, &[&[1]]), (14, &[&[1, 5]])];
+        for (node, other) in [(2, 4), (4, 2)] {
+            for (index, voters) in steps {
+                let mut reported = statuses(&[(node, 0, index, &[3]), (other, 0, 0, &[])]);
+                reported.get_mut(&NodeId(node)).unwrap().as_mut().unwrap()[0].voters =
+                    voters.iter().map(|set| set.iter().copied().map(NodeId).collect()).collect();
+                assert_eq!(condition_of_depot(&with_stand_in(), &reported), GroupCondition::NeedsStandIn(NodeId(1)), "{index} at {node}");
+            }
+        }
+    }
+
+    #[test]
+    fn stand_in_that_replays_its_log_is_awaited() {
+        let mut reported = statuses(&[(1, 0, 4, &[1]), (2, 0, 9, &[3]), (4, 0, 0, &[])]);
+        reported.get_mut(&NodeId(1)).unwrap().as_mut().unwrap()[0].membership_index = 11;
+        assert_eq!(condition_of_depot(&with_stand_in(), &reported), GroupCondition::Waiting);
+    }
+
+    #[test]
+    fn stand_in_without_a_vote_delays_no_incarnation() {
+        let never_got_it = statuses(&[(1, 0, 8, &[3]), (2, 0, 9, &[3]), (4, 0, 0, &[])]);
+        assert_eq!(condition_of_depot(&with_stand_in(), &never_got_it), needs(1, 2));
+        let returned_it = statuses(&[(2, 0, 16, &[5]), (4, 0, 0, &[])]);
+        assert_eq!(condition_of_depot(&with_stand_in(), &returned_it), needs(1, 2));
     }
 }

@@ -23,6 +23,7 @@ mod restart;
 mod site_overview;
 mod site_quorum;
 mod skip_entry;
+mod stand_ins;
 mod status;
 mod transfer;
 mod unreachable_sites;

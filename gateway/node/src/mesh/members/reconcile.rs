@@ -254,6 +254,11 @@ impl SiteGroupReconciler {
             None if draining_since.is_none() && tenure.keeps_vote() => None,
             None => next_site_change(own, &self.site, roster, &members, &hosts, tenure.since.elapsed()),
         };
+        if let Some(MembershipChange::SetVoters(voters)) = &change
+            && let Err(error) = self.members.record_stand_ins(&self.site, roster, voters).await
+        {
+            return tracing::warn!(site = %self.site, %error, "cannot pass the site group to another site yet");
+        }
         if let Some(change) = change.or_else(|| self.return_to_site(roster, &members)) {
             self.members.apply_change(&self.group, change, &members).await;
         }
