@@ -33,6 +33,21 @@ pub fn audit(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<
     Ok(page(rows.collect::<Result<_, _>>()?, limit, |row| row.seq))
 }
 
+/// Reads the trail only once if the page has all records.
+pub fn audit_and_total(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<(Page<AuditRow, u64>, usize)> {
+    let page = audit(connection, filter)?;
+    let is_whole = page.next.is_none() && filter.before_seq.is_none() && filter.after_seq.is_none();
+    let total = if is_whole { page.rows.len() } else { audit_count(connection, filter)? };
+    Ok((page, total))
+}
+
+/// Whether it has conditions, and no index for them.
+pub fn is_search(filter: &AuditFilter) -> bool {
+    let texts = [&filter.actor, &filter.action, &filter.person, &filter.device, &filter.site, &filter.search];
+    let has_index = filter.subject.is_some() || filter.decisions.is_some() || !filter.case.is_empty();
+    !has_index && (texts.into_iter().any(Option::is_some) || !filter.terms.is_empty() || filter.building.is_some())
+}
+
 pub fn audit_count(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<usize> {
     let mut total = 0;
     for scan in scans(connection, &filter.group.clone().unwrap_or_else(GroupId::mesh), filter)? {
@@ -69,7 +84,7 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
     }
     conditions.and("subject = ?", filter.subject.clone());
     // Data is JSON text: a whole value starts and ends with a quotation mark.
-    const NAMED: &str = "(subject = ? OR actor = ? OR instr(data, ?) > 0 OR instr(data, ?) > 0)";
+    const NAMED: &str = "(subject = ? OR actor = ? OR contains(data, ?) OR contains(data, ?))";
     for (kind, id) in [("user", &filter.person), ("device", &filter.device)] {
         if let Some(id) = id {
             let text = |value: &str| json_text(value).into();
@@ -81,11 +96,11 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
     if let Some(site) = &filter.site {
         // Ids of devices start with their site.
         let prefix = format!("{site}/");
-        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR instr(data, ?) > 0)");
+        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR contains(data, ?))");
         conditions.values.extend([site.clone(), prefix.clone(), format!("device:{prefix}"), format!("\"{prefix}")].map(Sql::from));
     }
     if let Some(search) = &filter.search {
-        conditions.text.push("instr(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?) > 0");
+        conditions.text.push("contains(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?)");
         conditions.values.push(folded(search).into());
     }
     for texts in &filter.terms {
@@ -93,7 +108,7 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
         const ONE_OF: &str = concat!(
             "(EXISTS (SELECT 1 \
              FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
-             CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
+             CROSS JOIN json_each(?) AS term WHERE contains(own.line, term.value)) \
              OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
              CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
              AND asked.action = 'work-item.created' AND instr(folded(coalesce(",

@@ -1,7 +1,7 @@
 //! Queries the history file, on read-only connections and off the async threads.
 
 use super::audit_fields::field;
-use super::audit_query::{audit, audit_count};
+use super::audit_query::{audit, audit_and_total, audit_count, is_search};
 use super::cancellation::cancellable;
 use super::coverage::{self, HistoryCoverage};
 use super::gap::{self, Gap};
@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU8;
 use tokio::sync::{Semaphore, watch};
 
-/// Concurrent queries; further ones wait. Each uses a connection and a blocking thread.
+/// Concurrent queries in each [`Lane`]; further ones wait. Each uses a connection and a blocking thread.
 const CONNECTIONS_MAX: usize = 4;
 /// Audit records in one page for another gateway, and the JSON bytes after which such a page ends.
 const AUDIT_PAGE_ROWS_MAX: u32 = 500;
@@ -43,9 +43,23 @@ pub struct Reader {
     inner: Arc<Inner>,
 }
 
+/// Searches, reports and verifications can take minutes. The guard's console and other gateways must not wait behind them.
+#[derive(Clone, Copy)]
+enum Lane {
+    Quick,
+    Long,
+}
+
+impl Lane {
+    fn of(filter: &AuditFilter) -> Self {
+        if is_search(filter) { Self::Long } else { Self::Quick }
+    }
+}
+
 struct Inner {
     path: PathBuf,
-    permits: Arc<Semaphore>,
+    /// By [`Lane`].
+    permits: [Arc<Semaphore>; 2],
     idle: Mutex<Vec<Connection>>,
     written: watch::Receiver<u64>,
     settle: Settle,
@@ -55,7 +69,7 @@ struct Inner {
 impl Reader {
     /// Queries that can start now.
     pub fn free_connections(&self) -> usize {
-        self.inner.permits.available_permits()
+        self.inner.permits[Lane::Quick as usize].available_permits()
     }
 
     /// Runs for minutes.
@@ -68,7 +82,7 @@ impl Reader {
 impl Reader {
     /// `written` changes whenever there may be new records.
     pub fn new(path: PathBuf, written: watch::Receiver<u64>, settle: Settle) -> Self {
-        let (permits, idle) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Mutex::new(Vec::new()));
+        let (permits, idle) = (std::array::from_fn(|_| Arc::new(Semaphore::new(CONNECTIONS_MAX))), Mutex::new(Vec::new()));
         Self { inner: Arc::new(Inner { path, permits, idle, written, settle }) }
     }
 
@@ -79,12 +93,12 @@ impl Reader {
 
     /// A page of the audit trail. The cursor is a `seq` for `before_seq`, or for `after_seq` if the filter uses that.
     pub async fn audit(&self, filter: AuditFilter) -> Result<Page<AuditRow, u64>, HistoryError> {
-        self.query(move |connection| audit(connection, &filter)).await
+        self.query_in(Lane::of(&filter), move |connection| audit(connection, &filter)).await
     }
 
     /// The same, with the number of records on all pages together, at most [`COUNT_MAX`].
     pub async fn audit_and_total(&self, filter: AuditFilter) -> Result<(Page<AuditRow, u64>, usize), HistoryError> {
-        self.query(move |connection| Ok((audit(connection, &filter)?, audit_count(connection, &filter)?))).await
+        self.query_in(Lane::of(&filter), move |connection| audit_and_total(connection, &filter)).await
     }
 
     /// The first page for each filter, in one query.
@@ -113,7 +127,7 @@ impl Reader {
         empty: T,
         add: fn(&mut T, AuditRow),
     ) -> Result<(PeriodMark, T), HistoryError> {
-        self.query(move |connection| {
+        self.query_in(Lane::Long, move |connection| {
             let mark = PeriodMark::now(connection, times.0)?;
             let (after, mut sum) = match earlier {
                 Some((before, sum)) if mark.continues(&before) => (Some(before), sum),
@@ -132,12 +146,12 @@ impl Reader {
         people: Vec<String>,
         since: Timestamp,
     ) -> Result<Vec<(String, String)>, HistoryError> {
-        self.query(move |connection| last_admissions(connection, &doors, &people, since)).await
+        self.query_in(Lane::Long, move |connection| last_admissions(connection, &doors, &people, since)).await
     }
 
     /// The number of records that match `filter` on all pages together, at most [`COUNT_MAX`].
     pub async fn audit_count(&self, filter: AuditFilter) -> Result<usize, HistoryError> {
-        self.query(move |connection| audit_count(connection, &filter)).await
+        self.query_in(Lane::of(&filter), move |connection| audit_count(connection, &filter)).await
     }
 
     /// The decisions at doors that were recorded from a quarter of an hour on, counted since 1970.
@@ -182,7 +196,7 @@ impl Reader {
     }
 
     pub(super) async fn verify_with_progress(&self, group: GroupId, percent: Arc<AtomicU8>) -> Result<Verification, HistoryError> {
-        self.query(move |connection| verify::verify(connection, &group, &percent)).await
+        self.query_in(Lane::Long, move |connection| verify::verify(connection, &group, &percent)).await
     }
 
     /// What the history contains. `retention` tells what of it has expired.
@@ -236,12 +250,12 @@ impl Reader {
 
     /// How often each policy denied something after `since`, in all groups of this gateway: (policy, decision, count).
     pub async fn policy_decisions(&self, since: Timestamp) -> Result<Vec<(String, String, u64)>, HistoryError> {
-        self.query(move |connection| replay::decisions(connection, since)).await
+        self.query_in(Lane::Long, move |connection| replay::decisions(connection, since)).await
     }
 
     /// What `policies` would have denied after `since`, in the groups of `states`.
     pub async fn replay_policies(&self, states: Vec<State>, policies: Vec<Policy>, since: Timestamp) -> Result<PolicyReplay, HistoryError> {
-        self.query(move |connection| replay::replay(connection, &states, &policies, since)).await
+        self.query_in(Lane::Long, move |connection| replay::replay(connection, &states, &policies, since)).await
     }
 
     /// Index of the newest log entry of `group` whose records can be read here.
@@ -253,8 +267,16 @@ impl Reader {
         &self,
         query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
     ) -> Result<T, HistoryError> {
+        self.query_in(Lane::Quick, query).await
+    }
+
+    async fn query_in<T: Send + 'static>(
+        &self,
+        lane: Lane,
+        query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+    ) -> Result<T, HistoryError> {
         let inner = self.inner.clone();
-        let permit = self.inner.permits.clone().acquire_owned().await.map_err(|_| HistoryError::Stopped("closed".into()))?;
+        let permit = self.inner.permits[lane as usize].clone().acquire_owned().await.map_err(|_| HistoryError::Stopped("closed".into()))?;
         let (_cancel, running) = cancellable();
         let task = tokio::task::spawn_blocking(move || {
             // Until the thread is free, also if the caller has gone.
@@ -273,8 +295,9 @@ impl Reader {
             let rows = result.map_err(|error| HistoryError::File { path: inner.path.clone(), error })?;
             running.finish();
             // A cancellation can interrupt the end of the transaction. The next query could then not begin its own.
-            if connection.is_autocommit() {
-                inner.idle.lock().push(connection);
+            let mut idle = inner.idle.lock();
+            if connection.is_autocommit() && idle.len() < CONNECTIONS_MAX {
+                idle.push(connection);
             }
             Ok(rows)
         });
@@ -432,3 +455,6 @@ fn trace(connection: &Connection, id: &InstanceId, after: Option<(u64, u32)>, li
     }
     Ok(page(rows, limit, |row| (row.index, row.ordinal)))
 }
+
+#[cfg(test)]
+mod tests;

@@ -81,8 +81,8 @@ fn each_filter_finds_its_records_without_reading_the_others() {
         let mut found = Vec::new();
         filter.limit = 4;
         loop {
-            let page = audit(&connection, &filter).unwrap();
-            assert_eq!(audit_count(&connection, &filter).unwrap(), expected.len(), "{filter:?}");
+            let (page, total) = audit_and_total(&connection, &filter).unwrap();
+            assert_eq!(total, expected.len(), "{filter:?}");
             found.extend(page.rows.iter().map(|row| signed(row.seq)));
             let Some(next) = page.next else { break };
             filter.before_seq = Some(next);
