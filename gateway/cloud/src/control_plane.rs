@@ -83,6 +83,8 @@ pub fn broker_limits() -> Limits {
         connections: 65_536,
         connections_without_login: 8_192,
         connections_without_login_per_address: 8_192,
+        // The rest is for the topic and the properties.
+        packet_size: spalla_service::uplink::wire::BODY_LEN_MAX as u32 + 4_096,
         sessions: 131_072,
         retained_messages: 1_000_000,
         sys_interval: Duration::ZERO,

@@ -137,6 +137,21 @@ mod tests {
         assert_eq!(after(&[far, Duration::from_millis(500)]), 2 * CHUNK_LEN_MIN, "unchanged");
     }
 
+    #[test]
+    fn snapshot_beyond_the_limit_is_refused_at_its_first_chunk() {
+        let first_chunk = |len| {
+            let transfer = TransferId { len, checksum: Default::default() };
+            PartialSnapshot::default().add(&SnapshotChunk {
+                vote: RaftVote::new(1, 1),
+                transfer,
+                offset: 0,
+                data: RawBytes(vec![7].into()),
+            })
+        };
+        assert_eq!(first_chunk(1 << 30), Ok(None));
+        assert!(matches!(first_chunk((1 << 30) + 1), Err(RpcError::Rejected(reason)) if reason.contains("exceeds the limit")));
+    }
+
     #[tokio::test]
     async fn interrupted_transfer_continues_where_it_ended() {
         let vote = RaftVote::new(1, 1);

@@ -9,8 +9,10 @@ use crate::crc::crc16;
 use aes::cipher::{BlockCipher, BlockDecryptMut, BlockEncryptMut, KeyInit, KeyIvInit};
 use spalla_shared::time::Timestamp;
 
-/// Three hexadecimal digits of length, and the header.
-pub(super) const FRAME_LEN_MAX: usize = 0xfff + 10;
+/// Three hexadecimal digits.
+const MESSAGE_LEN_MAX: u16 = 0xfff;
+/// With checksum, length and delimiters.
+pub(super) const FRAME_LEN_MAX: usize = MESSAGE_LEN_MAX as usize + 10;
 /// Sequence number, receiver, line and account.
 const HEADER_LEN_MAX: usize = 4 + 7 + 7 + 17;
 const BLOCK_LEN: usize = 16;
@@ -43,7 +45,7 @@ pub(super) fn take(received: &mut Vec<u8>) -> Option<Frame> {
         let number = |digits: &[u8]| u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok();
         let (checksum, rest) = received[start..].split_at_checked(checksum_len)?;
         let (len, rest) = rest.split_at_checked(4)?;
-        let (counted, after) = rest.split_at_checked(number(len)?.into())?;
+        let (counted, after) = rest.split_at_checked(number(len).filter(|len| *len <= MESSAGE_LEN_MAX)?.into())?;
         // Eldes panels include the carriage return in length and checksum.
         let message = if after.starts_with(b"\r") { counted } else { counted.strip_suffix(b"\r")? };
         let checksum = if let [high, low] = checksum { u16::from_be_bytes([*high, *low]) } else { number(checksum)? };
