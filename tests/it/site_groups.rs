@@ -6,6 +6,7 @@ use crate::isolated_site::{
     wait_replicas_equal,
 };
 use crate::membership::mesh_status;
+use crate::pages::{Browser, wait_for_default_flows};
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -114,6 +115,7 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
         (group_members(&mesh.nodes[1], "site:plant").await?.len() == 3).then_some(())
     })
     .await;
+    wait_for_default_flows(&mesh.nodes[1].api).await;
     let instance = mesh.nodes[1].api.start_flow("it/stay", &json!({})).await;
     let output = json_output(&mesh.nodes[0].cli(&["mesh", "remove", "2", "--json"]));
     assert!(!output["warning"].as_str().unwrap_or_default().contains("lost"), "{output}");
@@ -126,6 +128,7 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
         (voters.len() == 1 && !members.iter().any(|(node, _)| *node == 2)).then(|| voters[0])
     })
     .await;
+    assert!(output["warning"].as_str().unwrap().contains("stands in for plant"), "{output}");
     wait_leader(&mesh.nodes[0], "site:plant", successor).await;
     assert_eq!(get_instance(&mesh.nodes[0], &instance).await["status"], "running");
 
@@ -146,6 +149,9 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
 async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of_it() {
     let mut mesh = Mesh::start(PROGRAM, &["hq", "plant", "depot", "lab", "store"]).await;
     apply(&mesh.nodes[0], STAY_FLOW).await;
+    wait_for_default_flows(&mesh.nodes[0].api).await;
+    mesh.nodes[0].api.declare("{ kind: person, id: gus, name: Gus Guard, roles: [ guard ] }").await;
+    declare_device(&mesh.nodes[0], json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     wait_mirrored(&mesh, "hq", &[0]).await;
     let [outdated, stand_in]: [usize; 2] = until("the group has two replicas at other sites", async || {
         let learners = group_members(&mesh.nodes[0], "site:hq").await?.into_iter().filter(|(_, voter)| !voter);
@@ -161,6 +167,11 @@ async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of
     .await;
     mesh.nodes[outdated].stop().await;
     let instance = mesh.nodes[0].api.start_flow("it/stay", &json!({})).await;
+    mesh.nodes[0].api.start_flow("spalla/lockdown", &json!({ "site": "hq", "reason": "Intruder" })).await;
+    until("the mesh knows of the lockdown", async || {
+        (mesh.nodes[other].api.try_get("/whoami").await?.data()["lockdowns_elsewhere"] == json!(["hq"])).then_some(())
+    })
+    .await;
     until("the gateway has left the mesh group", async || {
         mesh.nodes[other].cli_async(&["mesh", "remove", "1"]).await;
         group_members(&mesh.nodes[other], "mesh").await?.iter().all(|(node, _)| *node != 1).then_some(())
@@ -180,6 +191,10 @@ async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of
         mesh.nodes.iter().any(|node| node.log().contains("stands in for this site is unreachable")).then_some(())
     })
     .await;
+    let gus = Browser::log_in(&mesh.nodes[outdated].api, "gus").await;
+    for text in ["opens no doors and raises no alarms", "has reported a lockdown", "2 buildings do not answer"] {
+        until(&format!("the outdated gateway shows `{text}`"), async || gus.page("/buildings").await.contains(text).then_some(())).await;
+    }
     mesh.nodes[stand_in].start();
     wait_leader(&mesh.nodes[new], "site:hq", mesh.nodes[new].id).await;
     assert_eq!(get_instance(&mesh.nodes[new], &instance).await["status"], "running");
@@ -273,7 +288,7 @@ async fn a_new_site_gets_a_group_with_replicas_at_other_sites() {
 }
 
 /// Node id and voting right of the members of a group, as reported by a gateway that hosts it.
-async fn group_members(node: &Node, group: &str) -> Option<Vec<(u64, bool)>> {
+pub async fn group_members(node: &Node, group: &str) -> Option<Vec<(u64, bool)>> {
     let response = node.api.try_get(&format!("/mesh?group={group}")).await.filter(|response| response.status == 200)?;
     let member = |row: &Value| Some((row["node"].as_u64()?, row["voter"] == true));
     response.data()["members"].as_array()?.iter().map(member).collect()

@@ -31,7 +31,7 @@ struct Building<'a> {
     reachable: bool,
     /// It has this gateway, which has no contact with a leader of the mesh.
     is_cut_off: bool,
-    /// Its new gateway answers, but cannot get the data of the building from the old one.
+    /// Its gateways answer, but need another one to decide: the one that they replace, a stand-in, or a further voter.
     is_halted: bool,
     /// The whole building has a lockdown, whatever its doors report.
     locked: bool,
@@ -42,6 +42,8 @@ struct Building<'a> {
     figures: Option<&'a BuildingFigures>,
     alarms: usize,
     doors_not_back: usize,
+    /// People who are missing or need help.
+    sought: usize,
     /// The higher, the more urgent; 0 if all is good.
     trouble: usize,
 }
@@ -133,7 +135,9 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let id = SiteId::new(&site.name);
     let overviews: Vec<&SiteOverview> = gateways.iter().filter_map(|gateway| gateway.report?.site_overview.as_ref()).collect();
     let reachable = gateways.iter().any(|gateway| gateway.reachable);
-    let is_halted = reachable && overviews.is_empty() && gateways.iter().any(|gateway| !gateway.reachable);
+    let lacks_leader = gateways.iter().filter_map(|gateway| gateway.report).all(|report| report.lacks_site_leader);
+    // Release 0.1.0 does not report that.
+    let is_halted = reachable && (lacks_leader || overviews.is_empty() && gateways.iter().any(|gateway| !gateway.reachable));
     let figures = all.and_then(|all| all.buildings.get(&id)).filter(|_| reachable || gateways.is_empty());
     let is_locked_here = me.lockdowns.iter().any(|lockdown| lockdown.site.as_ref() == Some(&id));
     let locked = is_locked_here || me.lockdowns_elsewhere.contains(&id) || overviews.iter().any(|overview| overview.is_locked);
@@ -148,11 +152,12 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let alarms_here = me.open_alarms.iter().filter(|alarms| alarms.site == id).map(|alarms| alarms.count).sum();
     let alarms = overviews.iter().map(|overview| overview.open_alarms).fold(alarms_here, usize::max);
     let doors_not_back = overviews.iter().map(|overview| overview.doors_not_back).max().unwrap_or(0);
+    let sought = overviews.iter().map(|overview| overview.sought).max().unwrap_or(0);
     let weighted = [
         (usize::from(is_cut_off), 2_000_000_000),
         (usize::from(!reachable || is_halted), 1_000_000_000),
         (usize::from(locked || modes.is_some() || is_evacuated), 100_000_000),
-        (alarms + doors_not_back, 100_000),
+        (alarms + doors_not_back + sought, 100_000),
         (usize::from(gateways.iter().any(|gateway| !gateway.reachable)), 10_000),
         (figures.map_or(0, |figures| figures.devices_offline), 10),
         (figures.map_or(0, |figures| figures.overstayed), 1),
@@ -160,5 +165,19 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
         (usize::from(!site.is_local && overviews.is_empty()), 1),
     ];
     let trouble = weighted.into_iter().map(|(count, weight)| count.saturating_mul(weight)).fold(0, usize::saturating_add);
-    Building { site, gateways, reachable, is_cut_off, is_halted, locked, modes, is_evacuated, figures, alarms, doors_not_back, trouble }
+    Building {
+        site,
+        gateways,
+        reachable,
+        is_cut_off,
+        is_halted,
+        locked,
+        modes,
+        is_evacuated,
+        figures,
+        alarms,
+        doors_not_back,
+        sought,
+        trouble,
+    }
 }

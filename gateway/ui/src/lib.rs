@@ -88,6 +88,7 @@ mod visits;
 mod watch_list;
 mod work_items;
 mod work_mail;
+mod work_roll_calls;
 mod work_titles;
 
 pub use error::{ApiRefusal, PageError};

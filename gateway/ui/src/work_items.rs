@@ -4,7 +4,7 @@ use super::client::Client;
 use super::error::ApiRefusal;
 use super::forms::{self, Typed};
 use super::settings::PendingChange;
-use super::{PageError, Ui, visits};
+use super::{PageError, Ui, visits, work_roll_calls};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -12,7 +12,6 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::PageQuery;
-use spalla_api::access::muster::{MusterPerson, RollCallQuery, ShowRollCall};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::requests::{RequestRow, ShowMilestones};
 use spalla_api::flows::work_items::{
@@ -25,8 +24,6 @@ use spalla_shared::id::WorkItemId;
 const PAGE_LEN: usize = 100;
 /// Doors that the page of a work item names.
 const DOORS_MAX: usize = 100;
-/// Buildings whose missing people the page of a work item names.
-const ROLL_CALLS_MAX: usize = 100;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/my-work", get(list)).route("/my-work/{id}", get(show).post(complete))
@@ -76,7 +73,7 @@ async fn item_page(client: &Client, id: &WorkItemId, typed: &Typed, problem: Opt
     }
     let device = device(client, &item).await;
     let door_names = door_names(client, &item).await;
-    let roll_calls = roll_calls(client, &item).await;
+    let roll_calls = work_roll_calls::of(client, &item).await;
     let request = if visit.is_none() { request(client, &item).await } else { None };
     let values = json!({
         "site": visit.as_ref().and_then(|visit| visit.site.as_ref()), "item": item, "device": device, "answer": form(Some(&item), typed),
@@ -115,28 +112,6 @@ async fn door_names(client: &Client, item: &WorkItemRow) -> Vec<String> {
     let known = client.call_optional(ListDevices { query }).await.map(|page| page.data).unwrap_or_default();
     let title = |id: &str| known.iter().find(|door| door.id.as_str() == id && !door.title.is_empty()).map(|door| door.title.clone());
     ids.into_iter().map(|id| title(id).unwrap_or_else(|| id.to_owned())).collect()
-}
-
-/// For each building in `rollCalls` of the item's data that the person may view: its people who are in `missing`, or are marked as
-/// missing or in need of help; and, during a roll call, the others who have no mark.
-async fn roll_calls(client: &Client, item: &WorkItemRow) -> Vec<Value> {
-    let texts = |key: &str| -> Vec<String> { serde_json::from_value(item.data[key].clone()).unwrap_or_default() };
-    let (sites, missing) = (texts("rollCalls"), texts("missing"));
-    let mut found = Vec::new();
-    for site in sites.into_iter().take(ROLL_CALLS_MAX) {
-        let Ok(list) = client.call_optional(ShowRollCall { site: site.clone(), query: RollCallQuery::default() }).await else { continue };
-        let is_sought =
-            |person: &MusterPerson| missing.contains(&person.id) || person.mark.as_ref().is_some_and(|mark| mark.state != "safe");
-        let (people, others): (Vec<MusterPerson>, Vec<MusterPerson>) = list.data.people.into_iter().partition(is_sought);
-        // After a roll call is finished, those who were safe have no mark either.
-        let is_running = list.data.started_at.is_some();
-        let not_seen: Vec<String> =
-            others.into_iter().filter(|person| is_running && person.mark.is_none()).map(|person| person.name).collect();
-        if !people.is_empty() || !missing.is_empty() || !not_seen.is_empty() {
-            found.push(json!({ "site": site, "people": people, "not_seen": not_seen }));
-        }
-    }
-    found
 }
 
 async fn complete(client: Client, Path(id): Path<WorkItemId>, Form(typed): Form<Typed>) -> Result<Response, PageError> {

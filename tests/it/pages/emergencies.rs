@@ -165,14 +165,14 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
     wait_for(&gus, &format!("/my-work/{all_clear}"), "Not seen:</strong> Ben Porter<").await;
 }
 
-async fn connect(node: &Node, device: serde_json::Value) -> Device {
+pub(super) async fn connect(node: &Node, device: serde_json::Value) -> Device {
     let login = declare_device(node, device).await;
     let device = Device::connect(&login, Version::V5).await;
     wait_device_online(node, &format!("site:{}", node.site), &login).await;
     device
 }
 
-async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
+pub(super) async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
     until(&format!("{address} shows `{text}`"), async || Some(browser.page(address).await).filter(|page| page.contains(text))).await
 }
 

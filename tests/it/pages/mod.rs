@@ -2,6 +2,7 @@
 
 mod access;
 mod administration;
+mod all_clear;
 mod buildings;
 mod concurrent_edits;
 mod control_plane;

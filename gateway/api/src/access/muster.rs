@@ -92,6 +92,9 @@ pub struct MusterList {
     pub site: String,
     /// Time of the first mark; null if no roll call is in progress.
     pub started_at: Option<Time>,
+    /// When the previous roll call was finished; null if that was before the fire release that is in force.
+    #[serde(default)]
+    pub last_finished_at: Option<Time>,
     /// Whether the caller may mark people.
     pub may_mark: bool,
     /// This gateway has no replica of the building. It lists whom the mesh last saw inside, and can neither show nor record marks.

@@ -101,6 +101,9 @@ pub struct NodeStatus {
     /// `None` if an older build does not report it, or if the gateway has no replica of its site's group yet.
     #[serde(default)]
     pub site_overview: Option<SiteOverview>,
+    /// It has no contact with a leader of its own site's group, so the site admits no one and raises no alarms.
+    #[serde(default)]
+    pub lacks_site_leader: bool,
     /// Groups that are halted at this gateway.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub halted: Vec<HaltStatus>,
@@ -133,6 +136,9 @@ pub struct SiteOverview {
     pub open_alarms: usize,
     /// Whether the whole building has a lockdown. `modes` shows whether its doors are locked.
     pub is_locked: bool,
+    /// People on the roll call who are marked as missing or in need of help.
+    #[serde(default)]
+    pub sought: usize,
     /// Doors that have not confirmed their return to normal operation in time.
     #[serde(default)]
     pub doors_not_back: usize,

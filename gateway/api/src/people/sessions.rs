@@ -145,7 +145,7 @@ pub struct Caller {
     /// Lists at this gateway lack the work items and passes of these buildings. Without those that are off limits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sites_elsewhere: Vec<SiteElsewhere>,
-    /// Those of `sites_elsewhere` that have reported a lockdown of the whole building. What their doors confirm is not known.
+    /// Sites without a current replica here that have reported a lockdown of the whole building. What their doors confirm is not known.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lockdowns_elsewhere: Vec<SiteId>,
     /// Of whole buildings. Like `door_modes`, without the buildings that are off limits.

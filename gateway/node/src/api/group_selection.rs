@@ -2,6 +2,7 @@
 //! that name an object go to the group that has it.
 
 use super::App;
+use crate::visits::knows_lockdowns;
 pub(super) use spalla_api::flows::GroupQuery;
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, ErrorCode};
@@ -110,9 +111,10 @@ impl App {
             .collect()
     }
 
-    /// The buildings without a loaded replica here that have reported a lockdown of the whole building. No state may be locked.
+    /// The buildings without a current replica here that have reported a lockdown of the whole building. No state may be locked.
     pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
-        let local = self.loaded_sites();
+        let local: BTreeSet<SiteId> =
+            self.local_groups().iter().filter(|group| knows_lockdowns(group)).filter_map(|group| group.id().site()).collect();
         let mesh = self.group.state().read();
         mesh.site_lockdowns
             .keys()

@@ -11,7 +11,7 @@ use spalla_shared::id::SiteId;
 pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Option<&'static str> {
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
     let replica = groups.iter().find(|group| group.id().site().as_ref() == Some(site));
-    if replica.is_none_or(|group| !group.is_loaded()) {
+    if !replica.is_some_and(knows_lockdowns) {
         is_locked_down = mesh_copy::is_building_locked_down(&mesh.state().read(), site);
     }
     if let Some(group) = replica {
@@ -22,4 +22,9 @@ pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Opti
         }
     }
     is_evacuated.then_some("evacuation").or(is_locked_down.then_some("lockdown"))
+}
+
+/// Otherwise the lockdowns that the site has reported to the mesh count too: they can be newer than this replica.
+pub fn knows_lockdowns(site: &GroupRef) -> bool {
+    !site.state_freshness().stale
 }

@@ -25,6 +25,7 @@ pub struct Sources<'a> {
 #[serde(rename_all = "kebab-case")]
 enum Kind {
     Emergency,
+    Sought,
     Alarms,
     NotBack,
     CutOff,
@@ -97,6 +98,7 @@ fn of_building(building: &Building, is_cut_off: bool) -> Vec<(Kind, usize)> {
     let expires_soon = |report: &&NodeStatus| report.certificate_expires_at.is_some_and(|at| at < report.clock.plus(CERTIFICATE_NOTICE_MS));
     vec![
         (Kind::Emergency, (building.locked || building.modes.is_some() || building.is_evacuated).into()),
+        (Kind::Sought, building.sought),
         (Kind::Alarms, building.alarms),
         (Kind::NotBack, building.doors_not_back),
         (Kind::CutOff, building.is_cut_off.into()),

@@ -95,6 +95,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     let data = MusterList {
         site: site.to_string(),
         started_at: roll_call.started_at.map(Time),
+        last_finished_at: roll_call.last_finished_at.filter(|at| Some(*at) >= released_since).map(Time),
         may_mark: false,
         is_without_marks: false,
         isolated,

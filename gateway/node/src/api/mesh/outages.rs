@@ -12,14 +12,16 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let is_cut_off = app.group.freshness().stale;
     let silent = if is_cut_off { Default::default() } else { app.members.silent_gateways() };
     let has_no_leader = app.local_group(&GroupId::of_site(own)).is_ok_and(|group| group.state_freshness().stale);
-    // A replacement answers, but its building decides nothing until the dead gateway is removed.
-    let led_by_silent = app.local_groups().into_iter().filter(|group| group.freshness().leader.is_some_and(|node| silent.contains(&node)));
-    let halted: Vec<SiteId> = led_by_silent.filter_map(|group| group.id().site()).filter(|site| site != own).collect();
+    // A replacement answers, but its building decides nothing while the dead gateway or a silent stand-in has the vote.
+    let leaderless = app.local_groups().into_iter().filter(|group| {
+        group.freshness().leader.is_some_and(|node| silent.contains(&node)) || !is_cut_off && app.members.has_lost_leader(group)
+    });
+    let halted: Vec<SiteId> = leaderless.filter_map(|group| group.id().site()).filter(|site| site != own).collect();
     let is_cloud_lost = app.gauges.is_cloud_connected() == Some(false);
     let mesh = app.group.state().read();
     // By site: its gateways that are silent, and all of them.
     let mut counts: BTreeMap<&SiteId, (usize, usize)> = BTreeMap::new();
-    for (node, member) in mesh.roster.members.iter().filter(|(_, member)| !silent.is_empty() && sites.contains(Some(&member.site))) {
+    for (node, member) in mesh.roster.members.iter().filter(|(_, member)| sites.contains(Some(&member.site))) {
         let (without_answer, all) = counts.entry(&member.site).or_default();
         *without_answer += usize::from(silent.contains(node));
         *all += 1;

@@ -82,6 +82,7 @@ impl Members {
         let deadline = Instant::now() + CHANGE_TIMEOUT * 4 / 5;
         let mut is_drained = true;
         let mut voters_lock = None;
+        let mut stand_in = None;
         let mut unique_history = UniqueHistory::default();
         if self.check_quorum(node, request.force)? {
             let is_running = self.may_be_running(node).await;
@@ -97,6 +98,7 @@ impl Members {
                     self.check_site_quorums(node, DRAIN_RESPONSE_TIMEOUT).await?;
                 }
                 is_drained = self.call(node, &Drain, DRAIN_RESPONSE_TIMEOUT.saturating_sub(asked_at.elapsed())).await.unwrap_or(false);
+                stand_in = self.stand_in_warning(node).filter(|_| is_drained);
                 // Leadership may have changed meanwhile. The new leader serialises removals by itself.
                 if !self.leadership().is_self {
                     return Err(MembershipError::not_leader());
@@ -122,8 +124,13 @@ impl Members {
                     "the removed gateway did not confirm in time that the latest changes of its site are replicated: they may be lost"
                         .to_owned()
                 });
-                let warnings: Vec<String> =
-                    consequences.into_iter().chain(even_voters).chain(not_drained).chain(unique_history.warning()).collect();
+                let warnings: Vec<String> = consequences
+                    .into_iter()
+                    .chain(stand_in)
+                    .chain(even_voters)
+                    .chain(not_drained)
+                    .chain(unique_history.warning())
+                    .collect();
                 let warning = Some(warnings.join("; ")).filter(|text| !text.is_empty());
                 return Ok(RemovedMember { node, voters, done, warning });
             }

@@ -3,6 +3,7 @@
 use spalla_api::mesh::member_status::SiteOverview;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::access::modes::summary::{count_not_back, locked_since};
+use spalla_engine::state::muster::MarkState;
 use spalla_shared::cloud_messages::ModeReport;
 use spalla_shared::id::{GroupId, SiteId};
 
@@ -13,12 +14,18 @@ pub fn of(mesh: &Mesh, mesh_group: &GroupRef, site: &SiteId) -> Option<SiteOverv
     let open_alarms = count_running(mesh_group, &site_group, "alarm");
     let is_locked = locked_since(&site_group.state().read()).is_some();
     let doors_not_back = count_not_back(&site_group.state().read());
+    let sought = [MarkState::Missing, MarkState::NeedsHelp].into_iter().map(|mark| site_group.state().read().roll_call.count(mark)).sum();
     Some(SiteOverview {
+        sought,
         open_alarms,
         is_locked,
         doors_not_back,
         modes: crate::mode_report::of(&site_group).filter(ModeReport::is_in_force),
     })
+}
+
+pub fn lacks_leader(mesh: &Mesh, site: &SiteId) -> bool {
+    mesh.group(&GroupId::of_site(site)).is_none_or(|group| group.freshness().stale)
 }
 
 fn count_running(mesh_group: &GroupRef, site_group: &GroupRef, form: &str) -> usize {

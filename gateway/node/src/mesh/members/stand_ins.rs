@@ -25,6 +25,15 @@ impl Members {
         }
         Ok(())
     }
+
+    /// Names the stand-in, if `drained` is the only gateway of its site.
+    pub(super) fn stand_in_warning(&self, drained: NodeId) -> Option<String> {
+        let roster = self.group.state().read().roster.clone();
+        let site = &roster.members.get(&drained)?.site;
+        let is_last = roster.members.values().filter(|member| member.site == *site).count() == 1;
+        let (_, node) = roster.stand_ins.iter().filter_map(|(node, sites)| Some((sites.get(site)?, *node))).max()?;
+        is_last.then(|| format!("{} stands in for {site}: keep it running until a new gateway there has caught up", self.name_of(node)))
+    }
 }
 
 /// The stand-ins of `site`, except those of which `replica` knows that they have returned their vote, or never got it.

@@ -94,6 +94,7 @@ impl Members {
             backups: self.backups.lock().clone(),
             device_listeners: device_listeners(&self.config.devices),
             site_overview: mesh.as_ref().and_then(|mesh| site_overview::of(mesh, &self.group, &self.config.site)),
+            lacks_site_leader: mesh.as_ref().is_some_and(|mesh| site_overview::lacks_leader(mesh, &self.config.site)),
             halted: mesh.map(|mesh| mesh.groups().iter().filter_map(halt_status).collect()).unwrap_or_default(),
         }
     }
@@ -258,6 +259,9 @@ fn summary(name: &str, member: &MemberStatus, version: &str) -> String {
     match &member.node_status {
         None => parts.push("does not respond to this gateway".into()),
         Some(node_status) => {
+            if node_status.lacks_site_leader {
+                parts.push("its site group has no leader, so its doors admit no one: start or remove unreachable gateways".into());
+            }
             if node_status.version != version {
                 parts.push(format!("runs version {}", node_status.version));
             }

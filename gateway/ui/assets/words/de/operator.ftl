@@ -80,8 +80,13 @@ need-not-back = { $count ->
 need-not-back-step = Eine solche Tür ist vielleicht noch entriegelt oder lässt niemanden ein. Lassen Sie jemanden nachsehen.
 need-cut-off = { $place } ist von den anderen Gebäuden abgeschnitten
 need-cut-off-step = Prüfen Sie seine Netzwerkverbindung und ob die anderen Gateways Strom haben.
-need-halted = Das neue Gateway von { $place } öffnet noch keine Türen und löst keine Alarme aus
-need-halted-step = Starten Sie das alte Gateway wieder. Ist es endgültig verloren, entfernen Sie es.
+need-halted = Das Gateway von { $place } öffnet keine Türen und löst keine Alarme aus
+need-halted-step = Es wartet auf ein Gateway, das nicht antwortet, vielleicht in einem anderen Gebäude. Starten Sie dieses. Ist es endgültig verloren, entfernen Sie es.
+need-sought = { $count ->
+    [one] Eine Person in { $place } wird vermisst oder braucht Hilfe
+   *[other] { $count } Personen in { $place } werden vermisst oder brauchen Hilfe
+}
+need-sought-step = Die Namen stehen in der Zählung.
 need-unreachable = { $place } antwortet nicht
 need-unreachable-step = Bitten Sie jemanden vor Ort, Strom und Netzwerk des Gateways zu prüfen.
 need-no-gateway = { $place } hat noch kein Gateway

@@ -80,8 +80,13 @@ need-not-back = { $count ->
 need-not-back-step = Such a door may still be unlocked, or let nobody in. Send somebody to check.
 need-cut-off = { $place } is cut off from the other buildings
 need-cut-off-step = Check its network connection, and that the other gateways have power.
-need-halted = The new gateway of { $place } opens no doors and raises no alarms yet
-need-halted-step = Start the old gateway again. If it is lost for good, remove it.
+need-halted = The gateway of { $place } opens no doors and raises no alarms
+need-halted-step = It waits for a gateway that does not answer, perhaps in another building. Start that one. If it is lost for good, remove it.
+need-sought = { $count ->
+    [one] One person at { $place } is missing or needs help
+   *[other] { $count } people at { $place } are missing or need help
+}
+need-sought-step = The roll call has the names.
 need-unreachable = { $place } does not answer
 need-unreachable-step = Ask somebody there to check the power and the network of the gateway.
 need-no-gateway = { $place } has no gateway yet
