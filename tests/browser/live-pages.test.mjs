@@ -76,3 +76,39 @@ for (const [failure, title, answer] of [["an error", "Garage", (route) => route.
     assert.ok(failedAt);
   });
 }
+
+// Each way in which a page reads its changes: the address that it reads, how it is opened, and where it shows a change.
+const readers = {
+  "the side panel": ["/doors/soho/door", (page) => page.locator("side-panel").evaluate((panel) => panel.open("/doors/soho/door")), 'id="door-state"'],
+  "the roll call": ["/muster/soho", (page) => page.goto("/muster/soho"), 'data-part="notes"'],
+};
+for (const [reader, [path, open, part]] of Object.entries(readers)) {
+  test(`${reader} repeats a failed request, and polls for what no stream reports`, async (context) => {
+    const page = await openDevices(context);
+    await open(page);
+    await settled(page);
+    let [failedAt, version] = [undefined, 1];
+    await page.route(`**${path}`, async (route) => {
+      if (Date.now() - (failedAt ??= Date.now()) < 2000) return route.fulfill({ status: 503 });
+      const response = await route.fetch();
+      return route.fulfill({ response, body: (await response.text()).replace(part, `${part} data-poll data-version="${version}"`) });
+    });
+    await page.locator("live-page").evaluate((live) => live.refresh(null));
+    await page.locator("[data-version='1']").waitFor({ state: "attached" });
+    version = 2;
+    await page.locator("[data-version='2']").waitFor({ state: "attached" });
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+  });
+}
+
+test("the side panel does not cover the notice of a lost connection", async (context) => {
+  const page = await openDevices(context);
+  await page.locator("side-panel").evaluate((panel) => panel.open("/doors/soho/door"));
+  await page.locator("live-page").evaluate((live) => live.stream.close());
+  await page.clock.setFixedTime(Date.now() + 60_000);
+  const notice = page.locator("live-page > .lost");
+  await notice.waitFor();
+  // A hover waits until nothing covers its target.
+  await notice.evaluate((element) => (element.style.pointerEvents = "auto"));
+  await notice.hover();
+});

@@ -13,6 +13,8 @@ const POLL_INTERVAL = 10000;
 // Changes within this time are read together.
 const PAUSE = 150;
 const RETRY_TIME = 3000;
+// A request that hangs would hold up all later changes.
+const REQUEST_TIME_MAX = 30000;
 // A form or link that has not replaced the page after this time was a download, or was cancelled.
 const LEAVE_TIME = 30000;
 
@@ -45,6 +47,7 @@ class LivePage extends HTMLElement {
     this.poll = setInterval(() => {
       const parts = [...this.querySelectorAll(".frame [data-poll]")].filter((part) => !this.isUsed(part));
       this.replace(parts.map((part) => part.id));
+      this.dispatchEvent(new Event("poll"));
     }, POLL_INTERVAL);
   }
 
@@ -160,13 +163,13 @@ class LivePage extends HTMLElement {
       const address = new URL(this.dataset.source ?? location.href, location.href);
       address.searchParams.delete("shown");
       try {
-        const response = await fetch(address, { headers: { accept: "text/html" } });
+        const response = await fetch(address, { headers: { accept: "text/html" }, signal: AbortSignal.timeout(REQUEST_TIME_MAX) });
         // The session has ended: the login leads back to this page.
         if (response.redirected) return this.leave(() => location.reload());
         // Somebody else has logged in, in another tab, or the person has lost the role.
         if (response.status === 403) return this.leave(() => location.assign("/"));
         if (response.ok) this.show(wanted, new DOMParser().parseFromString(await response.text(), "text/html"));
-        else if (response.status >= 500) this.retry(wanted);
+        else if (response.status >= 500 || response.status === 429) this.retry(wanted);
       } catch {
         this.retry(wanted);
       }

@@ -42,6 +42,9 @@ class MusterList extends HTMLElement {
     this.page = this.closest("live-page");
     this.changed = (event) => (event.detail === null || event.detail.some((topic) => TOPICS.includes(topic))) && this.plan();
     this.page?.addEventListener("topics-changed", this.changed);
+    // Repeats a request that has failed. Also, no change is reported when the list of another building goes out of date.
+    this.polled = () => this.plan();
+    this.page?.addEventListener("poll", this.polled);
     this.addEventListener("submit", (event) => this.submit(event));
     this.addEventListener("click", (event) => this.click(event));
     this.addEventListener("input", (event) => event.target.type === "search" && this.choose({ search: event.target.value }));
@@ -58,6 +61,7 @@ class MusterList extends HTMLElement {
     clearInterval(this.timer);
     removeEventListener("scroll", this.scrolled);
     this.page?.removeEventListener("topics-changed", this.changed);
+    this.page?.removeEventListener("poll", this.polled);
   }
 
   submit(event) {

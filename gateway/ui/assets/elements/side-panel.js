@@ -4,6 +4,8 @@
 
 // Changes within this time are read together.
 const PAUSE = 300;
+const RETRY_TIME = 3000;
+const REQUEST_TIME_MAX = 30_000;
 
 class SidePanel extends HTMLElement {
   address = "";
@@ -13,6 +15,7 @@ class SidePanel extends HTMLElement {
   opener = null;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   planned;
+  isLoading = false;
 
   get page() {
     return /** @type {LivePage} */ (this.closest("live-page"));
@@ -29,6 +32,7 @@ class SidePanel extends HTMLElement {
     document.addEventListener("keydown", (event) => event.key === "Escape" && !document.querySelector("dialog[open]") && this.close());
     this.querySelector(".close")?.addEventListener("click", () => this.close());
     this.page.addEventListener("topics-changed", (event) => this.changed(/** @type {CustomEvent<string[] | null>} */ (event).detail));
+    this.page.addEventListener("poll", () => this.content.querySelector("[data-poll]") && this.changed(null));
   }
 
   /** @param {MouseEvent} event */
@@ -131,19 +135,39 @@ class SidePanel extends HTMLElement {
 
   async update() {
     this.planned = undefined;
+    // One request at a time: a slow response must not bring an older state back.
+    if (this.isLoading) return this.changed(null);
     const turn = this.turn;
     const unused = () => this.liveParts().filter((part) => !this.page.isUsed(part));
     // A part that is in use gets its change afterwards.
     if (unused().length < this.liveParts().length) this.changed(null);
     if (unused().length === 0) return;
-    const response = await fetch(this.address, { headers: { accept: "text/html" } }).catch(() => null);
-    const page = response?.ok ? await parse(response) : null;
+    const page = await this.load();
     if (!page || turn !== this.turn) return;
     contentOf(page);
     for (const part of unused()) {
       const current = page.getElementById(part.id);
       if (current) this.page.morph(part, current);
     }
+  }
+
+  /**
+   * Plans another attempt after a failure, because a change is reported only once.
+   * @returns {Promise<Document | null>}
+   */
+  async load() {
+    this.isLoading = true;
+    try {
+      const response = await fetch(this.address, { headers: { accept: "text/html" }, signal: AbortSignal.timeout(REQUEST_TIME_MAX) });
+      if (response.ok) return await parse(response);
+      if (response.status < 500 && response.status !== 429) return null;
+    } catch {
+      // As after an error of the server.
+    } finally {
+      this.isLoading = false;
+    }
+    this.planned ??= setTimeout(() => this.update(), RETRY_TIME);
+    return null;
   }
 }
 
