@@ -1,12 +1,13 @@
 //! A building loses its gateway in a lockdown. Neither the others nor its replacement may claim what they do not know.
 
-use crate::isolated_site::{access_decisions, get_instance, wait_replicas_equal};
+use crate::isolated_site::{access_decisions, get_instance, wait_mirrored, wait_replicas_equal};
+use crate::site_groups::group_members;
 use crate::{PROGRAM, SITES};
 use serde_json::json;
 use spalla_broker::client::Version;
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;
-use spalla_tests::{Device, Login, Mesh, until};
+use spalla_tests::{Device, Login, Mesh, Node, until};
 
 const OPEN_FLOW: &str = "
 document: { dsl: '1.0.3', namespace: it, name: open, version: '1.0.0' }
@@ -14,6 +15,52 @@ do:
   - open:
       try: [ { send: { call: device.command, with: { target: plant/entrance, command: open } } } ]
       catch: { as: error, do: [ { keep: { set: { why: '${ $error.detail }' } } } ] }";
+
+/// Five sites, so that the mesh keeps its quorum while the site group has lost its own.
+#[tokio::test]
+async fn a_gateway_that_has_missed_the_lockdown_of_its_building_keeps_it() {
+    let mut mesh = Mesh::start(PROGRAM, &["hq", "plant", "depot", "lab", "store"]).await;
+    let logins = declare_entrances(&mesh, &[1]).await.remove(0);
+    mesh.nodes[1].api.declare(OPEN_FLOW).await;
+    let second = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
+    mesh.nodes[second].start();
+    let members = until("the site has three voters", async || {
+        let members = group_members(&mesh.nodes[second], "site:plant").await?;
+        (members.iter().filter(|(_, voter)| *voter).count() == 3).then_some(members)
+    })
+    .await;
+    wait_mirrored(&mesh, "plant", &[second]).await;
+    mesh.nodes[second].stop().await;
+    let lock_down = ["door-mode", "lockdown", "plant", "--reason", "threat"];
+    until("the lockdown begins", async || mesh.nodes[1].cli_async(&lock_down).await.status.success().then_some(())).await;
+    let without_replica = mesh.nodes.iter().find(|node| members.iter().all(|(id, _)| *id != node.id)).unwrap();
+    until("the mesh knows of the lockdown", async || {
+        (without_replica.api.try_get("/whoami").await?.data()["lockdowns_elsewhere"] == json!(["plant"])).then_some(())
+    })
+    .await;
+
+    let voters = group_members(&mesh.nodes[1], "site:plant").await.unwrap();
+    mesh.nodes[..second].iter_mut().filter(|node| voters.contains(&(node.id, true))).for_each(Node::kill);
+    mesh.nodes[second].start();
+    assert_no_flow_opens(&mesh.nodes[second], &logins.door).await;
+}
+
+/// Connects the door to this gateway.
+async fn assert_no_flow_opens(node: &Node, login: &Login) -> Device {
+    node.wait_ready().await;
+    let door = Device::connect(&Login { port: node.devices_port, ..login.clone() }, Version::V5).await;
+    door.subscribe_to_commands().await.expect("the subscription is granted");
+    // The mesh may still have the connection to the dead gateway.
+    until("the door is connected to this gateway", async || {
+        (node.api.try_get("/devices/plant/entrance").await?.data()["attached"]["node"] == node.id).then_some(())
+    })
+    .await;
+    let instance = node.api.start_flow("it/open", &json!({})).await;
+    let ended =
+        until("the flow has ended", async || Some(get_instance(node, &instance).await).filter(|it| it["status"] == "completed")).await;
+    assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
+    door
+}
 
 #[tokio::test]
 async fn a_replacement_keeps_the_lockdown_of_its_building() {
@@ -33,20 +80,8 @@ async fn a_replacement_keeps_the_lockdown_of_its_building() {
     let new = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
     mesh.nodes[1].kill();
     mesh.nodes[new].start();
-    mesh.nodes[new].wait_ready().await;
     let new = &mesh.nodes[new];
-    let door = Device::connect(&Login { port: new.devices_port, ..logins.door.clone() }, Version::V5).await;
-    door.subscribe_to_commands().await.expect("the subscription is granted");
-    // The mesh may still have the connection to the dead gateway.
-    until("the door is connected to the new gateway", async || {
-        (new.api.try_get("/devices/plant/entrance").await?.data()["attached"]["node"] == 4).then_some(())
-    })
-    .await;
-
-    let instance = new.api.start_flow("it/open", &json!({})).await;
-    let ended =
-        until("the flow has ended", async || Some(get_instance(new, &instance).await).filter(|it| it["status"] == "completed")).await;
-    assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
+    let _door = assert_no_flow_opens(new, &logins.door).await;
     let backup = new.cli_async(&["backup", "--out", &mesh.folder.path().join("mesh.backup").display().to_string()]).await;
     assert!(String::from_utf8_lossy(&backup.stderr).contains("still loading"), "{backup:?}");
     let modes = new.api.try_get("/door-modes/plant").await.expect("a response");

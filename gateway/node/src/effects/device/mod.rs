@@ -192,7 +192,8 @@ fn unmet_condition(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> 
 fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem> {
     let Request::DeviceCommand { device, .. } = &effect.request else { return None };
     let other_group = context.other_group_of(device)?;
-    if !other_group.is_loaded() {
+    // A replica that is empty, behind or without a leader may have missed a lockdown.
+    if other_group.state_freshness().stale {
         let own = context.group.state().read();
         if CommandIntent::new(effect, &own)?.breaks_lockdown_of(&own) {
             return Some(Problem::spalla("refused", 409, format!("{device} is locked down")));
