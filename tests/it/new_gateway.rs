@@ -43,6 +43,15 @@ async fn a_gateway_that_has_missed_the_lockdown_of_its_building_keeps_it() {
     mesh.nodes[..second].iter_mut().filter(|node| voters.contains(&(node.id, true))).for_each(Node::kill);
     mesh.nodes[second].start();
     assert_no_flow_opens(&mesh.nodes[second], &logins.door).await;
+
+    mesh.nodes[..second].iter_mut().for_each(Node::kill);
+    let api = &mesh.nodes[second].api;
+    let page = until("the gateway is cut off too", async || {
+        let page = api.anonymous("GET", "/buildings").header("cookie", format!("spalla_session={}", api.token)).send().await.ok()?;
+        page.text().await.ok().filter(|page| page.contains("is cut off from the other buildings"))
+    })
+    .await;
+    assert!(page.contains("opens no doors") && !page.contains("Doors, check-in and alarms work"), "{page}");
 }
 
 /// Connects the door to this gateway.
@@ -149,4 +158,5 @@ async fn nothing_counts_as_confirmed_in_a_building_that_is_known_to_be_silent() 
     let removed =
         json_output(&mesh.nodes[0].cli_async(&["mesh", "remove", "2", "--keep-credentials", "--force", "--json"]).await).to_string();
     assert!(removed.contains("plant has no gateway left") && !removed.contains("QR codes"), "{removed}");
+    assert!(removed.contains("changes at plant that no other gateway has received are lost"), "{removed}");
 }

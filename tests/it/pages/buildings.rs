@@ -69,7 +69,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     assert!(!between(&page, &format!("<h2>{other}</h2>"), "</article>").contains("Devices working"), "nobody knows that");
     assert!(between(&page, "id=\"needs\"", "</section>").contains("check the power and the network"), "{page}");
     let line = async || between(&gus.page("/my-work").await, "id=\"status-line\"", "</div>").to_owned();
-    until("every page says what still works", async || line().await.contains("All other buildings work.").then_some(())).await;
+    until("every page says what still works", async || line().await.contains("All other buildings answer.").then_some(())).await;
 }
 
 /// A gateway, and a site of whose group it has no replica. Never the first gateway, whose building is listed first in any case.

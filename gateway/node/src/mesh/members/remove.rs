@@ -82,7 +82,7 @@ impl Members {
         let deadline = Instant::now() + CHANGE_TIMEOUT * 4 / 5;
         let mut is_drained = true;
         let mut voters_lock = None;
-        let mut stand_in = None;
+        let mut site_warning = None;
         let mut unique_history = UniqueHistory::default();
         if self.check_quorum(node, request.force)? {
             let is_running = self.may_be_running(node).await;
@@ -98,7 +98,7 @@ impl Members {
                     self.check_site_quorums(node, DRAIN_RESPONSE_TIMEOUT).await?;
                 }
                 is_drained = self.call(node, &Drain, DRAIN_RESPONSE_TIMEOUT.saturating_sub(asked_at.elapsed())).await.unwrap_or(false);
-                stand_in = self.stand_in_warning(node).filter(|_| is_drained);
+                site_warning = self.stand_in_warning(node).filter(|_| is_drained);
                 // Leadership may have changed meanwhile. The new leader serialises removals by itself.
                 if !self.leadership().is_self {
                     return Err(MembershipError::not_leader());
@@ -106,6 +106,8 @@ impl Members {
                 self.check_quorum(node, request.force)?;
                 unique_history = self.check_history(node, is_running, request.force).await?;
                 voters_lock = self.withdraw_needed_vote(node).await?;
+            } else {
+                site_warning = self.loss_warning(node).await;
             }
         }
         let consequences = self.consequences(request);
@@ -121,12 +123,13 @@ impl Members {
                     format!("the mesh has {} voters: with one more gateway at another site (a witness) it can lose one more", voters.len())
                 });
                 let not_drained = (!is_drained).then(|| {
-                    "the removed gateway did not confirm in time that the latest changes of its site are replicated: they may be lost"
+                    "the removed gateway did not confirm in time that the latest changes of its site are replicated: they may be lost, so \
+                     repeat the latest blocks and lockdowns there"
                         .to_owned()
                 });
                 let warnings: Vec<String> = consequences
                     .into_iter()
-                    .chain(stand_in)
+                    .chain(site_warning)
                     .chain(even_voters)
                     .chain(not_drained)
                     .chain(unique_history.warning())

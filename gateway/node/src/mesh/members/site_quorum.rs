@@ -1,13 +1,19 @@
-//! Refuses the removal of a running gateway whose vote a site group needs because other voters are down.
+//! The site groups that need the vote of a gateway. If it runs and other voters are down, its removal is refused. If it is dead, the
+//! operator learns which sites can lose changes.
 
+use super::stand_ins::possible_stand_ins;
 use super::{Members, MembershipError};
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
-use spalla_consensus::GroupRef;
+use spalla_consensus::{GroupRef, ReplicaStatus};
 use spalla_shared::id::{NodeId, SiteId};
+use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// Time for a gateway to report its replicas.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Asks the callee, because the leader of the mesh has replicas of only some site groups.
 #[derive(Serialize, Deserialize)]
@@ -38,6 +44,36 @@ impl Members {
             names.join(", "),
         );
         Err(MembershipError::new(ErrorCode::Conflict, message))
+    }
+
+    /// Names the sites that will continue from a replica once the dead gateway `node` is removed.
+    pub(super) async fn loss_warning(&self, node: NodeId) -> Option<String> {
+        let (mesh, mut remaining) = (self.mesh.upgrade()?, self.group.state().read().roster.clone());
+        // One that has never started has nothing to lose.
+        let own_site = self.group.state().read().nodes.get(&node)?.site.clone();
+        remaining.members.remove(&node);
+        let reports = join_all(remaining.members.keys().map(|other| mesh.replica_statuses_at(*other, STATUS_TIMEOUT))).await;
+        let mut replicas: Vec<ReplicaStatus> = reports.into_iter().flatten().flatten().collect();
+        // The newest replica of each site is the last one.
+        replicas.sort_by_key(ReplicaStatus::progress);
+        let mut is_lost = BTreeMap::from([(own_site, true)]);
+        for replica in &replicas {
+            let Some(site) = replica.group.site() else { continue };
+            let is_stand_in = possible_stand_ins(&site, &remaining, replica).contains(&node);
+            is_lost.insert(
+                site,
+                replica.voters.iter().any(|voters| (is_stand_in || voters.contains(&node)) && !remaining.has_majority_of(voters)),
+            );
+        }
+        let state = self.group.state().read();
+        let sites: Vec<&str> =
+            is_lost.iter().filter(|(site, is_lost)| **is_lost && !state.is_witness(site.as_str())).map(|(site, _)| site.as_str()).collect();
+        (!sites.is_empty()).then(|| {
+            format!(
+                "changes at {} that no other gateway has received are lost: repeat the latest blocks and lockdowns there",
+                sites.join(", ")
+            )
+        })
     }
 
     pub(super) async fn dependent_site(&self) -> Option<DependentSite> {

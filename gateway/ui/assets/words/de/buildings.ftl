@@ -18,6 +18,7 @@ elsewhere-lockdown-doors = Manche Türen dort sind vielleicht nicht verriegelt.
 elsewhere-export = In der Datei fehlen die Daten einiger Gebäude.
 elsewhere-erasure = Einige Gebäude wurden nicht nach Daten und laufenden Abläufen durchsucht. Eine Löschung gilt auch dort.
 elsewhere-system = Ob { $system } alle Änderungen übernommen hat, ist hier nicht bekannt.
+building-loading = Dieses Gateway wartet noch auf die Daten seines Gebäudes. Bis dahin zeigt es keine Alarme oder Sperrungen und öffnet keine Türen.
 building-elsewhere = Dieses Gateway hat die Alarme und Sperrungen dieses Gebäudes nicht und kann dort keine Türen öffnen. Verwenden Sie ein Gateway des Gebäudes.
 building-elsewhere-open = Diese Seite dort öffnen
 building-good = Alles in Ordnung

@@ -9,8 +9,8 @@ outage-buildings = { $count ->
    *[other] { $count } Gebäude antworten nicht.
 }
 outage-buildings-works = { $count ->
-    [one] Was Sie davon sehen, kann veraltet sein. Alle anderen Gebäude arbeiten.
-   *[other] Was Sie von ihnen sehen, kann veraltet sein. Alle anderen Gebäude arbeiten.
+    [one] Was Sie davon sehen, kann veraltet sein. Alle anderen Gebäude antworten.
+   *[other] Was Sie von ihnen sehen, kann veraltet sein. Alle anderen Gebäude antworten.
 }
 outage-no-gateway = { $count ->
     [one] { $place } hat kein Gateway.

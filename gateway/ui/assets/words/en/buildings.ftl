@@ -18,6 +18,7 @@ elsewhere-lockdown-doors = Some of its doors may not be locked.
 elsewhere-export = The file lacks the data of some buildings.
 elsewhere-erasure = Some buildings were not searched for data and running flows. An erasure applies there too.
 elsewhere-system = Whether { $system } has accepted all changes is not known here.
+building-loading = This gateway is still waiting for the data of its building. Until then, it shows no alarms or lockdowns, and opens no doors.
 building-elsewhere = This gateway does not have the alarms and lockdowns of this building, and cannot open its doors. Use a gateway of the building.
 building-elsewhere-open = Open this page there
 building-good = All good

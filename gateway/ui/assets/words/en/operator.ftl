@@ -9,8 +9,8 @@ outage-buildings = { $count ->
    *[other] { $count } buildings do not answer.
 }
 outage-buildings-works = { $count ->
-    [one] What you see of it may be old. All other buildings work.
-   *[other] What you see of them may be old. All other buildings work.
+    [one] What you see of it may be old. All other buildings answer.
+   *[other] What you see of them may be old. All other buildings answer.
 }
 outage-no-gateway = { $count ->
     [one] { $place } has no gateway.
