@@ -84,7 +84,7 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
     }
     conditions.and("subject = ?", filter.subject.clone());
     // Data is JSON text: a whole value starts and ends with a quotation mark.
-    const NAMED: &str = "(subject = ? OR actor = ? OR contains(data, ?) OR contains(data, ?))";
+    const NAMED: &str = "(subject = ? OR actor = ? OR instr(data, ?) > 0 OR instr(data, ?) > 0)";
     for (kind, id) in [("user", &filter.person), ("device", &filter.device)] {
         if let Some(id) = id {
             let text = |value: &str| json_text(value).into();
@@ -96,11 +96,11 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
     if let Some(site) = &filter.site {
         // Ids of devices start with their site.
         let prefix = format!("{site}/");
-        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR contains(data, ?))");
+        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR instr(data, ?) > 0)");
         conditions.values.extend([site.clone(), prefix.clone(), format!("device:{prefix}"), format!("\"{prefix}")].map(Sql::from));
     }
     if let Some(search) = &filter.search {
-        conditions.text.push("contains(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?)");
+        conditions.text.push("instr(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?) > 0");
         conditions.values.push(folded(search).into());
     }
     for texts in &filter.terms {
@@ -108,7 +108,7 @@ fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
         const ONE_OF: &str = concat!(
             "(EXISTS (SELECT 1 \
              FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
-             CROSS JOIN json_each(?) AS term WHERE contains(own.line, term.value)) \
+             CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
              OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
              CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
              AND asked.action = 'work-item.created' AND instr(folded(coalesce(",

@@ -180,14 +180,6 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     // For searches: SQLite's `lower` knows only ASCII.
     let fold = |call: &Context<'_>| call.get::<String>(0).map(|text| folded(&text));
     connection.create_scalar_function("folded", 1, FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC, fold).map_err(file)?;
-    // SQLite's `instr` compares byte by byte.
-    let contains = |call: &Context<'_>| {
-        let [text, part] = [0, 1].map(|index| call.get_raw(index).as_bytes().ok());
-        Ok(text.zip(part).is_some_and(|(text, part)| memchr::memmem::find(text, part).is_some()))
-    };
-    connection
-        .create_scalar_function("contains", 2, FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC, contains)
-        .map_err(file)?;
     connection.busy_timeout(BUSY_TIMEOUT).map_err(file)?;
     match format(&connection).map_err(file)? {
         // An older file, for example of a backup: nothing was deleted from it.
