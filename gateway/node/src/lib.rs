@@ -24,6 +24,7 @@ pub mod mesh;
 mod mode_report;
 mod plain_text;
 mod provisioning;
+mod reported_lockdowns;
 pub mod run;
 mod trace_export;
 pub mod uplink;

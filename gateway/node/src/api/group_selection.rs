@@ -2,7 +2,7 @@
 //! that name an object go to the group that has it.
 
 use super::App;
-use crate::visits::knows_lockdowns;
+use crate::reported_lockdowns::knows_lockdowns;
 pub(super) use spalla_api::flows::GroupQuery;
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, ErrorCode};
@@ -114,7 +114,7 @@ impl App {
     /// The buildings without a current replica here that have reported a lockdown of the whole building. No state may be locked.
     pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
         let local: BTreeSet<SiteId> =
-            self.local_groups().iter().filter(|group| knows_lockdowns(group)).filter_map(|group| group.id().site()).collect();
+            self.local_groups().iter().filter(|group| knows_lockdowns(group, &self.group)).filter_map(|group| group.id().site()).collect();
         let mesh = self.group.state().read();
         mesh.site_lockdowns
             .keys()

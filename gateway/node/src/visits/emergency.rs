@@ -1,5 +1,6 @@
 //! Why no visitor is to go into a building now.
 
+use crate::reported_lockdowns::knows_lockdowns;
 use spalla_consensus::GroupRef;
 use spalla_engine::access::evacuation::evacuations;
 use spalla_engine::access::modes::mesh_copy;
@@ -11,7 +12,7 @@ use spalla_shared::id::SiteId;
 pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Option<&'static str> {
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
     let replica = groups.iter().find(|group| group.id().site().as_ref() == Some(site));
-    if !replica.is_some_and(knows_lockdowns) {
+    if !replica.is_some_and(|replica| knows_lockdowns(replica, mesh)) {
         is_locked_down = mesh_copy::is_building_locked_down(&mesh.state().read(), site);
     }
     if let Some(group) = replica {
@@ -22,9 +23,4 @@ pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Opti
         }
     }
     is_evacuated.then_some("evacuation").or(is_locked_down.then_some("lockdown"))
-}
-
-/// Otherwise the lockdowns that the site has reported to the mesh count too: they can be newer than this replica.
-pub fn knows_lockdowns(site: &GroupRef) -> bool {
-    !site.state_freshness().stale
 }

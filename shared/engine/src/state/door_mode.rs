@@ -90,6 +90,12 @@ pub struct ReportedLockdown {
     pub until: Option<Timestamp>,
 }
 
+impl ReportedLockdown {
+    pub(crate) fn is_of(&self, order: &ModeOrder) -> bool {
+        (order.mode, &order.area, order.since) == (DoorMode::LockedDown, &self.area, self.since)
+    }
+}
+
 impl Lockdowns {
     pub fn is_whole_building(&self) -> bool {
         self.in_force.iter().any(|lockdown| lockdown.area.is_none())

@@ -12,6 +12,7 @@ mod outcome;
 use super::context::ExecutorContext;
 use crate::devices::commands::acks::AckWaiter;
 use crate::devices::telemetry::{Quality, Telemetry};
+use crate::reported_lockdowns::knows_lockdowns;
 use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, done_outcome, outcome_of_ack, unconfirmed_outcome, unknown_outcome};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::ProposeError;
@@ -192,8 +193,7 @@ fn unmet_condition(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> 
 fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem> {
     let Request::DeviceCommand { device, .. } = &effect.request else { return None };
     let other_group = context.other_group_of(device)?;
-    // A replica that is empty, behind or without a leader may have missed a lockdown.
-    if other_group.state_freshness().stale {
+    if !knows_lockdowns(&other_group, &context.group) {
         let own = context.group.state().read();
         if CommandIntent::new(effect, &own)?.breaks_lockdown_of(&own) {
             return Some(Problem::spalla("refused", 409, format!("{device} is locked down")));

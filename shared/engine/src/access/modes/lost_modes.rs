@@ -1,6 +1,7 @@
 //! After a restore, or the loss of a building's gateway, a door can be in a mode that the remaining log does not know.
 
 use super::DoorMode;
+use super::mesh_copy::has_missed;
 use super::orders::{self, Target};
 use super::wanted::{Door, has_modes};
 use crate::state::door_mode::{DoorStatus, HeldCommand, ModeOrder};
@@ -15,12 +16,10 @@ pub(crate) fn keep_lockdowns(state: &mut State, mesh: &State) {
     let Some((site, reported)) = state.group.site().and_then(|site| mesh.site_lockdowns.get_key_value(&site)) else { return };
     for lockdown in &reported.in_force {
         let target = Target { mode: DoorMode::LockedDown, site: site.clone(), area: lockdown.area.clone() };
-        let is_known = |order: &&mut ModeOrder| (order.mode, &order.area, order.since) == (target.mode, &lockdown.area, lockdown.since);
-        if let Some(known) = state.door_modes.orders.iter_mut().find(is_known) {
+        if let Some(known) = state.door_modes.orders.iter_mut().find(|order| lockdown.is_of(order)) {
             known.until = known.until.zip(lockdown.until).map(|(own, reported)| own.max(reported));
-            continue;
         }
-        if lockdown.since < state.clock {
+        if !has_missed(state, lockdown) {
             continue;
         }
         // The flow of an earlier lockdown must not end this one.

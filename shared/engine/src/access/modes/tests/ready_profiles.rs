@@ -105,6 +105,19 @@ fn continue_from(building: &mut Building, mut replica: State) {
 }
 
 #[test]
+fn a_replica_has_missed_a_reported_lockdown_only_before_its_start() {
+    let mut building = Building::new("turnstile");
+    let before = building.group.state.clone();
+    LOCK_DOWN(&mut building);
+    let reported = mesh_copy::lockdowns(&building.group.state).in_force.remove(0);
+    assert!(mesh_copy::has_missed(&before, &reported));
+    assert!(!mesh_copy::has_missed(&building.group.state, &reported));
+    building.wait_s(1);
+    building.end_lockdown();
+    assert!(!mesh_copy::has_missed(&building.group.state, &reported));
+}
+
+#[test]
 fn a_group_that_starts_empty_or_outdated_keeps_lockdowns_and_ends_other_modes() {
     let cases: [(Action, DoorMode); 3] = [
         (|building| _ = building.hold_for_s(600), DoorMode::Normal),

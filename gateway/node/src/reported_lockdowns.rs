@@ -1,0 +1,11 @@
+//! When the lockdowns that a site has reported to the mesh count in addition to those in this gateway's replica of the site.
+
+use spalla_consensus::GroupRef;
+use spalla_engine::access::modes::mesh_copy::has_missed;
+
+/// Whether the replica is enough. One that has just lost its leader still looks current. No state may be locked.
+pub fn knows_lockdowns(replica: &GroupRef, mesh: &GroupRef) -> bool {
+    // One lock at a time.
+    let reported = replica.id().site().and_then(|site| mesh.state().read().site_lockdowns.get(&site).cloned()).unwrap_or_default();
+    !replica.state_freshness().stale && !reported.in_force.iter().any(|lockdown| has_missed(&replica.state().read(), lockdown))
+}
