@@ -64,13 +64,9 @@ async fn assert_no_flow_opens(node: &Node, login: &Login) -> Device {
         (node.api.try_get("/devices/plant/entrance").await?.data()["attached"]["node"] == node.id).then_some(())
     })
     .await;
-    // Just after a start, the door can briefly count as offline. No command is sent then.
-    let ended = until("a flow finds the door online", async || {
-        let instance = node.api.start_flow("it/open", &json!({})).await;
-        let ended = async || Some(get_instance(node, &instance).await).filter(|it| it["status"] == "completed");
-        Some(until("the flow has ended", ended).await).filter(|it| !it["output"].to_string().contains("is offline"))
-    })
-    .await;
+    let instance = node.api.start_flow("it/open", &json!({})).await;
+    let ended =
+        until("the flow has ended", async || Some(get_instance(node, &instance).await).filter(|it| it["status"] == "completed")).await;
     assert!(ended.to_string().contains("plant/entrance is locked down"), "{ended}");
     door
 }

@@ -177,12 +177,12 @@ impl ConnectionReporter {
         self.change_count.send_modify(|count| *count += 1);
     }
 
-    pub async fn run(&self, groups: &[GroupRef]) {
-        join_all(groups.iter().map(|group| self.run_for_group(group))).await;
+    pub async fn run(&self, groups: &[GroupRef], boot: u64) {
+        join_all(groups.iter().map(|group| self.run_for_group(group, boot))).await;
     }
 
-    async fn run_for_group(&self, group: &GroupRef) {
-        let mut change_count = self.change_count.subscribe();
+    async fn run_for_group(&self, group: &GroupRef, boot: u64) {
+        let (mut change_count, mut applied) = (self.change_count.subscribe(), group.applied());
         // The change count and the log index at which there was no difference. A comparison reads the devices of all buildings.
         let mut agreed_at = None;
         loop {
@@ -195,10 +195,17 @@ impl ConnectionReporter {
             };
             let differences = if is_unchanged { Vec::new() } else { self.differences(group) };
             agreed_at = differences.is_empty().then_some((count, index));
-            stream::iter(differences).for_each_concurrent(PROPOSALS_MAX, |change| self.report(group, change)).await;
+            // `NodeUp` disconnects all devices of this gateway, also those that this boot has reported before it.
+            let awaits_node_up = group.state().read().nodes.get(&self.node).is_some_and(|own| own.boot < boot);
+            if !awaits_node_up {
+                stream::iter(differences).for_each_concurrent(PROPOSALS_MAX, |change| self.report(group, change)).await;
+            }
             // Do not flood a group without quorum with proposals.
             tokio::time::sleep(CHECK_INTERVAL_MIN).await;
-            let _ = tokio::time::timeout(CHECK_INTERVAL_MAX, change_count.changed()).await;
+            tokio::select! {
+                _ = tokio::time::timeout(CHECK_INTERVAL_MAX, change_count.changed()) => {}
+                Ok(()) = applied.changed(), if awaits_node_up => {}
+            }
         }
     }
 

@@ -88,7 +88,7 @@ impl DeviceHub {
     /// Keeps the log up to date about the devices that are connected to this gateway. Runs until dropped; spawn it once.
     pub async fn report_connections(self: Arc<Self>) {
         let groups: Vec<GroupRef> = self.ingress.groups().cloned().collect();
-        self.connections.run(&groups).await;
+        self.connections.run(&groups, self.ingress.boot).await;
     }
 
     /// Resolves once the log reflects all current connections. Without a quorum that may never happen.

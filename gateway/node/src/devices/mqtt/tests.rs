@@ -37,6 +37,7 @@ fn fixture() -> Fixture {
 fn fixture_of_gateway(joined: bool) -> Fixture {
     let group = LocalGroup::new(1, &[READER, "hq/door-1"]);
     group.change(|state| {
+        state.nodes.get_mut(&NODE).unwrap().boot = 3;
         let hash = argon2::Argon2::default().hash_password(b"sesame").unwrap().to_string();
         let reader = state.devices.get_mut(&DeviceId::new(READER)).unwrap();
         reader.device.password_hash = Some(hash.into());
@@ -608,5 +609,21 @@ async fn connections_are_reported_after_a_lost_quorum_and_after_a_restart() {
         .await;
     let reader_node = fixture.group.change(|state| state.devices[&DeviceId::new(READER)].attached.as_ref().map(|at| at.node));
     assert_eq!(reader_node, Some(NodeId(2)));
+    reporter.abort();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_is_reported_only_after_the_boot_of_its_gateway() {
+    let fixture = fixture();
+    fixture.group.change(|state| state.nodes.get_mut(&NODE).unwrap().boot = 2);
+    let session = || fixture.group.change(|state| state.devices[&DeviceId::new(READER)].attached.as_ref().map(|at| at.session));
+    fixture.mqtt.client_connected(&reader(), 9).await;
+    let reporter = tokio::spawn(fixture.hub.clone().report_connections());
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    assert_ne!(session(), Some((3 << 32) | 9));
+    let up = Command::NodeUp { node: NODE, site: "hq".into(), boot: 3, version: "test".into(), api: None };
+    fixture.hub.ingress.mesh.propose(up).await.unwrap();
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    assert_eq!(session(), Some((3 << 32) | 9));
     reporter.abort();
 }
