@@ -261,7 +261,7 @@ fn row(
         company: visit.and_then(|visit| visit.visitor.company.as_ref()).map(ToString::to_string),
         host: visit.and_then(|visit| visit.host.as_ref()).map(|host| person_name(mesh, host)),
         door: seen.map(|seen| door(mesh, &seen.device)),
-        since: seen.map(|seen| seen.at).or(visit.and_then(|visit| visit.arrived_at)).map(Time),
+        since: seen.map(|seen| seen.at).or(visit.and_then(last_arrival)).map(Time),
         has_left: false,
         mark: mark.and_then(|mark| {
             let by_name = if mark.by == Actor::user(person) { name.clone() } else { mark_author(mesh, &mark.by) };
@@ -270,6 +270,11 @@ fn row(
         not_reached: None,
         name,
     }
+}
+
+/// `arrived_at` stays that of the first check-in.
+fn last_arrival(visit: &Visit) -> Option<Timestamp> {
+    visit.journey.as_ref().filter(|_| visit.state.is_present()).and_then(|journey| journey.moved_at).or(visit.arrived_at)
 }
 
 pub(super) fn mark_author(mesh: &spalla_engine::State, by: &Actor) -> String {
@@ -427,6 +432,15 @@ mod tests {
                 assert_eq!(names(known, &RollCall::default()).len(), expected, "{state:?} {minute} {barrier}");
             }
         }
+    }
+
+    #[test]
+    fn a_visitor_who_is_checked_in_again_is_inside_since_then() {
+        let journey = Some(Box::new(Journey { moved_at: Some(at(7)), ..Journey::default() }));
+        let visit = Visit { state: VisitState::Inside, arrived_at: Some(at(1)), journey, ..Visit::new(at(0)) };
+        let known = Known { visits: [("vera".into(), visit)].into(), ..known(&[("vera", seen("hq", false, 5))]) };
+        let (people, _) = list(&spalla_engine::State::new(GroupId::mesh()), &SITE.into(), &RollCall::default(), known, &BTreeSet::new());
+        assert_eq!(people[0].since, Some(Time(at(7))));
     }
 
     #[test]
