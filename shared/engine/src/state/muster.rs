@@ -159,6 +159,11 @@ impl RollCall {
         *self == Self::default()
     }
 
+    /// Number of people who are missing or need help.
+    pub fn sought(&self) -> usize {
+        self.count(MarkState::Missing) + self.count(MarkState::NeedsHelp)
+    }
+
     /// Number of people in a state.
     pub fn count(&self, state: MarkState) -> usize {
         self.marks.values().filter(|mark| mark.state == Some(state)).count()

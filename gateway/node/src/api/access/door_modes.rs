@@ -7,7 +7,6 @@ use spalla_engine::State;
 use spalla_engine::access::modes::controller_holds::{self, Outlook};
 use spalla_engine::access::modes::summary::{self, DoorSummary};
 use spalla_engine::state::door_mode::{DoorMode, ModeOrder};
-use spalla_engine::state::muster::MarkState;
 use spalla_shared::device::Cover;
 use spalla_shared::flow::plan::{Call, Schedule, Task, TaskKind};
 use spalla_shared::id::{GroupId, SiteId};
@@ -98,7 +97,7 @@ pub(crate) fn site_modes(state: &State, site: &SiteId, is_stale: bool) -> SiteMo
         doors: summary.doors,
         confirmed: summary.confirmed,
         unconfirmed: summary.unconfirmed.iter().map(row).collect(),
-        sought: state.roll_call.count(MarkState::Missing) + state.roll_call.count(MarkState::NeedsHelp),
+        sought: state.roll_call.sought(),
         is_stale,
     }
 }

@@ -3,7 +3,6 @@
 use spalla_api::mesh::member_status::SiteOverview;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::access::modes::summary::{count_not_back, locked_since};
-use spalla_engine::state::muster::MarkState;
 use spalla_shared::cloud_messages::ModeReport;
 use spalla_shared::id::{GroupId, SiteId};
 
@@ -14,7 +13,7 @@ pub fn of(mesh: &Mesh, mesh_group: &GroupRef, site: &SiteId) -> Option<SiteOverv
     let open_alarms = count_running(mesh_group, &site_group, "alarm");
     let is_locked = locked_since(&site_group.state().read()).is_some();
     let doors_not_back = count_not_back(&site_group.state().read());
-    let sought = [MarkState::Missing, MarkState::NeedsHelp].into_iter().map(|mark| site_group.state().read().roll_call.count(mark)).sum();
+    let sought = site_group.state().read().roll_call.sought();
     Some(SiteOverview {
         sought,
         open_alarms,
