@@ -19,6 +19,8 @@ const REWRITTEN_SIZE_MAX: i64 = 64 * 1024 * 1024;
 
 /// A reader may block the file for this long while it is checkpointed.
 pub const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
+/// The write-ahead log grows while a backup or a search reads. Afterwards it shrinks to this many bytes.
+pub const LOG_SIZE_KEPT: u32 = 32 * 1024 * 1024;
 
 // `gaps`: log entries that a snapshot made this gateway skip. Audit records are missing from `seq` downwards, and `hash` is the hash of
 // record `seq`; both move down while records are fetched from another gateway. `trace_lines.rs` describes the rows of `tasks`. Times are milliseconds since 1970, UTC. `data`, `input`,
@@ -134,6 +136,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     // `auto_vacuum` has an effect on new files only.
     let settings = "PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;";
     connection.execute_batch(settings).map_err(file)?;
+    connection.pragma_update(None, "journal_size_limit", LOG_SIZE_KEPT).map_err(file)?;
     // Overwrites deleted rows where that costs no further write.
     connection.execute_batch("PRAGMA secure_delete = FAST").map_err(file)?;
     let retention = || format!("{RETENTION_TABLES} {} PRAGMA user_version = {FORMAT};", sizes::create_triggers());

@@ -103,3 +103,14 @@ fn a_gateway_continues_on_a_full_disk_without_its_oldest_history() {
         other => panic!("{other:?}"),
     }
 }
+
+#[test]
+fn the_write_ahead_log_shrinks_after_it_has_grown() {
+    let folder = tempfile::tempdir().unwrap();
+    let connection = schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+    let is_large = || std::fs::metadata(folder.path().join("history.db-wal")).unwrap().len() > schema::LOG_SIZE_KEPT.into();
+    connection.execute_batch(&format!("CREATE TABLE large AS SELECT zeroblob({})", schema::LOG_SIZE_KEPT)).unwrap();
+    assert!(is_large());
+    connection.execute_batch("INSERT INTO large VALUES (1)").unwrap();
+    assert!(!is_large());
+}
