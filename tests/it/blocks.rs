@@ -118,6 +118,9 @@ async fn a_building_opens_its_doors_and_blocks_people_while_its_links_deliver_no
     .await;
     assert!(!center.cli_async(&["block", "status", "dora"]).await.status.success());
     near.enter(&cem).await;
+    let doubt = "Not all buildings can be reached";
+    let page = until("the list of blocks warns", async || Some(browser.page("/blocks").await).filter(|page| page.contains(doubt))).await;
+    assert!(!page.contains("No one is blocked"), "{page}");
 
     set_links(&links, far, LinkCondition::Healthy);
     until("all buildings have confirmed both blocks", async || (unconfirmed(center).await == [[""; 0]; 2]).then_some(())).await;
@@ -138,6 +141,8 @@ async fn a_building_opens_its_doors_and_blocks_people_while_its_links_deliver_no
     let guard = center.api.log_in("gus").await;
     assert_eq!(guard.request("DELETE", &format!("/api/v1/blocks/{id}")).send().await.expect("a response").status(), 403);
     assert!(browser.page("/blocks").await.contains("Holder cem"));
+    until("the warning has ended", async || (!browser.page("/blocks").await.contains(doubt)).then_some(())).await;
+    assert!(!browser.page("/blocks?search=xavier").await.contains("No one is blocked"));
     let mistyped = browser.submit("/blocks", "/blocks", &[("card", "4711"), ("block_reason", "lost")]).await;
     assert!(mistyped.text.contains("No one has a card with this number"), "{}", mistyped.text);
     browser.post("/people/cem", &format!("/blocks/{id}/lift"), &[("back", "cem")]).await;

@@ -392,6 +392,7 @@ mail-link-question = Antworten
 mail-link-arrival = Besuch öffnen
 mail-calendar = Besuch bei { $host }, { $organisation }
 blocks-title = Sperrliste
+blocks-incomplete = Nicht alle Gebäude sind erreichbar. Diese Liste zeigt nicht, was dort inzwischen gesperrt oder entsperrt wurde.
 blocks-none = Niemand ist gesperrt.
 blocks-unsupported = Die Gateways dieses Verbunds brauchen ein Update, bevor sie jemanden sperren können.
 block-help = Eine Sperre verwehrt den Zutritt, bis sie aufgehoben wird. Sie gilt in diesem Gebäude sofort, auch ohne Verbindung, und in anderen Gebäuden und Zutrittssystemen, sobald diese sie bestätigt haben. Ausgänge bleiben frei. Gesperrte Personen können sich weiter anmelden und lesen, aber außer Betreibern nichts mehr ändern.

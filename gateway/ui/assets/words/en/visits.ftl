@@ -392,6 +392,7 @@ mail-link-question = Answer
 mail-link-arrival = Open the visit
 mail-calendar = Visit to { $host }, { $organisation }
 blocks-title = Blocks
+blocks-incomplete = Not all buildings can be reached. This list does not show what was blocked or lifted there meanwhile.
 blocks-none = No one is blocked.
 blocks-unsupported = The gateways of this mesh need an update before they can block anybody.
 block-help = A block keeps somebody out until it is lifted. It applies in this building at once, also without a connection, and in other buildings and access control systems when they have confirmed it. Exits stay open. A blocked person can still log in and read, but only operators can still change anything.
