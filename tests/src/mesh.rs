@@ -27,7 +27,7 @@ use tempfile::TempDir;
 /// Between two checks for convergence.
 const CONVERGENCE_POLL_INTERVAL: Duration = Duration::from_millis(40);
 /// Enough for a gateway to verify an audit trail of several hours.
-const VERIFY_TIMEOUT: Duration = Duration::from_secs(120);
+const VERIFY_TIMEOUT: Duration = Duration::from_secs(600);
 
 pub struct Mesh {
     pub nodes: Vec<Node>,

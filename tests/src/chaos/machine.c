@@ -76,14 +76,27 @@ time_t time(time_t *at) {
 
 /* -- disk -- */
 
+/* By descriptor: it is a file of the history. SQLite writes each page by itself, too often to look up the path each time. */
+static volatile char is_history[4096];
+
+int close(int fd) {
+    REAL("close", int(int));
+    if ((size_t)fd < sizeof is_history) is_history[fd] = 0;
+    return real(fd);
+}
+
 /* Whether `fd` is a file below a folder `data`; sets `log` if it is a file of the Raft log. */
 static int is_data(int fd, int *log) {
     char link[64], path[4096];
+    int is_cached = (size_t)fd < sizeof is_history;
+    *log = 0;
+    if (is_cached && is_history[fd]) return 1;
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t len = readlink(link, path, sizeof path - 1);
     if (len <= 0) return 0;
     path[len] = 0;
     *log = len > 8 && strcmp(path + len - 8, ".raftlog") == 0;
+    if (is_cached) is_history[fd] = strstr(path, "/data/history.db") != NULL;
     return strstr(path, "/data/") != NULL;
 }
 

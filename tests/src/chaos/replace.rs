@@ -42,16 +42,20 @@ impl World {
         self.restart(index);
     }
 
+    pub async fn wait_backfilled(&self) {
+        until_within(BACKFILL_TIMEOUT, "all gateways have the whole history", async || {
+            has_complete_history(&self.mesh.nodes[0].api.try_call(ShowMeshStatus {}).await?.data).then_some(())
+        })
+        .await;
+    }
+
     /// Waits until all gateways vote in the mesh group and have its complete history, and all have a replica of the site group.
     async fn wait_healthy(&self, index: usize) {
         self.mesh.wait_ready().await;
         let node = &self.mesh.nodes[index];
         let mut ids: Vec<u64> = self.mesh.nodes.iter().map(|node| node.id).collect();
         ids.sort_unstable();
-        until_within(BACKFILL_TIMEOUT, "all gateways have the whole history", async || {
-            has_complete_history(&node.api.try_call(ShowMeshStatus {}).await?.data).then_some(())
-        })
-        .await;
+        self.wait_backfilled().await;
         wait_for_recovery("the mesh is healthy", async || {
             let mesh = members(&node.api, "mesh").await?;
             let site = members(&node.api, &format!("site:{}", node.site)).await?;

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 /// Of visits, and of leavers. Each of them polls a gateway.
-const CONCURRENT_MAX: usize = 64;
+const CONCURRENT_MAX: usize = 160;
 /// A gateway reads the feed only every 30 s.
 const LEAVER_POLL_INTERVAL: Duration = Duration::from_secs(2);
 

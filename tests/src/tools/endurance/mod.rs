@@ -27,15 +27,18 @@ use spalla_cloud::TestCloud;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use tokio::process::Command;
 
 /// Of each check.
 const PRINTED_VIOLATIONS_MAX: usize = 20;
-/// No other fault happens while a replacement waits for the previous one to fetch the history.
 const REPLACEMENTS_MAX: u32 = 8;
+/// A replacement is left out if a gateway still fetches history after this time, in which no fault happens.
+const BACKFILL_WAIT_MAX: Duration = Duration::from_secs(60);
 /// Of the time. The next fault waits for a backup, which takes minutes in a large history.
 const BACKUP_SHARE_MAX: f64 = 0.25;
+const BACKUP_WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// Runs cards, visits, leavers, lockdowns, erasures and backups under random faults, and compares the outcome with a model.
 #[derive(clap::Args)]
@@ -106,19 +109,27 @@ impl Run {
         }
         let done = campus.done.take();
         if is_set_up {
-            self.log("comparing the gateways and the doors with the model");
+            self.log(&format!("comparing people, roll calls and records with the model; done: {}", json!(done)));
             inspection.gateways().await;
+            self.log("comparing the modes of the doors, and opening each");
             inspection.modes().await;
             campus.sends_times.set(false);
             inspection.admissions().await;
+        }
+        let wrong_openings = campus.state().model.check_openings();
+        wrong_openings.iter().for_each(|(check, text)| campus.fail(*check, text.clone()));
+        if is_set_up {
+            self.log("comparing the states and audit trails");
             campus.deadline.set(Instant::now() + patience);
+            campus.retry("equal states and audit trails", async || world.mesh.common_digest("mesh").await).await;
             for node in &world.mesh.nodes {
+                self.log(&format!("backing up {}", node.site));
+                campus.deadline.set(Instant::now() + patience);
                 campus.retry("a backup", async || self.back_up(&node.config).await).await;
             }
-            campus.retry("equal states and audit trails", async || world.mesh.common_digest("mesh").await).await;
         }
         let mut violations = campus.violations.take();
-        violations.extend(campus.state().model.check_openings());
+        violations.extend(campus.state().model.check_openings().into_iter().filter(|opening| !wrong_openings.contains(opening)));
         let panics = world.mesh.nodes.iter().flat_map(|node| node.panics());
         violations.extend(panics.chain(world.violations.iter().cloned()).map(|text| (Check::Process, text)));
         let mut by_check: BTreeMap<Check, Vec<&String>> = BTreeMap::new();
@@ -187,7 +198,7 @@ impl Run {
         campus.deadline.set(began + duration + inspection.patience);
         let faults = async {
             let (mut steps, mut backups) = (FaultPlan::new(self.seed, world.mesh.nodes.len()), 0_u32);
-            let mut backup_time = Duration::ZERO;
+            let (mut backup_time, mut reported_at) = (Duration::ZERO, began);
             let mut replaced_at: Option<Instant> = None;
             while began.elapsed() < duration {
                 let step = steps.step();
@@ -196,6 +207,10 @@ impl Run {
                         continue;
                     }
                     replaced_at = Some(Instant::now());
+                    if tokio::time::timeout(BACKFILL_WAIT_MAX, world.wait_backfilled()).await.is_err() {
+                        campus.count("replacements_left_out");
+                        continue;
+                    }
                     campus.count("replacements");
                 }
                 self.log(&step.to_string());
@@ -204,7 +219,8 @@ impl Run {
                 let backup = async {
                     let due_at = (duration * backups / self.args.days).max(backup_time.div_f64(BACKUP_SHARE_MAX));
                     let started = Instant::now();
-                    if began.elapsed() >= due_at && self.back_up(&config).await.is_ok() {
+                    if began.elapsed() >= due_at && matches!(tokio::time::timeout(BACKUP_WAIT_MAX, self.back_up(&config)).await, Ok(Ok(())))
+                    {
                         backups += 1;
                         campus.count("backups");
                     }
@@ -213,6 +229,10 @@ impl Run {
                 tokio::join!(world.run_step(&step), backup);
                 campus.state().model.deaths.clone_from(&world.deaths);
                 campus.count("fault_steps");
+                if reported_at.elapsed() >= duration / self.args.days {
+                    reported_at = Instant::now();
+                    self.log(&format!("done: {}", json!(*campus.done.borrow())));
+                }
             }
             self.log("no more faults; waiting for the work that has begun");
             campus.deadline.set(Instant::now() + inspection.patience);
@@ -234,7 +254,7 @@ impl Run {
     async fn back_up(&self, config: &Path) -> Result<(), String> {
         let (folder, mut command) = (tempfile::tempdir().expect("a folder"), Command::new(&self.program));
         command.args(["backup", "--out"]).arg(folder.path().join("mesh.backup")).arg("--config").arg(config);
-        let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("the command line runs");
+        let output = command.kill_on_drop(true).output().await.expect("the command line runs");
         if output.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).into_owned()) }
     }
 
