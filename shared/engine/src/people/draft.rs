@@ -298,10 +298,12 @@ pub(super) fn store(context: &mut ApplyContext, person: Person, by: &Actor) {
     if !person.is_active() && known.is_none_or(Person::is_active) {
         context.people.leavers.insert(person.id.clone(), (person.roles.first().cloned(), by.clone()));
     }
-    match known {
-        Some(known) => state.index.badges.set_person(known, false),
-        None => state.provenance.set_present(&person.id),
+    if known.is_none() {
+        state.provenance.set_present(&person.id);
     }
-    state.index.badges.set_person(&person, true);
+    if known.is_none_or(|known| known.cards != person.cards) {
+        known.inspect(|known| state.index.badges.set_person(known, false));
+        state.index.badges.set_person(&person, true);
+    }
     state.people.insert(person.id.clone(), person);
 }
