@@ -9,18 +9,23 @@
 mod group;
 
 use group::{Group, START};
-use spalla_engine::Command;
 use spalla_engine::access::badges::lookup;
+use spalla_engine::access::control::PASSED_EVENT;
 use spalla_engine::access::rules::{self, Decision, preview};
 use spalla_engine::command::Checked;
 use spalla_engine::declare::gains;
 use spalla_engine::declare::validation;
 use spalla_engine::state::access_rules::MembersChange;
 use spalla_engine::state::pending_change::Change;
-use spalla_shared::id::{Actor, DeviceId};
+use spalla_engine::state::relay::{RelayItem, RelayPayload};
+use spalla_engine::{Command, RelayCommand};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, DeviceId, GroupId};
 use spalla_shared::resource::{BadgeKind, read};
 use spalla_shared::semantics::VERSION;
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use std::hint::black_box;
 use std::time::Instant;
 
@@ -101,5 +106,36 @@ fn main() {
         let longer = Change::Resources(read(&DEFINITIONS[3].replace("20:00", "21:00")).expect("a schedule"));
         measure("find what a change of all rules widens", people, 5, |_| drop(black_box(gains::doors(&group.state, &longer))));
         measure("preview a change of all rules", people, 1, |_| drop(black_box(preview::differences(&group.state, &longer))));
+        measure_erasures(&mut group, people);
     }
+}
+
+/// Those of a month, and then the passages of a building that was cut off during the last week of it.
+fn measure_erasures(group: &mut Group, people: usize) {
+    measure("erase a person", people, 300, |n| {
+        let (id, name, at) = (format!("p{n}@example.com"), format!("Person Number{n}"), Timestamp(START));
+        let mut erasure = Erasure::new(format!("erased-{n:08}"), format!("{n:032}"), at, &id, [name.as_str()]);
+        erasure.add_id(&id);
+        group.apply(Command::Erase { erasure, by: Actor::system() });
+        group.state.outbox.items.clear();
+    });
+    group.state.erasures.values_mut().take(230).for_each(|erasure| erasure.at = Timestamp(START - 120_000));
+    let passage = |seq: u64| {
+        let (at, door) = (Timestamp(START - 60_000), seq as usize * 31 % DOORS);
+        let holder = format!("p{}@example.com", 300 + seq as usize * 7_919 % (people - 300));
+        let event = Event {
+            id: format!("event-{seq}").into(),
+            source: format!("/sites/hq/devices/d{door}").into(),
+            kind: PASSED_EVENT.into(),
+            subject: Some(format!("hq/d{door}").into()),
+            time: at,
+            data: Value::object([("direction", Value::from("in")), ("holder", Value::from(holder))]),
+            extensions: Default::default(),
+        };
+        RelayItem { seq, at, payload: RelayPayload::DeviceEvent { event, historical: false } }
+    };
+    measure("receive 256 late passages after 300 erasures", people, 20, |n| {
+        let (from, upto_seq) = (GroupId::of_site(&"hq".into()), (n as u64 + 1) * 256);
+        group.apply(Command::Relay(RelayCommand::Deliver { from, items: (upto_seq - 255..=upto_seq).map(passage).collect(), upto_seq }));
+    });
 }

@@ -39,20 +39,23 @@ impl Register {
 
     /// What `select` returns for each visit. It runs while one group is locked, so it must not lock another one.
     pub fn select<T>(&self, mut select: impl FnMut(&InstanceId, &Visit) -> Option<T>) -> Vec<T> {
-        let mut own = BTreeMap::new();
+        let mut own = Vec::new();
         for group in &self.sites {
             let state = group.state().read();
             own.extend(state.visits.iter().map(|(id, visit)| (id.clone(), (group, confirmed(visit), select(id, visit)))));
         }
         let is_current: BTreeMap<&GroupId, bool> = self.sites.iter().map(|group| (group.id(), self.is_current(group))).collect();
-        let mut selected = Vec::new();
-        for (id, copy) in &self.mesh.state().read().visits {
-            match own.remove(id) {
+        let mut own = BTreeMap::from_iter(own).into_iter().peekable();
+        let (mut selected, mut without_copy) = (Vec::new(), Vec::new());
+        for (id, copy) in self.mesh.state().read().visits.iter() {
+            // Both are sorted by id.
+            without_copy.extend(std::iter::from_fn(|| own.next_if(|(other, _)| other < id)));
+            match own.next_if(|(other, _)| other == id).map(|(_, own)| own) {
                 Some((group, confirmed, own)) if self.prefers_with(group, is_current[group.id()], confirmed, copy) => selected.extend(own),
                 _ => selected.extend(select(id, copy)),
             }
         }
-        selected.extend(own.into_values().filter_map(|(.., own)| own));
+        selected.extend(without_copy.into_iter().chain(own).filter_map(|(_, (.., own))| own));
         selected
     }
 

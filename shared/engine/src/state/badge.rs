@@ -103,8 +103,13 @@ impl MultiMap {
 
 impl BadgeIndex {
     pub(super) fn of(people: &DeclaredPeople, badges: &Badges) -> Self {
-        let mut index = Self::default();
+        let mut index = Self::with_listed(MultiMap::default(), badges);
         people.values().for_each(|person| index.set_person(person, true));
+        index
+    }
+
+    pub(super) fn with_listed(listed: MultiMap, badges: &Badges) -> Self {
+        let mut index = Self { listed, ..Self::default() };
         badges.declared.iter().for_each(|(id, badge)| index.set_badge(id, badge, true));
         badges.numbers.iter().for_each(|(credential, number)| index.set_number(credential, number, true));
         index

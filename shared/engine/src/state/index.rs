@@ -56,8 +56,18 @@ pub enum OwnedItem {
 
 impl Index {
     pub fn build(state: &State) -> Self {
+        Self::with_badges(state, BadgeIndex::of(&state.people, &state.badges))
+    }
+
+    /// Keeps the cards of people, which must be up to date: doors would wait while they are hashed again.
+    pub(crate) fn rebuild(state: &mut State) {
+        let badges = BadgeIndex::with_listed(std::mem::take(&mut state.index.badges.listed), &state.badges);
+        state.index = Self::with_badges(state, badges);
+    }
+
+    fn with_badges(state: &State, badges: BadgeIndex) -> Self {
         let listeners = ListenerIndex::of(state.instances.values(), &state.plans);
-        let mut index = Self { listeners, badges: BadgeIndex::of(&state.people, &state.badges), ..Self::default() };
+        let mut index = Self { listeners, badges, ..Self::default() };
         state.instances.values().for_each(|instance| index.add_instance(instance));
         index.rules = RuleIndex::of(state.access_rules.rules.values().map(AsRef::as_ref), state.areas.values());
         state.effects.values().for_each(|effect| index.add(&effect.owner, OwnedItem::Effect(effect.id)));

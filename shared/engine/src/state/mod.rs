@@ -57,6 +57,7 @@ pub mod suspect;
 mod timer;
 pub mod visit;
 mod visit_index;
+pub mod visit_map;
 pub mod watch_list;
 pub mod watched_reading;
 pub mod work_item;
@@ -115,7 +116,7 @@ use staged_deploy::StagedDeploy;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use suspect::CurrentWork;
-use visit::Visit;
+use visit_map::VisitMap;
 use watch_list::WatchEntry;
 use watched_reading::WatchedReading;
 use work_item::WorkItem;
@@ -225,8 +226,8 @@ pub struct State {
     #[serde(default, skip_serializing_if = "ApprovalUses::is_empty")]
     pub approval_uses: ApprovalUses,
     /// By id.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub visits: BTreeMap<InstanceId, Visit>,
+    #[serde(default, skip_serializing_if = "VisitMap::is_empty")]
+    pub visits: VisitMap,
     /// Tasks that wait for their visit, by instance.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub visit_waits: BTreeMap<InstanceId, Vec<(Owner, Vec<Awaited>)>>,
@@ -442,7 +443,7 @@ impl State {
             timers: BTreeSet::new(),
             work_items: BTreeMap::new(),
             approval_uses: ApprovalUses::default(),
-            visits: BTreeMap::new(),
+            visits: VisitMap::default(),
             visit_waits: BTreeMap::new(),
             lost_visits: BTreeSet::new(),
             watch_list: BTreeMap::new(),

@@ -112,7 +112,7 @@ impl Trace {
         for credential in self.mesh().credentials.values() {
             line = line.replace(&format!("<credential {}>", credential.holder), credential.id.as_str());
         }
-        for (instance, visit) in &self.mesh().visits {
+        for (instance, visit) in self.mesh().visits.iter() {
             line = line.replace(&format!("<visit {}>", visit.visitor.name), instance.as_str());
         }
         line

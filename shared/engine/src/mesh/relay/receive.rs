@@ -16,7 +16,7 @@ use crate::state::effect::Owner;
 use crate::state::lineage::Reach;
 use crate::state::relay::{FlowRequest, RelayItem, RelayPayload};
 use crate::state::retention::CUT_OFF_MAX_MS;
-use spalla_shared::erasure::{Erasure, texts_of};
+use spalla_shared::erasure::{Erasure, NameFilter, texts_of};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::DOORS;
@@ -58,12 +58,12 @@ fn receive(interpreter: &mut Interpreter, from: &GroupId, items: &[RelayItem], u
     if upto_seq <= received {
         return Ok(Accepted::Duplicate);
     }
-    let erasures = unknown_erasures(interpreter.context, items);
+    let mut erasures = unknown_erasures(interpreter.context, items);
     let mut newest = received;
     for item in items.iter().filter(|item| item.seq <= upto_seq) {
         if item.seq > newest {
             newest = item.seq;
-            let erased = without_erased(interpreter.context, item, &erasures);
+            let erased = without_erased(interpreter.context, item, &mut erasures);
             receive_item(interpreter, from, erased.as_ref().unwrap_or(item));
             interpreter.run_until_idle();
         }
@@ -73,14 +73,21 @@ fn receive(interpreter: &mut Interpreter, from: &GroupId, items: &[RelayItem], u
 }
 
 /// The erasures that the sender may not have known when it queued the items.
-fn unknown_erasures(context: &ApplyContext, items: &[RelayItem]) -> Vec<Erasure> {
-    let Some(oldest) = items.first().filter(|_| context.state.semantics >= DOORS) else { return Vec::new() };
+fn unknown_erasures(context: &ApplyContext, items: &[RelayItem]) -> NameFilter {
+    let Some(oldest) = items.first().filter(|_| context.state.semantics >= DOORS) else { return NameFilter::new([]) };
     let margin_ms = if is_late(context, oldest) { CUT_OFF_MAX_MS } else { 0 };
-    context.state.erasures.values().filter(|erasure| oldest.at <= erasure.at.plus(margin_ms)).cloned().collect()
+    NameFilter::new(context.state.erasures.values().filter(|erasure| oldest.at <= erasure.at.plus(margin_ms)))
 }
 
 /// The item with pseudonyms for the people who were erased; `None` if it can name none of them. A site that is cut off goes on admitting them.
-fn without_erased(context: &mut ApplyContext, item: &RelayItem, erasures: &[Erasure]) -> Option<RelayItem> {
+fn without_erased(context: &mut ApplyContext, item: &RelayItem, filter: &mut NameFilter) -> Option<RelayItem> {
+    // A week of passages can meet hundreds of erasures, and almost none of them names such a person.
+    if let RelayPayload::FlowEvent { event } | RelayPayload::DeviceEvent { event, .. } = &item.payload
+        && (filter.erasures().is_empty() || !filter.matches_event(event))
+    {
+        return None;
+    }
+    let erasures = filter.erasures();
     // After the erasure, a name is not enough: the person can have registered again.
     let texts = if erasures.iter().any(|erasure| erasure.at < item.at) { texts_of(&item.payload) } else { Vec::new() };
     let has_id = |erasure: &Erasure| !erasure.ids.is_empty() && texts.iter().any(|text| context.state.is_still_erased(erasure, text));

@@ -27,7 +27,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
 fn erase_visits(state: &mut State, erasure: &Erasure) {
     let is_named = |text: &Option<Arc<str>>| text.as_ref().is_some_and(|text| erasure.is_person(text));
     let mut removed = Vec::new();
-    for (id, visit) in &mut state.visits {
+    for (id, visit) in state.visits.iter_mut() {
         if is_named(&visit.host) {
             visit.host = Some(erasure.pseudonym.clone());
         }

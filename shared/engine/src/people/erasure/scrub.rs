@@ -15,7 +15,7 @@ use crate::state::relay::RelayPayload;
 use crate::state::visit::{Visit, VisitState, Visitor};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use spalla_shared::erasure::Erasure;
+use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::{Actor, CredentialId, InstanceId};
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
@@ -40,7 +40,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     drop_declarations(state, erasure);
     erase_flows(state, erasure);
     erase_records(state, erasure);
-    state.index = Index::build(state);
+    Index::rebuild(state);
 }
 
 /// Returns whether the item has changed.
@@ -67,8 +67,9 @@ pub(crate) fn erase_relayed(payload: &mut RelayPayload, erasure: &Erasure) -> bo
 /// whoever is inside must be on the list for an evacuation.
 fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> {
     let (mut removed, mut passes) = (Vec::new(), BTreeSet::new());
-    for (id, visit) in &mut state.visits {
-        if !erase_visit(id, visit, erasure) {
+    let mut filter = NameFilter::new([erasure]);
+    for (id, visit) in state.visits.iter_mut() {
+        if !erase_visit_with(id, visit, erasure, |text| filter.matches_text(text)) {
             continue;
         }
         passes.extend(visit.passes().map(CredentialId::new));
@@ -83,6 +84,11 @@ fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> 
 
 /// Returns whether the person is the visitor.
 fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) -> bool {
+    erase_visit_with(id, visit, erasure, |_| true)
+}
+
+/// `may_name` is a quick check for the texts of steps, which most visits have in common.
+fn erase_visit_with(id: &InstanceId, visit: &mut Visit, erasure: &Erasure, mut may_name: impl FnMut(&str) -> bool) -> bool {
     let pseudonym = &erasure.pseudonym;
     let is_visitor = is_visitor(id, visit, erasure);
     if is_visitor {
@@ -113,9 +119,19 @@ fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) -> bool {
         std::iter::once(&mut former.name).chain(&mut former.company).for_each(|text| erase_text(text, erasure));
     }
     let checker = journey.id_check.iter_mut().map(|check| &mut check.by);
-    journey.steps.iter_mut().map(|step| &mut step.by).chain(checker).for_each(|by| erase_actor(by, erasure));
+    journey
+        .steps
+        .iter_mut()
+        .map(|step| &mut step.by)
+        .chain(checker)
+        .filter(|by| may_name(by.as_str()))
+        .for_each(|by| erase_actor(by, erasure));
     let of_steps = journey.steps.iter_mut().flat_map(|step| [&mut step.subject, &mut step.text]);
-    of_steps.chain([&mut journey.note, &mut journey.reference]).flatten().for_each(|text| erase_text(text, erasure));
+    of_steps
+        .chain([&mut journey.note, &mut journey.reference])
+        .flatten()
+        .filter(|text| may_name(text))
+        .for_each(|text| erase_text(text, erasure));
     is_visitor
 }
 
@@ -246,7 +262,7 @@ fn erase_actor(actor: &mut Actor, erasure: &Erasure) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::journey::Journey;
+    use crate::state::journey::{Journey, Step, StepKind};
 
     #[test]
     fn what_a_visit_had_before_a_correction_is_erased_too() {
@@ -260,5 +276,18 @@ mod tests {
             erase_visit(&InstanceId::new("visit"), &mut visit, &erasure);
             assert!(!format!("{visit:?}").to_lowercase().contains("vera"), "{visit:?}");
         }
+    }
+
+    #[test]
+    fn a_copy_of_the_state_shares_its_visits_and_keeps_them_as_they_were() {
+        let (at, id) = (spalla_shared::time::Timestamp(1), InstanceId::new("visit"));
+        let mut state = State::new(spalla_shared::id::GroupId::mesh());
+        let step = Step { text: Some("for Vera Lind".into()), ..Step::new(StepKind::Invited, at, Actor::user("vera")) };
+        let journey = Journey { steps: vec![step.clone(), step], ..Journey::default() };
+        state.visits.insert(id.clone(), Visit { journey: Some(Box::new(journey)), ..Visit::new(at) });
+        let copy = state.snapshot();
+        assert!(std::ptr::eq(&state.visits[&id], &copy.visits[&id]));
+        erase_visits(&mut state, &Erasure::new("erased-1", "salt", at, "vera", ["Vera Lind"]));
+        assert_eq!([&state, &copy].map(|state| format!("{:?}", state.visits).to_lowercase().matches("vera").count()), [0, 4]);
     }
 }

@@ -55,7 +55,7 @@ impl<'a> Groups<'a> {
     }
 
     pub fn visits(self) -> impl Iterator<Item = (&'a InstanceId, &'a Visit)> {
-        self.all().flat_map(|state| &state.visits)
+        self.all().flat_map(|state| state.visits.iter())
     }
 }
 

@@ -146,7 +146,7 @@ fn a_visitor_takes_nothing_from_the_records_of_staff_whatever_they_have_typed() 
     deploy(&mut world.mesh, "{ kind: person, id: vera@example.com, name: Vera Vogel }");
     world.visit(Human { name: "user:olga", phone: "role:guard", ..VISITORS[2] }, "vera@example.com", "pass-1");
     world.delete(STAFF[0]);
-    let (id, visit) = world.mesh.state.visits.first_key_value().unwrap();
+    let (id, visit) = world.mesh.state.visits.iter().next().unwrap();
     let erasure = world.plan(&visit.visitor_id(id), &[], true).into_erasure(&world.mesh.state).unwrap();
     world.advance(92 * DAY_MS);
     assert_eq!(world.mesh.state.retention.closed_expiries().count(), 1);
