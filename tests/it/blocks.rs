@@ -149,6 +149,9 @@ async fn a_building_opens_its_doors_and_blocks_people_while_its_links_deliver_no
     until("the lift has reached the other building", async || (unconfirmed(cut_off).await.len() == 1).then_some(())).await;
     browser.post("/blocks", "/blocks", &[("card", "1001"), ("block_reason", "lost")]).await;
     assert!(browser.page("/people/anna").await.contains("Card 1001: blocked"));
+    for (search, found) in [("01001", 1), ("anna,+holder", 1), ("holder+ben", 0)] {
+        assert_eq!(center.api.get(&format!("/blocks?search={search}")).await.body["total"], found, "{search}");
+    }
     assert_eq!(refusal(center, &near, &anna).await, "blocked");
 }
 

@@ -238,6 +238,7 @@ impl Building {
         self.rita.submit(&address, &format!("{address}/check-out"), &[]).await;
         let shown = self.rita.page(&address).await;
         assert!(shown.contains("Blocked") && !shown.contains("again="), "{shown}");
+        assert!(self.gus.page(&address).await.contains("Block this visitor"), "also after the visit");
         for (host, is_blocked) in [("zoe", true), ("rita", false)] {
             let new = json!({ "visitor": { "name": name }, "host": host, "check_in": true });
             let created = self.rita.api.post("/visits", &new).await;
