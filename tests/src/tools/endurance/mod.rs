@@ -38,6 +38,7 @@ const REPLACEMENTS_MAX: u32 = 8;
 const BACKFILL_WAIT_MAX: Duration = Duration::from_secs(60);
 /// Of the time. The next fault waits for a backup, which takes minutes in a large history.
 const BACKUP_SHARE_MAX: f64 = 0.25;
+/// On a saturated machine, one backup would otherwise keep the faults away for much of the run.
 const BACKUP_WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// Runs cards, visits, leavers, lockdowns, erasures and backups under random faults, and compares the outcome with a model.
@@ -115,10 +116,6 @@ impl Run {
             inspection.modes().await;
             campus.sends_times.set(false);
             inspection.admissions().await;
-        }
-        let wrong_openings = campus.state().model.check_openings();
-        wrong_openings.iter().for_each(|(check, text)| campus.fail(*check, text.clone()));
-        if is_set_up {
             self.log("comparing the states and audit trails");
             campus.deadline.set(Instant::now() + patience);
             campus.retry("equal states and audit trails", async || world.mesh.common_digest("mesh").await).await;
@@ -129,7 +126,7 @@ impl Run {
             }
         }
         let mut violations = campus.violations.take();
-        violations.extend(campus.state().model.check_openings().into_iter().filter(|opening| !wrong_openings.contains(opening)));
+        violations.extend(campus.state().model.check_openings());
         let panics = world.mesh.nodes.iter().flat_map(|node| node.panics());
         violations.extend(panics.chain(world.violations.iter().cloned()).map(|text| (Check::Process, text)));
         let mut by_check: BTreeMap<Check, Vec<&String>> = BTreeMap::new();
