@@ -42,6 +42,8 @@ test("a change waits behind a button while its list is in use", async (context) 
   assert.equal(await row(page, "Store").count(), 0);
   await page.click(".waiting-changes");
   await row(page, "Store").waitFor();
+  // The group of the site can report the same change later than the mesh group.
+  await page.locator("live-page").evaluate((live) => live.refresh(null));
   assert.equal(await page.locator(".waiting-changes").count(), 0);
 });
 

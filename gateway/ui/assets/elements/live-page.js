@@ -143,7 +143,11 @@ class LivePage extends HTMLElement {
     button.type = "button";
     button.className = "waiting-changes";
     button.textContent = this.dataset.changes;
-    button.addEventListener("click", () => this.replace([part.id, ...this.waiting]));
+    button.addEventListener("click", () => {
+      // One change can be reported several times. The later reports must not bring the button back.
+      this.used.delete(part);
+      this.replace([part.id, ...this.waiting]);
+    });
     part.before(button);
   }
 
