@@ -35,6 +35,19 @@ function reports(site, expected) {
   return until(`${site} is shown as ${expected}`, async () => (await centre.open("/lockdowns"), expected.test(await row.textContent())), TIME);
 }
 
+// In `window.tones`. The click makes the browser allow sound.
+async function countTones(page) {
+  await page.click("h1");
+  await page.evaluate(() => {
+    window.tones = 0;
+    const { start } = OscillatorNode.prototype;
+    OscillatorNode.prototype.start = function (time) {
+      window.tones++;
+      start.call(this, time);
+    };
+  });
+}
+
 async function lockAll(reason) {
   await centre.open("/lockdowns");
   await centre.getByLabel(reason).check();
@@ -108,12 +121,20 @@ test("buildings that are evacuated with another one say so, and one that is cut 
   await wendy.shows("Warn the people in person. A fire in a building that is cut off sends none.");
   await wendy.save("no-message");
 
+  const dan = await company.hire("depot", "Dan Depot", "dan", "guard@depot");
+  await dan.open("/my-work");
+  await countTones(dan);
   await company.devices["tower/panel"].event("fire-confirmed", { id: "second fire" });
+  await until("a guard without an alarm hears the evacuation", () => dan.evaluate(() => window.tones === 1));
+  assert.match(await dan.title(), /^⚠ Evacuation/);
   await gus.open("/buildings");
   await gus.shows("Evacuation of depot since");
   await gus.save("evacuation");
   await giveAllClear(gus, "All clear for re-entry?");
   await until("no building is evacuated", async () => (await gus.reload(), !(await gus.innerText("#lockdowns")).includes("Evacuation")));
+  await until("the title of the tab is calm again", async () => !(await dan.title()).includes("⚠"));
+  assert.equal(await dan.evaluate(() => window.tones), 1);
+  await dan.context().close();
 });
 
 test("an evacuated building keeps its doors released while it is cut off, until its own guards end that", async () => {
