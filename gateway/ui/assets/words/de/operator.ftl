@@ -1,7 +1,7 @@
 # Was ausgefallen ist, auf jeder Seite
 outage-details = Details
 outage-halted = Die Gateways von { $place } können nichts entscheiden.
-outage-halted-works = Karten und Ausweise öffnen dort möglicherweise nicht. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
+outage-halted-works = Karten und Ausweise öffnen dort möglicherweise nicht. Alarme können hier fehlen: Beobachten Sie die Alarmzentralen. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
 outage-cut-off = { $place } hat keinen Kontakt zu den anderen Gebäuden.
 outage-cut-off-works = Türen, Check-in und Alarme funktionieren hier. Änderungen an Personen und Einstellungen müssen warten.
 outage-buildings = { $count ->

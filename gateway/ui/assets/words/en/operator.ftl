@@ -1,7 +1,7 @@
 # What has failed, on every page
 outage-details = Details
 outage-halted = The gateways of { $place } cannot decide anything.
-outage-halted-works = Cards and passes may not open there. Exits and emergency releases that are wired still work.
+outage-halted-works = Cards and passes may not open there. Alarms may not be shown: watch the alarm panels. Exits and emergency releases that are wired still work.
 outage-cut-off = { $place } has no contact with the other buildings.
 outage-cut-off-works = Doors, check-in and alarms work here. Changes to people and settings must wait.
 outage-buildings = { $count ->
