@@ -32,7 +32,11 @@ do:
         branches:
           - restored:
               metadata: { spalla/milestone: Connection }
-              listen: { to: { one: { with: { type: spalla.connection.restored, source: '${ $context.source }' } } } }
+              listen:
+                to:
+                  one:
+                    with: { type: spalla.connection.restored }
+                    correlate: { device: { from: .source, expect: $context.source } }
               output: { as: '"restored"' }
           - askGuard:
               metadata: { spalla/milestone: Patrol }

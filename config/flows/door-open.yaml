@@ -36,10 +36,8 @@ do:
               listen:
                 to:
                   one:
-                    with:
-                      type: spalla.changed.open
-                      source: ${ $context.source }
-                      data: '${ .value == false }'
+                    with: { type: spalla.changed.open, data: '${ .value == false }' }
+                    correlate: { device: { from: .source, expect: $context.source } }
               output: { as: '"closed"' }
           - askGuard:
               metadata: { spalla/milestone: Guard on site }

@@ -42,12 +42,17 @@ do:
                       - warm: { then: cold }
                 # The last reading before the connection was lost proves nothing.
                 - connected:
-                    listen: { to: { one: { with: { type: spalla.connection.restored, source: '${ $context.source }' } } } }
+                    listen:
+                      to:
+                        one:
+                          with: { type: spalla.connection.restored }
+                          correlate: { device: { from: .source, expect: $context.source } }
                 - cold:
                     listen:
                       to:
                         one:
-                          with: { type: spalla.changed.temperature, source: '${ $context.source }', data: '${ .value <= $settings.limit }', lasted: PT5M }
+                          with: { type: spalla.changed.temperature, data: '${ .value <= $settings.limit }', lasted: PT5M }
+                          correlate: { device: { from: .source, expect: $context.source } }
               output: { as: '{ outcome: "cold again" }' }
           - people:
               do:

@@ -88,7 +88,8 @@ do:
             listen:
               to:
                 one:
-                  with: { type: spalla.changed.vibration, source: '${ $context.source }', data: '${ .value < $settings.repaired }', lasted: PT30M }
+                  with: { type: spalla.changed.vibration, data: '${ .value < $settings.repaired }', lasted: PT30M }
+                  correlate: { device: { from: .source, expect: $context.source } }
             timeout: { after: { hours: 2 } }
             output: { as: '{ confirmed: true }' }
       catch:

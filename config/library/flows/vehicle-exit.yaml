@@ -53,7 +53,8 @@ do:
             listen:
               to:
                 one:
-                  with: { type: spalla.changed.occupied, source: '${ $context.source }', data: '${ .value == false }' }
+                  with: { type: spalla.changed.occupied, data: '${ .value == false }' }
+                  correlate: { device: { from: .source, expect: $context.source } }
             timeout: { after: { minutes: 1 } }
             output: { as: '{ gone: true }' }
       catch:

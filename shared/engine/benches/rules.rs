@@ -15,13 +15,14 @@ use spalla_engine::access::rules::{self, Decision, preview};
 use spalla_engine::command::Checked;
 use spalla_engine::declare::gains;
 use spalla_engine::declare::validation;
+use spalla_engine::mesh::connectivity::OUTAGES_MAX;
 use spalla_engine::state::access_rules::MembersChange;
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::relay::{RelayItem, RelayPayload};
 use spalla_engine::{Command, RelayCommand};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, DeviceId, GroupId};
+use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::{BadgeKind, read};
 use spalla_shared::semantics::VERSION;
 use spalla_shared::time::Timestamp;
@@ -30,6 +31,7 @@ use std::hint::black_box;
 use std::time::Instant;
 
 const DOORS: usize = 2_000;
+const LOST_DOORS: usize = 1_200;
 const RULES: usize = 500;
 const AREAS: usize = 100;
 const GROUPS: usize = 200;
@@ -106,7 +108,33 @@ fn main() {
         let longer = Change::Resources(read(&DEFINITIONS[3].replace("20:00", "21:00")).expect("a schedule"));
         measure("find what a change of all rules widens", people, 5, |_| drop(black_box(gains::doors(&group.state, &longer))));
         measure("preview a change of all rules", people, 1, |_| drop(black_box(preview::differences(&group.state, &longer))));
+        measure_outage(Group { state: group.state.clone() }, &doors[..LOST_DOORS], people);
         measure_erasures(&mut group, people);
+    }
+}
+
+/// The network of a building fails, so that each door raises an alarm, and then works again. No one is a guard.
+fn measure_outage(mut group: Group, doors: &[DeviceId], people: usize) {
+    let flow = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../config/site-flows/alarm.yaml")).expect("a file");
+    group.apply(validation::deploy(&group.state, read(&flow).expect("a flow"), Actor::system()).expect("a valid deploy"));
+    group.state.group = GroupId::of_site(&"hq".into());
+    group.state.rebuild_plans(VERSION).expect("valid flows");
+    let connect = |group: &mut Group, session: u64, online: bool| {
+        for device in doors.iter().cloned() {
+            group.apply(Command::DeviceConnection { device, node: NodeId(1), session, online });
+        }
+    };
+    connect(&mut group, 1, true);
+    for (name, session, online) in [("raise the alarms of 1,200 lost doors", 1, false), ("end them when the doors are back", 2, true)] {
+        connect(&mut group, session, online);
+        measure(name, people, 1, |_| {
+            for some in doors.chunks(OUTAGES_MAX).map(<[DeviceId]>::to_vec) {
+                let (lost, restored) = if online { (Vec::new(), some) } else { (some, Vec::new()) };
+                group.apply(Command::ReportOutages { lost, restored });
+                group.settle();
+            }
+        });
+        println!("  {} alarms are open", group.state.work_items.len());
     }
 }
 

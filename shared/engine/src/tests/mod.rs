@@ -17,6 +17,7 @@ mod lockdown;
 mod muster;
 mod openings;
 mod operator_actions;
+mod outages;
 mod problems;
 mod random_commands;
 mod reading_changes;
