@@ -277,7 +277,7 @@ mod tests {
         let responder = Principal::of_cloud_operator(&state, "Olga", true, NOW).unwrap();
         assert!(responder.decide(&state, Verb::Open, &Place::Everywhere).is_ok());
         assert!(responder.decide(&state, Verb::People, &Place::Anywhere).unwrap_err().contains("responder"));
-        state.people.get_mut("olga").unwrap().active = Some(false);
+        state.people.change_all(|person| &*person.id == "olga", |person| person.active = Some(false));
         assert_eq!(responder.refreshed(&state, NOW), None);
     }
 

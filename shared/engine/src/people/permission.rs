@@ -56,7 +56,11 @@ pub fn meaning<'a>(state: &State, text: &'a str) -> (&'a str, Option<&'a str>) {
 ///
 /// What belongs to no building needs the role under its own name. A `role` that names its building, such as `guard@hq`, ignores `site`.
 pub fn holds(state: &State, person: &Person, role: &str, site: Option<&SiteId>) -> bool {
-    let has = |name: &str| person.roles.iter().any(|own| **own == *name);
+    is_among(state, person.roles.iter(), role, site)
+}
+
+fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a Arc<str>>, role: &str, site: Option<&SiteId>) -> bool {
+    let mut has = |name: &str| roles.any(|own| **own == *name);
     if state.semantics < GOVERNANCE {
         return has(role);
     }
@@ -66,7 +70,7 @@ pub fn holds(state: &State, person: &Person, role: &str, site: Option<&SiteId>) 
         _ => return has(role),
     };
     let applies = state.roles.get(role).is_none_or(|declared| declared.sites.is_empty() || declared.sites.iter().any(|own| **own == *site));
-    person.roles.iter().filter(|own| own.starts_with(role)).any(|own| {
+    roles.filter(|own| own.starts_with(role)).any(|own| {
         let is_for_site = || meaning(state, own) == (role, Some(site)) && (applies || state.roles.contains_key(own));
         if **own == *role { applies } else { is_for_site() }
     })
@@ -89,7 +93,10 @@ pub fn is_recipient(state: &State, person: &Person, to: &str, site: Option<&Site
 
 /// Whether `to` means anybody, as in [`is_recipient`].
 pub fn has_recipient(state: &State, to: &str, site: Option<&SiteId>) -> bool {
-    state.people.values().any(|person| is_recipient(state, person, to, site))
+    match to.strip_prefix("role:") {
+        Some(role) => is_among(state, state.people.held_roles(), role, site),
+        None => to.strip_prefix("user:").and_then(|id| state.people.get(id)).is_some_and(Person::is_active),
+    }
 }
 
 /// Where [`Verb::Approve`] is needed to answer a work item for `to` that belongs to `site`.
@@ -249,6 +256,8 @@ pub fn decide(state: &State, roles: &[Arc<str>], verb: Verb, place: &Place) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rand::rngs::StdRng;
+    use rand::{RngExt, SeedableRng};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Site;
 
@@ -351,5 +360,25 @@ mod tests {
         let strict = Role { name: "guard".into(), title: "".into(), allows: vec![Verb::View], sites: Vec::new() };
         state.roles.insert("guard".into(), strict);
         assert!(decide_for(&state, &["guard"], Verb::Open, &Place::Anywhere).is_err());
+    }
+
+    #[test]
+    fn there_is_a_recipient_exactly_if_some_person_is_one() {
+        const ROLES: [&str; 5] = ["guard", "guard@hq", "guard-hq", "desk", "desk@plant"];
+        let (mut state, mut random) = (company(&[("guard-hq", &["hq"]), ("desk", &["hq"])]), StdRng::seed_from_u64(1));
+        for step in 0..500 {
+            let id: Arc<str> = format!("p{}", random.random_range(0..3)).into();
+            let roles = (0..random.random_range(0..3)).map(|_| ROLES[random.random_range(0..ROLES.len())].into()).collect();
+            match random.random_range(0..4) {
+                0 => _ = state.people.remove(&id),
+                choice => state.people.insert(id.clone(), Person { id, roles, active: Some(choice > 1), ..Person::default() }),
+            }
+            for to in ROLES.map(|role| format!("role:{role}")).into_iter().chain(["user:p0".into()]) {
+                for site in [None, Some(&SiteId::new("hq")), Some(&SiteId::new("plant"))] {
+                    let expected = state.people.values().any(|person| is_recipient(&state, person, &to, site));
+                    assert_eq!(has_recipient(&state, &to, site), expected, "{to} at {site:?} after step {step}");
+                }
+            }
+        }
     }
 }

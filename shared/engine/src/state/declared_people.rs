@@ -1,6 +1,6 @@
 //! The declared people of a group. A gateway has up to four groups with the same people, and keeps each person in memory once.
 //!
-//! Only equal people are shared, and a change copies the person first, so no group can observe another one.
+//! Only equal people are shared, and a change replaces the person, so no group can observe another one.
 
 use super::person_names::{NameIndex, fold, full_names_agree, has_name, is_same, last_names_agree};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -25,6 +25,9 @@ pub struct DeclaredPeople {
     by_id: BTreeMap<Arc<str>, Arc<Person>>,
     #[serde(skip)]
     names: NameIndex,
+    /// How often each entry occurs in the roles of active people.
+    #[serde(skip)]
+    roles: BTreeMap<Arc<str>, usize>,
 }
 
 impl PartialEq for DeclaredPeople {
@@ -104,9 +107,9 @@ impl DeclaredPeople {
         self.by_id.get(id).map(Arc::as_ref)
     }
 
-    /// [`Self::named`] does not find an address that is set in this way.
-    pub fn get_mut(&mut self, id: &str) -> Option<&mut Person> {
-        self.by_id.get_mut(id).map(Arc::make_mut)
+    /// The entries in the roles of active people, each once.
+    pub(crate) fn held_roles(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.roles.keys()
     }
 
     pub fn contains_key<Q: Ord + ?Sized>(&self, id: &Q) -> bool
@@ -145,15 +148,24 @@ impl DeclaredPeople {
 
     pub fn insert(&mut self, id: Arc<str>, person: Person) {
         let person = SHARED.lock().unwrap_or_else(PoisonError::into_inner).share(person);
-        if let Some(known) = self.by_id.get(&id) {
-            self.names.remove(known);
-        }
+        self.remove(&id);
         self.names.add(&person);
+        for role in person.roles.iter().filter(|_| person.is_active()) {
+            *self.roles.entry(role.clone()).or_default() += 1;
+        }
         self.by_id.insert(if id == person.id { person.id.clone() } else { id }, person);
     }
 
     pub fn remove(&mut self, id: &str) -> Option<Arc<Person>> {
-        self.by_id.remove(id).inspect(|person| self.names.remove(person))
+        let person = self.by_id.remove(id)?;
+        self.names.remove(&person);
+        for role in person.roles.iter().filter(|_| person.is_active()) {
+            match self.roles.get_mut(role) {
+                Some(count) if *count > 1 => *count -= 1,
+                _ => _ = self.roles.remove(role),
+            }
+        }
+        Some(person)
     }
 
     /// Changes the people that `is_affected` selects.
@@ -271,8 +283,8 @@ mod tests {
         let mut restored: DeclaredPeople = envelope::decode(&encoded).unwrap();
         assert!(std::ptr::eq(&mesh[ID], &site[ID]) && std::ptr::eq(&mesh[ID], &restored[ID]));
 
+        restored.change_all(|_| true, |person| person.name = "Carla".into());
         mesh.insert(ID.into(), person("Berta"));
-        restored.get_mut(ID).unwrap().name = "Carla".into();
         assert_eq!([&mesh, &site, &restored].map(|people| &*people[ID].name), ["Berta", "Anna", "Carla"]);
         site.change_all(|_| true, |person| person.name = "Berta".into());
         assert!(std::ptr::eq(&mesh[ID], &site[ID]));

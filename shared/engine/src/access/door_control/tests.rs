@@ -40,7 +40,7 @@ impl Building {
         (state.group, state.semantics, state.clock) = (GroupId::of_site(&"hq".into()), DOORS, START);
         let day = json!({ "name": "day", "hours": [{ "days": ["mon", "tue"], "from": "09:00", "until": "17:00" }] });
         state.access_rules.schedules.insert("day".into(), Arc::new(from_value(day).unwrap()));
-        state.people.get_mut("anna").unwrap().access_groups = Some(["staff".into()].into());
+        state.people.change_all(|person| &*person.id == "anna", |person| person.access_groups = Some(["staff".into()].into()));
         let reader = Arc::make_mut(state.profiles.get_mut("reader").unwrap());
         reader.capabilities[0].events.insert("exit-requested".into(), EventSpec::default());
         change(&mut state.devices.get_mut(&DeviceId::new(DOOR)).unwrap().device);

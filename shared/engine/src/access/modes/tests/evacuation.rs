@@ -137,7 +137,9 @@ fn the_all_clear_needs_no_more_votes_than_there_are_fire_chiefs() {
             building.apply(Command::WorkItem { id, action, by: Actor::user("anna"), key: key.into() });
             building.wait_s(60);
         };
-        let leave = |building: &mut Building| building.group.state.people.get_mut("ben").expect("a guard").active = Some(false);
+        let leave = |building: &mut Building| {
+            building.group.state.people.change_all(|person| &*person.id == "ben", |person| person.active = Some(false))
+        };
         building.group.check_replica = false;
         if leaves_before_the_fire {
             leave(&mut building);

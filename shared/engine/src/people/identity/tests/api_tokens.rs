@@ -55,7 +55,7 @@ fn count(state: &State, class: OutboxClass, kind: &str) -> usize {
 #[test]
 fn one_human_stands_behind_each_name_and_chain_of_tokens() {
     let mut state = mesh_under(GOVERNANCE);
-    state.people.get_mut("max").unwrap().contact.insert("email".into(), "max@example.com".into());
+    state.people.change_all(|person| &*person.id == "max", |person| _ = person.contact.insert("email".into(), "max@example.com".into()));
     add(&mut state, "first", "user:max", 9);
     add(&mut state, "second", "token:first", 9);
     add(&mut state, "cloud", "token:second", 9);
