@@ -95,9 +95,9 @@ impl Hours {
         }
     }
 
-    /// Whether the visit begins on a later day, or in more than two hours: whoever leaves at `at` has not had it yet.
+    /// Whether the visit begins in two hours or later: whoever leaves at `at` has not had it yet.
     pub fn is_ahead(&self, at: Timestamp) -> bool {
-        self.from >= self.at_minute(at, 0).min(at.plus(SOON_MS))
+        self.from >= at.plus(SOON_MS)
     }
 
     /// Whether a part of the visit is on the day of `at`, or begins within two hours.
@@ -124,5 +124,23 @@ impl Hours {
         let today = (wall - wall.rem_euclid(DAY_MS)).saturating_add(i64::from(minute) * 60_000);
         let on = |day: i64| self.rules.first_instant(WallTime(today.saturating_add(day * DAY_MS)));
         if on(0) > after { on(0) } else { on(1) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_shared::id::GroupId;
+
+    #[test]
+    fn whether_a_check_out_ends_a_short_visit_does_not_depend_on_the_time_of_day() {
+        let rules = local_time::of_flow(&State::new(GroupId::mesh()), None).rules;
+        for now in (0..DAY_MS).step_by(60_000).map(Timestamp) {
+            for (minutes_early, goes_on) in [(0, false), (5, false), (119, false), (120, true)] {
+                let from = now.plus(minutes_early * 60_000);
+                let hours = Hours { from, until: from.plus(SOON_MS), is_daily: false, early_period: None, rules: rules.clone() };
+                assert_eq!(hours.is_ahead(now) || hours.has_later_day(now), goes_on, "{now}, {minutes_early} minutes early");
+            }
+        }
     }
 }
