@@ -4,20 +4,31 @@ use spalla_shared::expression::{Budget, EvalError, Expression};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
+/// Far more than a usual filter needs.
+const RESERVE: Budget = Budget { steps: 500, bytes: 32 * 1024 };
+
 /// The remaining evaluation budget of a log entry.
 pub struct EntryBudget {
     remaining: Budget,
+    has_reserve: bool,
 }
 
 impl EntryBudget {
     pub fn new() -> Self {
-        Self { remaining: Budget::per_entry() }
+        Self { remaining: Budget::per_entry(), has_reserve: false }
+    }
+    /// Each evaluation gets at least [`RESERVE`]. A task can wait for the next entry, but a filter that fails misses its event.
+    pub fn with_reserve() -> Self {
+        Self { has_reserve: true, ..Self::new() }
     }
     /// Whether too little is left for another step. Ready tokens then continue in the next entry.
     pub fn is_low(&self) -> bool {
         self.remaining.steps < Budget::STEPS_PER_ENTRY / 2 || self.remaining.bytes < Budget::BYTES_PER_ENTRY / 2
     }
     pub fn evaluate(&mut self, expression: &Expression, input: &Value, variables: &[(&str, Value)]) -> Result<Value, Problem> {
+        if self.has_reserve {
+            self.remaining = Budget { steps: self.remaining.steps.max(RESERVE.steps), bytes: self.remaining.bytes.max(RESERVE.bytes) };
+        }
         let result = expression.eval(input, variables, &mut self.remaining);
         result.map_err(|error| evaluation_problem(expression, input, &error))
     }

@@ -1,13 +1,13 @@
 //! The network of a large building fails and works again, so that many instances of one flow wait for their own device.
 
-use super::harness::Harness;
+use super::harness::{Harness, named};
 use crate::Command;
 use crate::declare::validation;
 use crate::mesh::connectivity::OUTAGES_MAX;
 use spalla_shared::flow::plan::{AttributeMatch, TaskKind};
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::read;
-use spalla_shared::semantics::VERSION;
+use spalla_shared::semantics::{RELEASED, VERSION};
 use std::fs::{read_dir, read_to_string};
 
 const CONFIG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../config");
@@ -35,7 +35,27 @@ fn the_alarms_of_1200_doors_end_when_they_are_back() {
     }
 }
 
-/// A comparison in `with` is evaluated for each instance and each event, which can exhaust the budget of a log entry.
+#[test]
+fn a_flow_that_exhausts_the_budget_of_an_entry_hides_its_event_from_no_other() {
+    let listen = |filter: &str| format!("do: [ {{ hear: {{ listen: {{ to: {{ one: {filter} }} }} }} }} ]");
+    let greedy = named("greedy", &listen("{ with: { type: back, data: '${ [range(200000)] == $input }' } }"));
+    let in_with = listen("{ with: { type: back, data: '${ .door == $input.door }' } }");
+    let correlated = listen("{ with: { type: back }, correlate: { door: { from: .data.door, expect: .door } } }");
+    let scheduled = "schedule: { on: { one: { with: { type: back, data: '${ .door == 7 }' } } } }\ndo: [ { end: { set: { a: 1 } } } ]";
+    for (flow, waiting) in [(&*in_with, 20), (&correlated, 20), (scheduled, 0)] {
+        for (semantics, is_complete) in [(RELEASED, false), (VERSION, true)] {
+            let mut group = Harness { check_replica: false, ..Harness::new(&[&greedy, &named("flow", flow)]) };
+            group.state.semantics = semantics;
+            (0..30).for_each(|_| drop(group.start_named("greedy", "{}")));
+            (0..waiting).for_each(|_| drop(group.start(r#"{"door": 7}"#)));
+            group.event("1", "back", r#"{"door": 7}"#).reply.unwrap();
+            group.continue_all();
+            assert_eq!(group.ends().len() == waiting.max(1), is_complete, "semantics {semantics}: {flow}");
+        }
+    }
+}
+
+/// A comparison in `with` is evaluated for each instance and each event, while cards wait.
 #[test]
 fn ready_flows_find_their_device_by_correlation() {
     for file in ["flows", "site-flows", "library/flows"].into_iter().flat_map(|folder| read_dir(format!("{CONFIG}/{folder}")).unwrap()) {
