@@ -55,7 +55,10 @@ fn check(plan: &Plan, selection: &EventSelection, pointer: &str, verb: &str, dia
 
 /// The type of the events of a filter without a `source`, if devices, webhooks or flows send them.
 fn event_of_any_sender(filter: &EventFilter) -> Option<&str> {
-    if filter.with.iter().any(|(attribute, _)| matches!(&**attribute, "source" | "subject")) {
+    let mut expected = filter.correlate.iter().filter(|correlation| correlation.expect.is_some());
+    if filter.with.iter().any(|(attribute, _)| matches!(&**attribute, "source" | "subject"))
+        || expected.any(|correlation| matches!(correlation.from.source().trim(), ".source" | ".subject"))
+    {
         return None;
     }
     filter.literal_type().map(AsRef::as_ref).filter(|kind| kind.starts_with(DEVICE_EVENTS) || !is_reserved(kind))

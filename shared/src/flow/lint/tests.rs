@@ -90,6 +90,10 @@ do:
     assert_eq!(codes(flow("", "", "open")), ["2 missing-source"]);
     assert_eq!(codes(flow("", "", "'${ .command }'")), ["2 missing-source"]);
     assert_eq!(codes(flow("", "", "lock")), [""; 0]);
+    let correlated = |fields: &str| codes(flow("", &format!(" }}, correlate: {{ sender: {{ {fields} }}"), "open"));
+    assert_eq!(correlated("from: .source, expect: /sites/hq/devices/camera"), [""; 0]);
+    assert_eq!(correlated("from: .source"), ["2 missing-source"]);
+    assert_eq!(correlated("from: .data.plate, expect: AB123"), ["2 missing-source"]);
     let other = |source: &str| flow("", source, "open").replace("spalla.device.plate-seen", "acme.visit.arrived");
     assert_eq!(codes(other("")), ["2 missing-source"]);
     assert_eq!(codes(other(", source: 'webhook:visits'")), [""; 0]);
