@@ -10,14 +10,16 @@ use spalla_shared::time::Timestamp;
 
 /// Largest batch, bytes: well below the limit of one command. A single item may be larger.
 const BATCH_SIZE_MAX: usize = 256 * 1024;
+/// In one call. The passages of a week take minutes, and lockdowns and revocations are passed on only between two calls.
+const BATCHES_MAX: usize = 4;
 
-/// Delivers what is queued now: commits a batch to the target's log, then acknowledges it in the source's log. An interrupted delivery resumes
+/// Delivers the oldest items: commits a batch to the target's log, then acknowledges it in the source's log. An interrupted delivery resumes
 /// at the last acknowledgement, and the target ignores items that it already has.
 pub(super) async fn deliver_pending_items(from: &GroupRef, to: &GroupRef) -> Result<(), ProposeError> {
     let Some(newest_seq) = from.state().read().relay.outboxes.get(to.id()).map(|outbox| outbox.newest_seq) else { return Ok(()) };
     // This gateway may not have applied its own acknowledgement yet.
     let mut delivered = 0;
-    while delivered < newest_seq {
+    for _ in 0..BATCHES_MAX {
         let (received, len_max) = {
             let state = to.state().read();
             (state.relay.received.get(from.id()).copied().unwrap_or(0), delivery_len_max(&state))
@@ -40,6 +42,9 @@ pub(super) async fn deliver_pending_items(from: &GroupRef, to: &GroupRef) -> Res
             }
         }
         from.propose(Command::Relay(RelayCommand::Acknowledge { by: to.id().clone(), upto_seq })).await?;
+        if upto_seq >= newest_seq {
+            break;
+        }
         delivered = upto_seq;
     }
     Ok(())
@@ -81,5 +86,33 @@ fn is_relevant(to: &State, item: &RelayItem) -> bool {
 fn convert_time(item: &mut RelayItem, from_now: Timestamp, to_now: Timestamp) {
     if matches!(item.payload, RelayPayload::DeviceEvent { .. } | RelayPayload::FlowEvent { .. } | RelayPayload::AreaQuestion(_)) {
         item.at = Timestamp(to_now.millis().saturating_sub_unsigned(from_now.since(item.at)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+    use spalla_engine::Owner;
+    use spalla_shared::id::GroupId;
+    use spalla_shared::value::Value;
+
+    #[tokio::test]
+    async fn a_backlog_is_delivered_in_parts_in_both_directions() {
+        let (mesh, site) = (LocalGroup::new(1, &[]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 1, &[]));
+        let (reach, policy_history) = Default::default();
+        let payload = RelayPayload::FlowResult { owner: Owner::Detached, result: Ok(Value::Null), reach, policy_history };
+        for (sender, to) in [(site.clone(), mesh.clone()), (mesh, site)] {
+            let (from, to): (GroupRef, GroupRef) = (sender.clone(), to);
+            let part = (BATCHES_MAX * delivery_len_max(&to.state().read())) as u64;
+            let newest_seq = 2 * part + 1;
+            let items = (1..=newest_seq).map(|seq| RelayItem { seq, at: Timestamp(0), payload: payload.clone() }).collect();
+            sender.change(|state| state.relay.outboxes.insert(to.id().clone(), GroupOutbox { newest_seq, items, ..Default::default() }));
+            for upto in [part, 2 * part, newest_seq, newest_seq] {
+                deliver_pending_items(&from, &to).await.unwrap();
+                assert_eq!(to.state().read().relay.received[from.id()], upto);
+                assert_eq!(from.state().read().relay.outboxes[to.id()].acknowledged_seq, upto);
+            }
+        }
     }
 }

@@ -8,7 +8,7 @@
 //! mesh: declared resources, flows --mirror---> site: Mirror
 //! blocks and lifts of each group --merge-----> the other one: Merge
 //! mesh: visits that the site has lost -------> site: Recover
-//! the site has all revocations --------------> mesh: Confirm
+//! the site has new revocations --------------> mesh: Confirm
 //! mesh: items queued for the site --deliver--> site: Deliver, then mesh: Acknowledge
 //! the mesh is reachable ---------------------> site: RenewOfflineLease  (every few minutes)
 //!
