@@ -92,12 +92,13 @@ async fn compare(
 }
 
 async fn of_person(app: App, ListSystemRecordsOfPerson { person }: ListSystemRecordsOfPerson) -> Result<Read<Vec<SystemRecord>>, ApiError> {
-    let records = PersonRecords::new(&app);
-    let holders = records.holders(&person);
+    let records = PersonRecords::new(&app, &[person.as_str()].into());
+    let holders = records.holders(&person).unwrap_or_default();
     Ok(app.read(records.locations.iter().flat_map(|location| location.rows(&holders)).collect()))
 }
 
 /// Finds the records of people and of their passes. No state may be locked while it is used.
+#[derive(Default)]
 pub(super) struct PersonRecords {
     locations: Vec<Location>,
     /// The building and the title of each system that has doors, but gets no people. Spalla ends no access there.
@@ -107,10 +108,13 @@ pub(super) struct PersonRecords {
 }
 
 impl PersonRecords {
-    pub fn new(app: &App) -> Self {
-        let (locations, mut passes) = (locations(app), BTreeMap::<String, Vec<CredentialId>>::new());
+    /// No system counts as having confirmed anything about other people.
+    pub fn new(app: &App, people: &BTreeSet<&str>) -> Self {
+        let locations = locations(app);
+        let mut passes: BTreeMap<String, Vec<CredentialId>> = people.iter().map(|person| ((*person).to_owned(), Vec::new())).collect();
         for group in app.local_groups().iter().filter(|_| !locations.is_empty()) {
-            for credential in group.state().read().credentials.values() {
+            for credential in group.state().read().credentials.values().filter(|credential| people.contains(lookup::person_of(credential)))
+            {
                 passes.entry(lookup::person_of(credential).to_owned()).or_default().push(credential.id.clone());
             }
         }
@@ -130,7 +134,7 @@ impl PersonRecords {
             matches!(row.state, SystemRecordState::Removing | SystemRecordState::Unknown)
                 || matches!(row.reason.as_deref(), Some("never-stored" | "watched" | "changed" | "missing" | "refused" | "card-refused"))
         };
-        let (holders, mut found) = (person.map(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
+        let (holders, mut found) = (person.and_then(|person| self.holders(person)), BTreeMap::<SiteId, Vec<&str>>::new());
         let is_settled = |location: &Location| {
             location.has_applied(revoked)
                 && location.knows_all_records()
@@ -145,8 +149,8 @@ impl PersonRecords {
         found
     }
 
-    fn holders(&self, person: &str) -> BTreeSet<Holder> {
-        self.passes.get(person).into_iter().flatten().cloned().map(Holder::Pass).chain([Holder::Person(person.into())]).collect()
+    fn holders(&self, person: &str) -> Option<BTreeSet<Holder>> {
+        Some(self.passes.get(person)?.iter().cloned().map(Holder::Pass).chain([Holder::Person(person.into())]).collect())
     }
 }
 
