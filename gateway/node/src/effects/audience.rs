@@ -96,7 +96,7 @@ impl Audience {
             people.extend(known.visits.iter().filter(|(_, visit)| is_due(visit, now)).map(|(person, _)| person.clone()));
         }
         for person in &people {
-            let recipient = recipient(mesh, person, known.visits.get(person));
+            let recipient = recipient(mesh, person, known.visits.get(person).map(AsRef::as_ref));
             if recipient.address.is_ok() || !self.recipients.contains_key(person) {
                 self.recipients.insert(person.clone(), recipient);
             }
@@ -194,7 +194,7 @@ mod tests {
             &staff(),
             "site:hq",
             &"hq".into(),
-            &Known { seen: BTreeMap::new(), visits: visits.into(), ..Known::default() },
+            &Known { seen: BTreeMap::new(), visits: visits.map(|(person, visit)| (person, visit.into())).into(), ..Known::default() },
             Timestamp(10),
         );
         assert_eq!(list(&audience), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");

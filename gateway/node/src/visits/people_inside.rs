@@ -16,7 +16,7 @@ pub struct Known {
     /// The last passage of each person, at any site.
     pub seen: BTreeMap<Arc<str>, LastSeen>,
     /// Visits at this site, by the person in `seen`.
-    pub visits: BTreeMap<Arc<str>, Visit>,
+    pub visits: BTreeMap<Arc<str>, Arc<Visit>>,
     /// Doors of other access control systems, which can admit a visitor who has checked out.
     pub system_doors: BTreeSet<DeviceId>,
 }
@@ -37,13 +37,13 @@ impl Known {
         Self::new(state, seen.into_iter().collect(), Self::visits_at(state, site, |other| other == person))
     }
 
-    fn new(state: &State, seen: BTreeMap<Arc<str>, LastSeen>, visits: BTreeMap<Arc<str>, Visit>) -> Self {
+    fn new(state: &State, seen: BTreeMap<Arc<str>, LastSeen>, visits: BTreeMap<Arc<str>, Arc<Visit>>) -> Self {
         let doors = visits.keys().filter_map(|visitor| state.devices.get(&seen.get(visitor)?.device));
         let system_doors = doors.filter(|door| door.device.connection.is_some()).map(|door| door.device.id.clone()).collect();
         Self { seen, visits, system_doors }
     }
 
-    fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&Arc<str>) -> bool) -> BTreeMap<Arc<str>, Visit> {
+    fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&Arc<str>) -> bool) -> BTreeMap<Arc<str>, Arc<Visit>> {
         let person = |id: &str, visit: &Visit| {
             let credential = visit.credential.as_ref().and_then(|id| state.credentials.get(&CredentialId::new(id)));
             let holder = visit.journey.as_ref().map(|journey| &journey.visitor_id).or(credential.map(|credential| &credential.holder));
@@ -51,8 +51,8 @@ impl Known {
         };
         // Older visits neither put anybody on the list nor give a name to a mark.
         let is_recent = |visit: &Visit| !visit.state.has_ended() || state.clock.since(visit.changed_at) < RECENT_MS;
-        let of_site = state.visits.iter().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
-        let mut visits: Vec<(Arc<str>, &Visit)> =
+        let of_site = state.visits.shared().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
+        let mut visits: Vec<(Arc<str>, &Arc<Visit>)> =
             of_site.map(|(id, visit)| (person(id.as_str(), visit), visit)).filter(|(person, _)| is_wanted(person)).collect();
         // If somebody visits again, the visit counts for which they are here, else the one that is due, else the last one.
         visits.sort_by_key(|(_, visit)| (visit.state.is_present(), is_due(visit, state.clock), visit.changed_at));
@@ -90,7 +90,8 @@ impl Known {
     /// People whose last passage was inwards, and visitors who have arrived. Each person once.
     pub fn people_at(&self, site: &SiteId) -> impl Iterator<Item = &Arc<str>> {
         let inside = self.seen.keys().filter(|person| self.inside(person, site).is_some());
-        let is_only_visitor = |person: &str, visit| self.inside(person, site).is_none() && self.is_visitor_here(person, visit, site);
+        let is_only_visitor =
+            |person: &str, visit: &Visit| self.inside(person, site).is_none() && self.is_visitor_here(person, visit, site);
         let visitors = self.visits.iter().filter(move |(person, visit)| is_only_visitor(person, visit)).map(|(person, _)| person);
         inside.chain(visitors)
     }

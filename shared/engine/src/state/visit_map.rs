@@ -41,6 +41,11 @@ impl VisitMap {
         self.0.iter().map(|(id, visit)| (id, &**visit))
     }
 
+    /// For readers that keep visits after they have unlocked the state.
+    pub fn shared(&self) -> impl Iterator<Item = (&InstanceId, &Arc<Visit>)> {
+        self.0.iter()
+    }
+
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (&InstanceId, &mut Visit)> {
         self.0.iter_mut().map(|(id, visit)| (id, Arc::make_mut(visit)))
     }

@@ -169,7 +169,7 @@ async fn not_reached(app: App, _: Principal, ListNotReached { site, query }: Lis
     let people: Vec<(String, NotReachedPerson)> = missed
         .iter()
         .map(|(person, reason)| {
-            let row = row(&mesh, person, None, known.visits.get(person), None, None);
+            let row = row(&mesh, person, None, known.visits.get(person).map(AsRef::as_ref), None, None);
             (position(&row), NotReachedPerson { id: row.id, name: row.name, reason: (*reason).into() })
         })
         .collect();
@@ -212,7 +212,10 @@ fn list(
         let has_left = left.contains(person) || (is_signed_out && seen.is_none());
         let exit = known.seen.get(person).filter(|seen| !known.visits.get(person).is_some_and(|visit| is_sign_out(seen, visit)));
         let seen = if has_left { exit } else { seen };
-        people.push(MusterPerson { has_left, ..row(mesh, person, seen, known.visits.get(person), roll_call.marks.get(person), mark) });
+        people.push(MusterPerson {
+            has_left,
+            ..row(mesh, person, seen, known.visits.get(person).map(AsRef::as_ref), roll_call.marks.get(person), mark)
+        });
     }
     people.sort_by_cached_key(position);
     (people, totals)
@@ -415,7 +418,7 @@ mod tests {
             ("left", visit("inside", Some(2))),
             ("again", visit("inside", Some(6))),
         ];
-        let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), visit)).collect();
+        let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), Arc::new(visit))).collect();
         let known = Known { visits, ..known(&[("left", seen("hq", false, 5)), ("again", seen("hq", false, 5))]) };
         assert_eq!(names(known, &RollCall::default()), ["again open", "waiting open"]);
     }
@@ -427,7 +430,7 @@ mod tests {
                 let journey = Journey { pass: Some(Pass { barriers: vec![barrier.into()], ..Pass::default() }), ..Journey::default() };
                 let visit = Visit { state, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
                 let mut known = known(&[("vera", seen("hq", true, minute))]);
-                known.visits.insert("vera".into(), visit);
+                known.visits.insert("vera".into(), Arc::new(visit));
                 known.system_doors.insert("hq/door".into());
                 assert_eq!(names(known, &RollCall::default()).len(), expected, "{state:?} {minute} {barrier}");
             }
@@ -438,7 +441,7 @@ mod tests {
     fn a_visitor_who_is_checked_in_again_is_inside_since_then() {
         let journey = Some(Box::new(Journey { moved_at: Some(at(7)), ..Journey::default() }));
         let visit = Visit { state: VisitState::Inside, arrived_at: Some(at(1)), journey, ..Visit::new(at(0)) };
-        let known = Known { visits: [("vera".into(), visit)].into(), ..known(&[("vera", seen("hq", false, 5))]) };
+        let known = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen("hq", false, 5))]) };
         let (people, _) = list(&spalla_engine::State::new(GroupId::mesh()), &SITE.into(), &RollCall::default(), known, &BTreeSet::new());
         assert_eq!(people[0].since, Some(Time(at(7))));
     }
@@ -449,7 +452,7 @@ mod tests {
         for (by, has_door) in [(Actor::user("rita"), false), (Actor::system(), false), (Actor::device(&DeviceId::new("hq/door")), true)] {
             let journey = Journey { steps: vec![Step::new(StepKind::CheckedOut, at(5), by.clone())], ..Journey::default() };
             let visit = Visit { state: VisitState::Gone, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
-            let known = Known { visits: [("vera".into(), visit)].into(), ..known(&[("vera", seen("hq", false, 5))]) };
+            let known = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen("hq", false, 5))]) };
             let (people, _) = list(&mesh, &SITE.into(), &RollCall::default(), known, &["vera".into()].into());
             assert_eq!((people[0].has_left, people[0].door.is_some()), (true, has_door), "{by}");
         }
