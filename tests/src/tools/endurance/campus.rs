@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(400);
 const DOOR_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Of each check.
 const LOGGED_VIOLATIONS_MAX: usize = 20;
 const DEPLOY_LEN: usize = 250;
 
@@ -134,7 +135,7 @@ impl Campus {
 
     pub fn fail(&self, check: Check, text: String) {
         let mut violations = self.violations.borrow_mut();
-        if violations.len() < LOGGED_VIOLATIONS_MAX {
+        if violations.iter().filter(|(other, _)| *other == check).nth(LOGGED_VIOLATIONS_MAX - 1).is_none() {
             eprintln!("{} {check:?}: {text}", wall_now());
         }
         violations.push((check, text));
