@@ -16,7 +16,7 @@ use spalla_shared::value::Value;
 
 /// Key of the pseudonym in the data of an erased audit record.
 const ERASED_KEY: &str = "erased";
-/// Among the places of [`History::is_erased_from`](crate::History::is_erased_from): the unused parts of the file.
+/// Among the places of [`History::not_erased_from`](crate::History::not_erased_from): the unused parts of the file.
 pub const UNUSED_SPACE: &str = "unused space";
 
 /// A row that can name a person.

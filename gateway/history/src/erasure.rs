@@ -1,6 +1,7 @@
 //! Erases people from the history file. Rows are searched on a connection of their own, page by page, and the writer changes those that name the
 //! person, so that `apply` never waits.
 
+mod pace;
 pub(crate) mod progress;
 mod search;
 
@@ -8,6 +9,7 @@ use super::erased_rows::{ErasedRows, NamingRow};
 use super::schema::{self, signed, unsigned};
 use super::writer::{Job, RowsReply};
 use super::{History, HistoryError, settle};
+use pace::Pace;
 use progress::{Progress, searched};
 use rusqlite::{Connection, OptionalExtension, params};
 use search::Search;
@@ -15,6 +17,7 @@ use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 
 /// Records of a site that was disconnected arrive late. After this time, the history is not searched again.
 const LATE_RECORDS_MS: u64 = 30 * 24 * 60 * 60 * 1000;
@@ -72,6 +75,7 @@ impl History {
         let _erasing = self.inner.erasing.lock();
         self.inner.fetched_from.lock().clear();
         settle(&self.inner.job_tx);
+        let mut pace = Pace::new(&self.inner.awaited_searches);
         let connection = schema::open_for_reading(self.path())?;
         let file = |error| HistoryError::File { path: self.path().into(), error };
         let settled_before = settled_before(&connection, now).map_err(file)?;
@@ -86,15 +90,23 @@ impl History {
             for (Start { after_entry: from, since, needs_all_running }, batch) in by_start {
                 let until = batch.iter().map(|scoped| scoped.erasure.at).max().unwrap_or_default();
                 let (connection, path, to) = (&connection, self.path(), signed(newest));
-                changed +=
-                    self.erase_found(&Search { connection, path, group: &group, from, to, since, until, needs_all_running }, &batch)?;
+                let search = Search { connection, path, group: &group, from, to, since, until, needs_all_running };
+                changed += self.erase_found(&search, &batch, &mut pace)?;
                 self.store_progress(batch.iter().map(ScopedErasure::name).collect(), &group, newest)?;
             }
         }
         Ok(changed)
     }
 
-    fn erase_found(&self, search: &Search, batch: &[ScopedErasure]) -> Result<usize, HistoryError> {
+    /// While `work` runs, [`Self::erase_all`] does not rest, on any thread.
+    pub fn at_full_speed<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.inner.awaited_searches.fetch_add(1, Ordering::Relaxed);
+        let result = work();
+        self.inner.awaited_searches.fetch_sub(1, Ordering::Relaxed);
+        result
+    }
+
+    fn erase_found(&self, search: &Search, batch: &[ScopedErasure], pace: &mut Pace) -> Result<usize, HistoryError> {
         let mut filter = NameFilter::new(batch.iter().map(|scoped| scoped.erasure));
         let mut changed: BTreeMap<&str, usize> = BTreeMap::new();
         search.run(&mut |mut page| {
@@ -110,6 +122,7 @@ impl History {
                     *changed.entry(&erasure.pseudonym).or_default() += self.write_erased(erased)?;
                 }
             }
+            pace.rest();
             Ok(true)
         })?;
         for (pseudonym, rows) in &changed {
@@ -162,11 +175,16 @@ impl History {
         Ok(found)
     }
 
-    /// Whether a person was erased from something else than the history, for example the workbooks.
-    pub fn is_erased_from(&self, erasure: &Erasure, place: &str) -> Result<bool, HistoryError> {
-        let connection = schema::open_for_reading(self.path())?;
-        let searched = searched(&connection, &erasure.pseudonym, place);
-        searched.map(|searched| searched.is_some()).map_err(|error| HistoryError::File { path: self.path().into(), error })
+    /// Those that are still to be done in something else than the history, for example the workbooks.
+    pub fn not_erased_from(&self, erasures: &[Erasure], place: &str) -> Result<Vec<Erasure>, HistoryError> {
+        let (connection, mut missing) = (schema::open_for_reading(self.path())?, Vec::new());
+        for erasure in erasures {
+            let searched = searched(&connection, &erasure.pseudonym, place);
+            if searched.map_err(|error| HistoryError::File { path: self.path().into(), error })?.is_none() {
+                missing.push(erasure.clone());
+            }
+        }
+        Ok(missing)
     }
 
     pub fn set_erased_from(&self, erasure: &Erasure, place: &str) -> Result<(), HistoryError> {

@@ -126,6 +126,7 @@ struct Inner {
     thread: Mutex<Option<std::thread::JoinHandle<()>>>,
     /// Two erasures at once would each write back the name that the other has removed from a row.
     erasing: Mutex<()>,
+    awaited_searches: std::sync::atomic::AtomicUsize,
     /// By group: the first log entry of which rows were imported since the last search for erased people began.
     fetched_from: Mutex<std::collections::BTreeMap<String, u64>>,
 }
@@ -158,8 +159,9 @@ impl History {
             .spawn(move || writer.run())
             .map_err(|error| HistoryError::Stopped(format!("cannot start the history thread: {error}")))?;
         let (thread, erasing) = (Mutex::new(Some(thread)), Mutex::new(()));
+        let (awaited_searches, fetched_from) = Default::default();
         Ok(Self {
-            inner: Arc::new(Inner { path, job_tx, gaps_recorded, written, failure, thread, erasing, fetched_from: Mutex::default() }),
+            inner: Arc::new(Inner { path, job_tx, gaps_recorded, written, failure, thread, erasing, awaited_searches, fetched_from }),
         })
     }
 

@@ -142,7 +142,8 @@ fn measure_outage(mut group: Group, doors: &[DeviceId], people: usize) {
 fn measure_erasures(group: &mut Group, people: usize) {
     measure("erase a person", people, 300, |n| {
         let (id, name, at) = (format!("p{n}@example.com"), format!("Person Number{n}"), Timestamp(START));
-        let mut erasure = Erasure::new(format!("erased-{n:08}"), format!("{n:032}"), at, &id, [name.as_str()]);
+        let salt = group.state.erasure_salt(at).unwrap_or_else(|| format!("{n:032}").into());
+        let mut erasure = Erasure::new(format!("erased-{n:08}"), salt, at, &id, [name.as_str()]);
         erasure.add_id(&id);
         group.apply(Command::Erase { erasure, by: Actor::system() });
         group.state.outbox.items.clear();

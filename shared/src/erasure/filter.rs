@@ -1,39 +1,41 @@
-//! Finds the few records that can name one of many people. Each erasure has its own salt, so a text costs a hash for each of them. Most
-//! texts repeat, and are checked once.
-#![expect(clippy::disallowed_types, reason = "for searches of files, not for `apply`")]
+//! Finds the few records that can name one of many people. A text costs a hash for each salt. Most texts repeat, and are checked once.
+#![expect(clippy::disallowed_types, reason = "the set is never iterated")]
 
 use super::{Erasure, HASH_LEN, ID_PREFIXES, WORDS_MAX, words};
 use crate::event::Event;
 use crate::value::Value;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::hash::BuildHasher;
 
-/// Bounds the memory for remembered texts to about 10 MB.
-const TEXTS_MAX: usize = 900_000;
+/// These bound the memory for remembered texts to about 10 MB.
+const TEXTS_MAX: usize = 100_000;
+const TEXT_LEN_MAX: usize = 80;
 
 /// Its methods return false only if none of the erasures would change their argument.
 pub struct NameFilter {
     erasures: Vec<Erasure>,
-    /// In the order of `erasures`.
     hashes: Vec<Hashes>,
-    /// By number of words and length: the positions of the erasures that have such a mark.
+    /// By number of words and length: the positions in `hashes` that have such a mark.
     by_shape: BTreeMap<(usize, usize), BTreeSet<usize>>,
-    /// Hashes, with a random key, of the texts that name none of the people.
-    unrelated: HashSet<u64>,
+    /// Texts that name none of the people.
+    unrelated: HashSet<Box<str>>,
 }
 
-/// The ids and marks of an erasure, in a form that is quick to compare.
+/// The ids and marks of all erasures with one salt, in a form that is quick to compare.
 struct Hashes {
     salted: Sha256,
     known: BTreeSet<[u8; HASH_LEN / 2]>,
+    has_id_in_any_case: bool,
 }
 
 impl Hashes {
-    fn of(erasure: &Erasure) -> Self {
-        let all = erasure.ids.iter().chain(erasure.marks.iter().map(|mark| &mark.hash));
-        let known = all.filter_map(|hash| hex::decode(&**hash).ok()?.try_into().ok()).collect();
-        Self { salted: Sha256::new_with_prefix(erasure.salt.as_bytes()), known }
+    fn of(salt: &str, erasures: &[&Erasure]) -> Self {
+        let all = erasures.iter().flat_map(|erasure| erasure.ids.iter().chain(erasure.marks.iter().map(|mark| &mark.hash)));
+        Self {
+            salted: Sha256::new_with_prefix(salt),
+            known: all.filter_map(|hash| hex::decode(&**hash).ok()?.try_into().ok()).collect(),
+            has_id_in_any_case: erasures.iter().any(|erasure| erasure.is_id_in_any_case),
+        }
     }
 
     fn has(&self, text: &str) -> bool {
@@ -45,12 +47,17 @@ impl NameFilter {
     pub fn new<'a>(erasures: impl IntoIterator<Item = &'a Erasure>) -> Self {
         let erasures: Vec<Erasure> = erasures.into_iter().cloned().collect();
         let mut by_shape: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
-        for (at, erasure) in erasures.iter().enumerate() {
-            for mark in &erasure.marks {
+        let mut by_salt: BTreeMap<&str, Vec<&Erasure>> = BTreeMap::new();
+        for erasure in &erasures {
+            by_salt.entry(&erasure.salt).or_default().push(erasure);
+        }
+        for (at, alike) in by_salt.values().enumerate() {
+            for mark in alike.iter().flat_map(|erasure| &erasure.marks) {
                 by_shape.entry((mark.words.into(), mark.len.into())).or_default().insert(at);
             }
         }
-        Self { hashes: erasures.iter().map(Hashes::of).collect(), erasures, by_shape, unrelated: HashSet::new() }
+        let hashes = by_salt.into_iter().map(|(salt, alike)| Hashes::of(salt, &alike)).collect();
+        Self { erasures, hashes, by_shape, unrelated: HashSet::new() }
     }
 
     pub fn erasures(&self) -> &[Erasure] {
@@ -72,8 +79,7 @@ impl NameFilter {
     }
 
     pub fn matches_text(&mut self, text: &str) -> bool {
-        let key = self.unrelated.hasher().hash_one(text);
-        if self.unrelated.contains(&key) {
+        if self.unrelated.contains(text) {
             return false;
         }
         let id = ID_PREFIXES.iter().find_map(|prefix| text.strip_prefix(prefix)).unwrap_or(text);
@@ -84,13 +90,14 @@ impl NameFilter {
         if self.unrelated.len() >= TEXTS_MAX {
             self.unrelated.clear();
         }
-        self.unrelated.insert(key);
+        if text.len() <= TEXT_LEN_MAX {
+            self.unrelated.insert(text.into());
+        }
         false
     }
 
     fn has_id(&self, id: &str) -> bool {
-        let lower_case = id.to_ascii_lowercase();
-        self.erasures.iter().zip(&self.hashes).any(|(erasure, hashes)| hashes.has(if erasure.is_id_in_any_case { &lower_case } else { id }))
+        self.hashes.iter().any(|hashes| hashes.has(id) || hashes.has_id_in_any_case && hashes.has(&id.to_ascii_lowercase()))
     }
 
     fn has_mark(&self, text: &str) -> bool {
@@ -112,22 +119,23 @@ mod tests {
 
     #[test]
     fn it_finds_every_text_that_an_erasure_changes_and_passes_others_by() {
-        let with_id = |id: &str| {
-            let mut erasure = Erasure::empty("erased", id, Timestamp(0));
+        let with_id = |id: &str, salt: &str| {
+            let mut erasure = Erasure::empty("erased", salt, Timestamp(0));
             erasure.add_id(id);
             erasure
         };
         let erasures = [
             Erasure::new("erased", "salt", Timestamp(0), "anna", ["Vera İlk", "a@b.de"]),
-            with_id("Will"),
-            Erasure { is_id_in_any_case: true, ..with_id("otto") },
-            Erasure { is_id_shared: true, ..with_id("4711") },
+            with_id("Will", "salt"),
+            Erasure { is_id_in_any_case: true, ..with_id("otto", "salt") },
+            Erasure { is_id_shared: true, ..with_id("4711", "other") },
         ];
         let names = ["anna", "VERA", "İlk", "A@b.de", "Will", "OTTO", "4711"];
         let others = ["", " ", ", ", ".", "`", "x", "user:", "cloud:", "person ", "person="];
         let parts = || names.iter().chain(&others);
         let texts: Vec<String> = parts().flat_map(|a| parts().flat_map(move |b| parts().map(move |c| format!("{a}{b}{c}")))).collect();
         let mut of_all = NameFilter::new(&erasures);
+        assert_eq!(of_all.hashes.len(), 2);
         for erasure in &erasures {
             let (mut of_one, mut changed) = (NameFilter::new([erasure]), 0);
             for text in &texts {

@@ -84,7 +84,7 @@ async fn finish_erasures(mesh: &Mesh, history: &History) -> Result<(), BackupErr
         }
     }
     let (erasures, history) = (Erasures::of(&groups), history.clone());
-    let erased = tokio::task::spawn_blocking(move || erasures.erase_from(&history)).await;
+    let erased = tokio::task::spawn_blocking(move || history.at_full_speed(|| erasures.erase_from(&history))).await;
     erased.map_err(|error| BackupError::Failed(error.to_string()))??;
     Ok(())
 }

@@ -81,24 +81,21 @@ impl Erasures {
     }
 }
 
-fn missing_from(erasures: &[Erasure], history: &History, place: &str) -> Result<Vec<Erasure>, HistoryError> {
-    let mut missing = Vec::new();
-    for erasure in erasures {
-        if !history.is_erased_from(erasure, place)? {
-            missing.push(erasure.clone());
-        }
-    }
-    Ok(missing)
-}
-
 impl Eraser {
     /// Runs until dropped; spawn it once.
     pub async fn run(self) {
         let eraser = Arc::new(self);
+        // Apart, because the search of a large history takes minutes.
+        let elsewhere = eraser.repeat(|eraser, erasures, _| eraser.erase_elsewhere(erasures).map(|()| false));
+        tokio::join!(eraser.repeat(Self::erase_from_history), elsewhere);
+    }
+
+    /// `erase` returns whether something is left to do soon, and is told so the next time.
+    async fn repeat(self: &Arc<Self>, erase: fn(&Self, &Erasures, bool) -> Result<bool, HistoryError>) {
         let (mut known, mut interval, mut repeat_at) = (Vec::new(), CHECK_INTERVAL, Instant::now());
-        // Also after a start: the gateway can have stopped between the two steps.
-        let mut is_log_stale = true;
-        while let Some(groups) = eraser.mesh.upgrade().map(|mesh| mesh.groups()) {
+        // Also after a start: the gateway can have stopped between two steps.
+        let mut is_unfinished = true;
+        while let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) {
             let mark = |group: &GroupRef| {
                 let state = group.state().read();
                 (state.erasures.len(), state.retention.purge_upto)
@@ -108,14 +105,14 @@ impl Eraser {
                 (known, interval, repeat_at) = (marks, CHECK_INTERVAL, Instant::now());
             }
             if Instant::now() >= repeat_at && known.iter().any(|mark| *mark != (0, 0)) {
-                let (eraser, erasures, runtime) = (eraser.clone(), Erasures::of(&groups), tokio::runtime::Handle::current());
+                let (eraser, erasures) = (self.clone(), Erasures::of(&groups));
                 let erased =
-                    tokio::task::spawn_blocking(move || eraser.erase(&erasures, is_log_stale, &runtime).map_err(|error| error.to_string()));
-                is_log_stale = erased.await.unwrap_or_else(|error| Err(error.to_string())).unwrap_or_else(|error| {
+                    tokio::task::spawn_blocking(move || erase(&eraser, &erasures, is_unfinished).map_err(|error| error.to_string()));
+                is_unfinished = erased.await.unwrap_or_else(|error| Err(error.to_string())).unwrap_or_else(|error| {
                     tracing::error!(error, "cannot erase people from the files of this gateway; it will be retried");
                     true
                 });
-                repeat_at = Instant::now() + if is_log_stale { interval.min(RETRY_DELAY) } else { interval };
+                repeat_at = Instant::now() + if is_unfinished { interval.min(RETRY_DELAY) } else { interval };
                 interval = (interval * 2).min(REPEAT_INTERVAL_MAX);
             }
             drop(groups);
@@ -124,29 +121,35 @@ impl Eraser {
     }
 
     /// Returns whether the write-ahead log of the history can still have a name. Blocks.
-    fn erase(&self, erasures: &Erasures, was_log_stale: bool, runtime: &tokio::runtime::Handle) -> Result<bool, HistoryError> {
+    fn erase_from_history(&self, erasures: &Erasures, was_log_stale: bool) -> Result<bool, HistoryError> {
         let history = &self.history;
         let rows = erasures.erase_from(history)?;
-        self.erase_from_broker(missing_from(&erasures.people, history, BROKER)?)?;
-        if let Some(workbooks) = &self.workbooks {
-            for erasure in missing_from(&erasures.people, history, WORKBOOKS)? {
-                if runtime.block_on(erase_from_workbooks(workbooks, &erasure)) {
-                    history.set_erased_from(&erasure, WORKBOOKS)?;
-                }
-            }
-        }
-        let in_unused_space = missing_from(&erasures.people, history, UNUSED_SPACE)?;
+        let in_unused_space = history.not_erased_from(&erasures.people, UNUSED_SPACE)?;
         if !in_unused_space.is_empty() && !history.rewrite(REWRITTEN_SIZE_MAX)? {
             tracing::warn!(
                 "unused parts of this large history can keep names of erased people; start the gateway once with --rewrite-history"
             );
         }
-        let expired = missing_from(&erasures.expiries, history, UNUSED_SPACE)?;
+        let expired = history.not_erased_from(&erasures.expiries, UNUSED_SPACE)?;
         if in_unused_space.is_empty() && !expired.is_empty() {
             history.rewrite(REWRITTEN_DAILY_SIZE_MAX)?;
         }
         in_unused_space.iter().chain(&expired).try_for_each(|erasure| history.set_erased_from(erasure, UNUSED_SPACE))?;
         Ok((was_log_stale || rows > 0 || !in_unused_space.is_empty() || !expired.is_empty()) && !history.empty_write_ahead_log()?)
+    }
+
+    /// Broker and workbooks. Blocks.
+    fn erase_elsewhere(&self, erasures: &Erasures) -> Result<(), HistoryError> {
+        let (history, runtime) = (&self.history, tokio::runtime::Handle::current());
+        self.erase_from_broker(history.not_erased_from(&erasures.people, BROKER)?)?;
+        if let Some(workbooks) = &self.workbooks {
+            for erasure in history.not_erased_from(&erasures.people, WORKBOOKS)? {
+                if runtime.block_on(erase_from_workbooks(workbooks, &erasure)) {
+                    history.set_erased_from(&erasure, WORKBOOKS)?;
+                }
+            }
+        }
+        Ok(())
     }
 
     fn erase_from_broker(&self, erasures: Vec<Erasure>) -> Result<(), HistoryError> {

@@ -14,6 +14,7 @@ use std::sync::Arc;
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long after an erasure the late data of a site is searched for the person: the longest offline lease.
 pub const CUT_OFF_MAX_MS: u64 = 30 * DAY_MS;
+const SALT_PERIOD_MS: i64 = 30 * DAY_MS as i64;
 /// Records about a visit begin before it is entered, and go on after its end.
 const MARGIN_MS: u64 = 60 * 60 * 1000;
 /// Texts of one expiry: those of about 3,000 visitors. More begin another one.
@@ -59,6 +60,12 @@ impl State {
     pub(crate) fn begin_retention(&mut self) {
         self.retention.upgraded_at = (!self.visits.is_empty()).then_some(self.clock);
         self.retention.earlier_erasures = self.erasures.keys().cloned().collect();
+    }
+
+    /// The salt for a new erasure, if the current period has one. A search costs a hash for each text and salt, so erasures share it.
+    pub fn erasure_salt(&self, now: Timestamp) -> Option<Arc<str>> {
+        let period = |at: Timestamp| at.millis().div_euclid(SALT_PERIOD_MS);
+        self.erasures.values().find(|erasure| period(erasure.at) == period(now)).map(|erasure| erasure.salt.clone())
     }
 
     /// Whether `id` is that of the erased person, and no one has been declared with it since.
@@ -109,5 +116,20 @@ impl State {
         add("token", self.identity.api_tokens.values().map(|token| &token.name).collect());
         names.extend(self.nodes.values().map(|node| ("site", node.site.as_str().into())));
         names
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_shared::id::GroupId;
+
+    #[test]
+    fn only_the_erasures_of_one_period_share_a_salt() {
+        let mut state = State::new(GroupId::mesh());
+        state.erasures.insert("erased-1".into(), Erasure::empty("erased-1", "salt", Timestamp(SALT_PERIOD_MS + 5)));
+        for (now, salt) in [(SALT_PERIOD_MS - 1, None), (2 * SALT_PERIOD_MS - 1, Some("salt")), (2 * SALT_PERIOD_MS, None)] {
+            assert_eq!(state.erasure_salt(Timestamp(now)).as_deref(), salt);
+        }
     }
 }

@@ -134,7 +134,9 @@ async fn plan_of(app: &App, principal: &Principal, person: &str, Identifiers { a
         return Err(ApiError::invalid(format!("name a person, and at most {IDENTIFIERS_MAX} other names and addresses")));
     }
     let pseudonym = format!("erased-{}", hex::encode(rand::random::<[u8; 4]>()));
-    let erasure = Erasure::empty(pseudonym, hex::encode(rand::random::<[u8; 16]>()), app.group.now());
+    let now = app.group.now();
+    let salt = app.group.state().read().erasure_salt(now).unwrap_or_else(|| hex::encode(rand::random::<[u8; 16]>()).into());
+    let erasure = Erasure::empty(pseudonym, salt, now);
     let (person, by) = (person.trim().to_owned(), principal.actor.clone());
     with_groups(app, move |groups| plan::plan(groups, &person, &Vec::from_iter(also.iter().map(String::as_str)), &by, erasure)).await
 }

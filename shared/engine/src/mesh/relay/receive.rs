@@ -87,11 +87,11 @@ fn without_erased(context: &mut ApplyContext, item: &RelayItem, filter: &mut Nam
     {
         return None;
     }
-    let erasures = filter.erasures();
     // After the erasure, a name is not enough: the person can have registered again.
-    let texts = if erasures.iter().any(|erasure| erasure.at < item.at) { texts_of(&item.payload) } else { Vec::new() };
+    let mut texts = if filter.erasures().iter().any(|erasure| erasure.at < item.at) { texts_of(&item.payload) } else { Vec::new() };
+    texts.retain(|text| filter.matches_text(text));
     let has_id = |erasure: &Erasure| !erasure.ids.is_empty() && texts.iter().any(|text| context.state.is_still_erased(erasure, text));
-    let erasures: Vec<&Erasure> = erasures.iter().filter(|erasure| item.at <= erasure.at || has_id(erasure)).collect();
+    let erasures: Vec<&Erasure> = filter.erasures().iter().filter(|erasure| item.at <= erasure.at || has_id(erasure)).collect();
     let mut erased = None;
     for erasure in erasures {
         if scrub::erase_relayed(&mut erased.get_or_insert_with(|| item.clone()).payload, erasure) {
