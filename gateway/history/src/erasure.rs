@@ -42,23 +42,38 @@ impl ScopedErasure<'_> {
         let pseudonym = &self.erasure.pseudonym;
         self.site.map_or_else(|| pseudonym.to_string(), |site| format!("{pseudonym} {site}"))
     }
+}
 
-    /// `None`: the group needs no search. `settled_before`: new entries do not concern the erasures before this time.
-    fn start(&self, connection: &Connection, group: &str, newest: u64, settled_before: Timestamp) -> rusqlite::Result<Option<Start>> {
-        if self.site.is_some_and(|site| site.as_str() != group) {
-            return Ok(None);
+/// The searches that the group needs. `settled_before`: new entries do not concern the erasures before this time.
+fn plan<'a>(
+    connection: &Connection,
+    erasures: &[ScopedErasure<'a>],
+    (group, newest): (&str, u64),
+    settled_before: Timestamp,
+) -> rusqlite::Result<BTreeMap<Start, Vec<ScopedErasure<'a>>>> {
+    let (mut by_start, mut unsearched) = (BTreeMap::<Start, Vec<ScopedErasure>>::new(), Vec::new());
+    for scoped in erasures.iter().filter(|scoped| scoped.site.is_none_or(|site| site.as_str() == group)) {
+        // An expiry is about records that are old already.
+        let is_final = scoped.site.is_none() && scoped.erasure.since.is_some() || scoped.erasure.at < settled_before;
+        match searched(connection, &scoped.name(), group)? {
+            Some(upto) if upto < newest && !is_final => {
+                by_start.entry(Start { after_entry: signed(upto), since: None, needs_all_running: false }).or_default().push(*scoped);
+            }
+            Some(_) => {}
+            None => unsearched.push(*scoped),
         }
-        let (name, since) = (self.name(), self.erasure.since);
-        if let Some(searched) = searched(connection, &name, group)? {
-            // An expiry is about records that are old already.
-            let is_final = self.site.is_none() && since.is_some() || self.erasure.at < settled_before;
-            let start = Start { after_entry: signed(searched), since: None, needs_all_running: false };
-            return Ok((searched < newest && !is_final).then_some(start));
-        }
-        let too_early = since.map(|since| last_entry_before(connection, group, since)).transpose()?.flatten();
-        let after_entry = progress::reopened_after(connection, &name, group)?.max(too_early).unwrap_or(-1);
-        Ok(Some(Start { after_entry, since, needs_all_running: too_early.is_none() }))
     }
+    let entry_before = |since: Option<Timestamp>| since.map_or(Ok(None), |since| last_entry_before(connection, group, since));
+    // A new gateway has one of these for each erased person, so they begin together.
+    let of_site = unsearched.iter().filter(|scoped| scoped.site.is_some());
+    let too_early_at_site = entry_before(of_site.map(|scoped| scoped.erasure.since).min().flatten())?;
+    for scoped in unsearched {
+        let since = scoped.erasure.since.filter(|_| scoped.site.is_none());
+        let too_early = if scoped.site.is_some() { too_early_at_site } else { entry_before(since)? };
+        let after_entry = progress::reopened_after(connection, &scoped.name(), group)?.max(too_early).unwrap_or(-1);
+        by_start.entry(Start { after_entry, since, needs_all_running: too_early.is_none() }).or_default().push(scoped);
+    }
+    Ok(by_start)
 }
 
 impl History {
@@ -81,12 +96,7 @@ impl History {
         let settled_before = settled_before(&connection, now).map_err(file)?;
         let mut changed = 0;
         for (group, newest) in groups(&connection).map_err(file)? {
-            let mut by_start: BTreeMap<Start, Vec<ScopedErasure>> = BTreeMap::new();
-            for scoped in erasures {
-                if let Some(start) = scoped.start(&connection, &group, newest, settled_before).map_err(file)? {
-                    by_start.entry(start).or_default().push(*scoped);
-                }
-            }
+            let by_start = plan(&connection, erasures, (&group, newest), settled_before).map_err(file)?;
             for (Start { after_entry: from, since, needs_all_running }, batch) in by_start {
                 let until = batch.iter().map(|scoped| scoped.erasure.at).max().unwrap_or_default();
                 let (connection, path, to) = (&connection, self.path(), signed(newest));

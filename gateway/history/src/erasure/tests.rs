@@ -164,3 +164,18 @@ fn fetched_rows_are_searched_years_later_and_if_they_arrive_during_a_search_but_
         assert_eq!(search_again(), (None, 0));
     }
 }
+
+#[test]
+fn one_search_serves_all_erasures_that_a_site_has_learnt_late() {
+    let ((_folder, history), group) = (open(), GroupId::mesh());
+    record_visits(&history);
+    let late = [("Vera Vogel", 2), ("Ütz, Jörg", 3)].map(|(name, at)| Erasure { since: Some(Timestamp(at)), ..person(name, at) });
+    let scoped = late.each_ref().map(|erasure| ScopedErasure { erasure, site: Some(&group) });
+    let connection = schema::open_for_reading(history.path()).unwrap();
+    let starts =
+        |group| Vec::from_iter(plan(&connection, &scoped, (group, 3), Timestamp(0)).unwrap().keys().map(|start| start.after_entry));
+    assert_eq!((starts("mesh"), starts("site:other")), (vec![1], vec![]));
+    history.erase_all(&scoped, Timestamp(3)).unwrap();
+    assert!(starts("mesh").is_empty());
+    assert_eq!(late.each_ref().map(|one| history.find_person(one, 99).unwrap().len()), [3, 1], "only entry 1 is left");
+}
