@@ -122,11 +122,10 @@ impl Run {
             self.log("comparing the states and audit trails");
             campus.deadline.set(Instant::now() + patience);
             campus.retry("equal states and audit trails", async || world.mesh.common_digest("mesh").await).await;
-            for node in &world.mesh.nodes {
-                self.log(&format!("backing up {}", node.site));
-                campus.deadline.set(Instant::now() + patience);
-                campus.retry("a backup", async || self.back_up(&node.config).await).await;
-            }
+            self.log("backing up each gateway");
+            campus.deadline.set(Instant::now() + patience * world.mesh.nodes.len() as u32);
+            let back_up = async |config: &Path| campus.retry("a backup", async || self.back_up(config).await).await;
+            futures::future::join_all(world.mesh.nodes.iter().map(|node| back_up(&node.config))).await;
         }
         let mut violations = campus.violations.take();
         violations.extend(campus.state().model.check_openings());
