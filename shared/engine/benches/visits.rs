@@ -10,6 +10,7 @@ mod group;
 
 use group::{Group, START};
 use peak_alloc::PeakAlloc;
+use spalla_engine::access::visit::recognition::{known_visitor, name_key};
 use spalla_engine::state::journey::{Journey, Step, StepKind};
 use spalla_engine::state::visit::{Visit, VisitState, Visitor};
 use spalla_engine::{Command, State};
@@ -50,7 +51,7 @@ fn ended_visit(number: u64) -> Visit {
         site: Some("hq".into()),
         host: Some(host.into()),
         credential: Some(id(2 * VISITS + number).into()),
-        journey: Some(Box::new(Journey { visitor_id, instance, name_key: name.to_lowercase().into(), steps, ..Journey::default() })),
+        journey: Some(Box::new(Journey { visitor_id, instance, name_key: name_key(&name).into(), steps, ..Journey::default() })),
         visitor: Visitor { name: name.into(), email: Some(email.into()), ..Visitor::default() },
         ..Visit::new(at)
     }
@@ -73,6 +74,8 @@ fn main() {
         state.rebuild_plans(VERSION).expect("a supported state");
         state
     });
+    let visitor = ended_visit(7).visitor;
+    measure("recognise 1,000 visitors", || assert!((0..1_000).all(|_| known_visitor(&group.state, &visitor, None).is_some())));
     for number in 0..3 {
         drop(measure("copy it", || group.state.snapshot()));
         let host = format!("person-{number}@example.com");

@@ -3,6 +3,7 @@
 
 use super::context::ApplyContext;
 use super::state::DedupeEntry;
+use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
 use spalla_shared::id::InstanceId;
 use spalla_shared::semantics;
@@ -91,6 +92,22 @@ pub fn insert_if_new(context: &mut ApplyContext, key: Arc<str>) -> bool {
     true
 }
 
+/// Removes the keys that name the person. Cards wait meanwhile, so the source of many events is checked once.
+pub(crate) fn erase(keys: &mut BTreeMap<Arc<str>, DedupeEntry>, erasure: &Erasure) {
+    // An id of letters only is replaced in no text, but here it costs nothing.
+    let is_id = |word: &str| !erasure.is_id_shared && !word.is_empty() && word.chars().all(char::is_alphabetic) && erasure.is_id(word);
+    let is_named = |text: &str| erasure.erase_text(text).is_some() || text.split([':', ' ', '/']).any(is_id);
+    let (mut last_source, mut is_source_named) = (String::new(), false);
+    keys.retain(|key, _| {
+        let Some(source) = key.find('\u{1f}').map(|end| &key[..=end]) else { return !is_named(key) };
+        if source != last_source {
+            (last_source, is_source_named) = (source.to_owned(), is_named(source));
+        }
+        // With the name of the device: on its own, the id of an event could be taken for that of the person.
+        !is_source_named && !is_named(&key[source.rfind('/').unwrap_or(0)..])
+    });
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -136,5 +153,22 @@ mod tests {
         assert!(context.state.dedupe_entries.len() <= KEYS_LEN_MAX);
         assert!(find(&context, "work:0").is_none());
         assert!(find(&context, &work_item_key(&KEYS_LEN_MAX.to_string())).is_some());
+    }
+
+    #[test]
+    fn an_erasure_removes_only_the_keys_that_name_the_person() {
+        let mut erasure = Erasure::new("erased-1", "salt", Timestamp(0), "17", ["Vera Vogel", "vera@example.com"]);
+        ["17", "will"].into_iter().for_each(|id| erasure.add_id(id));
+        let mut cases = vec![(start_key("vera@example.com"), true), (mark_key("will"), true), (start_key("17"), false)];
+        for (source, in_source) in [("/sites/hq/devices/door", false), ("webhook:hr", false), ("/vera/vogel", true), ("/will/in", true)] {
+            for (id, in_id) in [("17", false), ("vera", false), ("vera@example.com", true), ("Vogel, Vera 2", true), ("by/will", true)] {
+                cases.push((event_key_of(source, id), in_source || in_id));
+            }
+        }
+        let mut keys = cases.iter().map(|(key, _)| (key.clone(), DedupeEntry { expires_at: Timestamp(1), instance: None })).collect();
+        erase(&mut keys, &erasure);
+        for (key, is_named) in cases {
+            assert_ne!(keys.contains_key(&key), is_named, "{key}");
+        }
     }
 }

@@ -7,7 +7,7 @@ use spalla_engine::access::blocks;
 use spalla_engine::state::journey::{Awaited, StepKind};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{CredentialId, GroupId, InstanceId, SiteId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Register {
     mesh: GroupRef,
@@ -35,6 +35,16 @@ impl Register {
     pub fn find_by(&self, find: impl Fn(&State) -> Option<&InstanceId>) -> Option<(InstanceId, Visit)> {
         let id = self.sites.iter().chain([&self.mesh]).find_map(|group| find(&group.state().read()).cloned())?;
         self.find(&id).map(|visit| (id, visit))
+    }
+
+    /// The visits with this `visitor_id`.
+    pub fn of_visitor(&self, visitor: &str) -> Vec<(InstanceId, Visit)> {
+        let mut ids = BTreeSet::new();
+        for group in self.sites.iter().chain([&self.mesh]) {
+            ids.extend(group.state().read().journeys_of(visitor).map(|(id, ..)| id.clone()));
+        }
+        let is_own = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| *journey.visitor_id == *visitor);
+        ids.into_iter().filter_map(|id| self.find(&id).filter(is_own).map(|visit| (id, visit))).collect()
     }
 
     /// What `select` returns for each visit. It runs while one group is locked, so it must not lock another one.

@@ -28,10 +28,6 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
 
 /// Anybody can leave out their address or name another host, and a visit keeps the visitor id that it was entered with.
 fn blocks_of_namesakes(state: &State, journey: &Journey) -> Vec<Arc<str>> {
-    if state.blocks.iter().next().is_none() {
-        return Vec::new();
-    }
-    let namesakes = state.visits.values().filter_map(|visit| visit.journey.as_deref()).filter(|other| other.name_key == journey.name_key);
-    let blocks = namesakes.filter_map(|other| blocks::find(state, Some(&other.visitor_id), None));
+    let blocks = state.journeys_named(&journey.name_key).filter_map(|(.., other)| blocks::find(state, Some(&other.visitor_id), None));
     blocks.map(|block| format!("block:{}", block.id).into()).collect()
 }

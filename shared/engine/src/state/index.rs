@@ -56,23 +56,24 @@ pub enum OwnedItem {
 
 impl Index {
     pub fn build(state: &State) -> Self {
-        Self::with_badges(state, BadgeIndex::of(&state.people, &state.badges))
+        let mut index = Self::without_visits(state, BadgeIndex::of(&state.people, &state.badges));
+        state.visits.iter().for_each(|(id, visit)| index.visits.add(id, visit));
+        index
     }
 
-    /// Keeps the cards of people, which must be up to date: doors would wait while they are hashed again.
+    /// Keeps the cards of people and the visits, which must be up to date: doors would wait while they are indexed again.
     pub(crate) fn rebuild(state: &mut State) {
         let badges = BadgeIndex::with_listed(std::mem::take(&mut state.index.badges.listed), &state.badges);
-        state.index = Self::with_badges(state, badges);
+        state.index = Self { visits: std::mem::take(&mut state.index.visits), ..Self::without_visits(state, badges) };
     }
 
-    fn with_badges(state: &State, badges: BadgeIndex) -> Self {
+    fn without_visits(state: &State, badges: BadgeIndex) -> Self {
         let listeners = ListenerIndex::of(state.instances.values(), &state.plans);
         let mut index = Self { listeners, badges, ..Self::default() };
         state.instances.values().for_each(|instance| index.add_instance(instance));
         index.rules = RuleIndex::of(state.access_rules.rules.values().map(AsRef::as_ref), state.areas.values());
         state.effects.values().for_each(|effect| index.add(&effect.owner, OwnedItem::Effect(effect.id)));
         state.work_items.values().for_each(|item| index.add(&item.owner, OwnedItem::WorkItem(item.id.clone())));
-        state.visits.iter().for_each(|(id, visit)| index.visits.add(id, visit));
         for (pool, pool_state) in &state.pools {
             for (unit, lease) in &pool_state.leases {
                 index.add(&lease.owner, OwnedItem::Lease { pool: pool.clone(), unit: unit.clone() });

@@ -66,7 +66,9 @@ fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
     fn without_journey<'a>(state: &'a spalla_engine::State, id: &CredentialId) -> Option<(&'a InstanceId, &'a Visit)> {
         state.visits.iter().find(|(_, visit)| visit.credential.as_deref() == Some(id.as_str()))
     }
-    app.visits().find_by(|state| state.visit_of_pass(id).or_else(|| without_journey(state, id)).map(|(id, _)| id))
+    let register = app.visits();
+    let found = register.find_by(|state| state.visit_of_pass(id).map(|(id, _)| id));
+    found.or_else(|| register.find_by(|state| without_journey(state, id).map(|(id, _)| id)))
 }
 
 /// The pass of a visit that has this short code. Only the gateways of its building find it.

@@ -72,7 +72,8 @@ fn has_walked_in(context: &ApplyContext, invited: &Visit) -> bool {
         Booking { site: invited.site.clone(), visitor: invited.visitor.clone(), host: invited.host.clone(), ..Booking::default() };
     let is_one_day = invited.from.zip(invited.until).is_some_and(|(from, until)| until.since(from) <= 24 * 60 * 60 * 1000);
     let is_walk_in = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| journey.kind == VisitKind::WalkIn);
-    let mut visits = recognition::visits_of(context.state.visits.iter(), &booking);
+    let key = recognition::name_key(&invited.visitor.name);
+    let mut visits = recognition::visits_of(context.state.journeys_named(&key).map(|(id, visit, _)| (id, visit)), &booking);
     // An invitation after the walk-in is for a further visit, unless it is from the host whom the visitor is with.
     let is_for = |visit: &Visit| invited.created_at <= visit.created_at || visit.host == invited.host && !visit.state.has_ended();
     is_one_day

@@ -6,6 +6,7 @@ use super::places;
 use crate::access::blocks;
 use crate::access::visit::register;
 use crate::context::ApplyContext;
+use crate::dedupe;
 use crate::flows::function::access;
 use crate::people::lifecycle;
 use crate::state::State;
@@ -69,9 +70,13 @@ fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> 
     let (mut removed, mut passes) = (Vec::new(), BTreeSet::new());
     let mut filter = NameFilter::new([erasure]);
     for (id, visit) in state.visits.iter_mut() {
-        if !erase_visit_with(id, visit, erasure, |text| filter.matches_text(text)) {
+        if !is_visitor(id, visit, erasure) {
+            erase_visit_with(visit, false, erasure, |text| filter.matches_text(text));
             continue;
         }
+        state.index.visits.remove(id, visit);
+        erase_visit(id, visit, erasure);
+        state.index.visits.add(id, visit);
         passes.extend(visit.passes().map(CredentialId::new));
         let is_open = visit.journey.is_some() && !visit.state.has_ended();
         if !is_open && visit.state != VisitState::Inside && !state.instances.contains_key(id) {
@@ -82,15 +87,14 @@ fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> 
     passes
 }
 
-/// Returns whether the person is the visitor.
-fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) -> bool {
-    erase_visit_with(id, visit, erasure, |_| true)
+fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) {
+    let is_visitor = is_visitor(id, visit, erasure);
+    erase_visit_with(visit, is_visitor, erasure, |_| true);
 }
 
 /// `may_name` is a quick check for the texts of steps, which most visits have in common.
-fn erase_visit_with(id: &InstanceId, visit: &mut Visit, erasure: &Erasure, mut may_name: impl FnMut(&str) -> bool) -> bool {
+fn erase_visit_with(visit: &mut Visit, is_visitor: bool, erasure: &Erasure, mut may_name: impl FnMut(&str) -> bool) {
     let pseudonym = &erasure.pseudonym;
-    let is_visitor = is_visitor(id, visit, erasure);
     if is_visitor {
         visit.visitor = Visitor { name: pseudonym.clone(), ..Visitor::default() };
         visit.reason = None;
@@ -104,7 +108,7 @@ fn erase_visit_with(id: &InstanceId, visit: &mut Visit, erasure: &Erasure, mut m
         visit.host = Some(pseudonym.clone());
     }
     [&mut visit.reason, &mut visit.room, &mut visitor.company].into_iter().flatten().for_each(|text| erase_text(text, erasure));
-    let Some(journey) = visit.journey.as_deref_mut() else { return is_visitor };
+    let Some(journey) = visit.journey.as_deref_mut() else { return };
     if is_visitor {
         (journey.visitor_id, journey.name_key, journey.note) = (pseudonym.clone(), pseudonym.clone(), None);
         journey.signature.iter_mut().for_each(|signature| signature.name = pseudonym.clone());
@@ -132,7 +136,6 @@ fn erase_visit_with(id: &InstanceId, visit: &mut Visit, erasure: &Erasure, mut m
         .flatten()
         .filter(|text| may_name(text))
         .for_each(|text| erase_text(text, erasure));
-    is_visitor
 }
 
 /// A site that was cut off, or a backup, can have a visit whose id the mesh did not know. Then the name is not enough.
@@ -204,9 +207,7 @@ fn erase_flows(state: &mut State, erasure: &Erasure) {
         recent.retain(|key, command| command.effect.is_some() || state.clock < command.until || erasure.erase_text(key).is_none());
         erase_all(recent.values_mut(), erasure);
     }
-    // An id of letters only is replaced in no text, but here it costs nothing.
-    let is_id = |word: &str| !erasure.is_id_shared && word.chars().all(char::is_alphabetic) && erasure.is_id(word);
-    state.dedupe_entries.retain(|key, _| erasure.erase_text(key).is_none() && !key.split([':', ' ', '/']).any(is_id));
+    dedupe::erase(&mut state.dedupe_entries, erasure);
     for outbox in state.relay.outboxes.values_mut() {
         for item in &mut outbox.items {
             erase_relayed(&mut item.payload, erasure);
@@ -289,5 +290,30 @@ mod tests {
         assert!(std::ptr::eq(&state.visits[&id], &copy.visits[&id]));
         erase_visits(&mut state, &Erasure::new("erased-1", "salt", at, "vera", ["Vera Lind"]));
         assert_eq!([&state, &copy].map(|state| format!("{:?}", state.visits).to_lowercase().matches("vera").count()), [0, 4]);
+    }
+
+    #[test]
+    fn the_index_finds_the_same_visits_as_a_search_before_and_after_an_erasure() {
+        let (mut state, at) = (State::new(spalla_shared::id::GroupId::mesh()), spalla_shared::time::Timestamp(0));
+        for number in 0..12 {
+            let (visitor_id, name_key) = (format!("visitor-{}", number % 3).into(), ["lind vera", "visitor-2"][number % 2].into());
+            let journey = Some(Box::new(Journey { visitor_id, name_key, ..Journey::default() }));
+            let visit = Visit { journey, state: if number < 6 { VisitState::Gone } else { VisitState::Inside }, ..Visit::new(at) };
+            state.visits.insert(InstanceId::new(number.to_string()), visit);
+        }
+        state.index = Index::build(&state);
+        let mut erasure = Erasure::empty("erased-1", "salt", at);
+        erasure.add_id("visitor-1");
+        for counts in [[4, 0], [0, 2]] {
+            assert_eq!(["visitor-1", "erased-1"].map(|id| state.journeys_of(id).count()), counts);
+            assert_eq!(state.index.visits, Index::build(&state).visits);
+            let all = || state.visits.iter().map(|(id, visit)| (id, visit, visit.journey.as_deref().unwrap()));
+            for text in ["lind vera", "visitor-1", "visitor-2", "erased-1"] {
+                assert!(state.journeys_named(text).eq(all().filter(|(.., journey)| *journey.name_key == *text)), "{text}");
+                assert!(state.journeys_of(text).eq(all().filter(|(.., journey)| *journey.visitor_id == *text)), "{text}");
+            }
+            erase_visits(&mut state, &erasure);
+            Index::rebuild(&mut state);
+        }
     }
 }

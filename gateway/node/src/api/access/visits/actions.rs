@@ -55,11 +55,11 @@ async fn cancel(app: App, principal: Principal, CancelVisit { id, body }: Cancel
         let action = OperatorAction::Cancel { reason: reason.unwrap_or_else(|| "the visit was cancelled".into()) };
         return propose_for_flow(&app, &id, Command::Operator { instance: id.clone(), action, by: principal.actor }).await;
     };
-    let series = journey.series.as_ref().filter(|_| body.series);
-    let mut visits = app.visits().select(|other, of| {
-        let is_of_series = series.is_some() && of.journey.as_ref().is_some_and(|journey| journey.series.as_ref() == series);
+    let later = |other: &InstanceId, of: &Visit| {
+        let is_of_series = of.journey.as_ref().is_some_and(|other| other.series == journey.series);
         (is_of_series && *other != id && of.from > visit.from && of.state == VisitState::Expected).then(|| (other.clone(), of.clone()))
-    });
+    };
+    let mut visits = if body.series && journey.series.is_some() { app.visits().select(later) } else { Vec::new() };
     visits.insert(0, (id, visit));
     proposals::act(&app, &visits, VisitAction::Cancel { reason }, principal.actor).await
 }

@@ -191,9 +191,8 @@ async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Re
         let stored = app.history.instance(instance.clone()).await.ok().flatten();
         instance_status = stored.filter(|stored| stored.ended_at.is_some()).map(|stored| stored.status);
     }
-    let has_same_visitor =
-        |other: &Visit| visit.journey.as_ref().zip(other.journey.as_ref()).is_some_and(|(own, other)| own.visitor_id == other.visitor_id);
-    let others = register.select(|other, of| (has_same_visitor(of) && *other != id && rights.sees(of)).then_some(()));
+    let mut others = visit.journey.as_ref().map(|journey| register.of_visitor(&journey.visitor_id)).unwrap_or_default();
+    others.retain(|(other, of)| *other != id && rights.sees(of));
     let (is_cut_off, freshness) = (register.is_cut_off(visit.site.as_ref()), app.group.freshness());
     let (data, is_pass_revoked) = (rows::row(&app, &rights, &id, &visit), register.is_pass_revoked(&visit));
     let systems = crate::api::access::systems::of_visit(&app, &visit);
