@@ -90,7 +90,7 @@ impl Eraser {
         tokio::join!(eraser.repeat(Self::erase_from_history), elsewhere);
     }
 
-    /// `erase` returns whether something is left to do soon, and is told so the next time.
+    /// `erase` returns whether something is left to do soon; its next call gets that result.
     async fn repeat(self: &Arc<Self>, erase: fn(&Self, &Erasures, bool) -> Result<bool, HistoryError>) {
         let (mut known, mut interval, mut repeat_at) = (Vec::new(), CHECK_INTERVAL, Instant::now());
         // Also after a start: the gateway can have stopped between two steps.

@@ -41,7 +41,7 @@ fn a_flow_that_exhausts_the_budget_of_an_entry_hides_its_event_from_no_other() {
     let greedy = named("greedy", &listen("{ with: { type: back, data: '${ [range(200000)] == $input }' } }"));
     let in_with = listen("{ with: { type: back, data: '${ .door == $input.door }' } }");
     let correlated = listen("{ with: { type: back }, correlate: { door: { from: .data.door, expect: .door } } }");
-    let scheduled = "schedule: { on: { one: { with: { type: back, data: '${ .door == 7 }' } } } }\ndo: [ { end: { set: { a: 1 } } } ]";
+    let scheduled = "schedule: { on: { one: { with: { type: back, data: '${ .door == 7 }' } } } }\ndo: [ { one: { set: { a: 1 } } } ]";
     for (flow, waiting) in [(&*in_with, 20), (&correlated, 20), (scheduled, 0)] {
         for (semantics, is_complete) in [(RELEASED, false), (VERSION, true)] {
             let mut group = Harness { check_replica: false, ..Harness::new(&[&greedy, &named("flow", flow)]) };
