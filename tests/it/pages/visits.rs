@@ -80,6 +80,7 @@ async fn visits_are_handled_among_many_others() {
     building.a_visitor_registers_at_the_tablet().await;
     building.a_pass_with_a_short_code_opens_and_is_scanned().await;
     building.a_blocked_visitor_is_flagged_wherever_reception_looks().await;
+    building.a_block_stops_the_pass_of_a_visit_whose_name_was_corrected().await;
     building.a_visitor_whom_security_rejects_inside_stays_listed().await;
     building.a_rule_of_the_flow_is_shown_at_its_field_in_every_language().await;
 }
@@ -216,6 +217,24 @@ impl Building {
             assert!(shown.contains("Blocked") && !shown.contains("Threatened"), "the host would fetch {name}: {shown}");
         }
         self.a_block_outlasts_the_visit_of("Bob Inside").await;
+    }
+
+    async fn a_block_stops_the_pass_of_a_visit_whose_name_was_corrected(&self) {
+        let first = self.walk_in("Mia Lund").await;
+        wait_for(&self.rita, &first, "Pass issued").await;
+        self.rita.submit(&first, &format!("{first}/check-out"), &[]).await;
+        let second = self.walk_in("Mia Lnud").await;
+        wait_for(&self.rita, &second, "Pass issued").await;
+        let edit = format!("{second}/edit");
+        self.rita.submit(&edit, &edit, &[("name", "Mia Lund")]).await;
+        wait_for(&self.rita, &second, "<dt>Opens</dt><dd>Main entrance").await;
+        let block = self.gus.api.post("/blocks", &json!({ "visit": first.trim_start_matches("/visits/"), "reason": "Theft" })).await;
+        assert_eq!(block.status, 200, "{}", block.text);
+        wait_for(&self.gus, &second, "A new block").await;
+        until("security is asked", async || self.visit(&second).await["questions"].get(0).cloned()).await;
+        let token = self.api().credential_token(self.visit(&second).await["data"]["credential"].as_str().expect("a pass")).await;
+        self.reader.publish_event("presented", &json!({ "id": "mia", "token": token })).await.expect("acknowledged");
+        wait_for(&self.gus, &second, "Pass refused").await;
     }
 
     async fn a_visitor_whom_security_rejects_inside_stays_listed(&self) {

@@ -11,6 +11,7 @@ pub mod evacuation;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;
+mod namesakes;
 mod passages;
 mod preview;
 mod rules;
