@@ -14,6 +14,7 @@ use std::sync::Arc;
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long after an erasure the late data of a site is searched for the person: the longest offline lease.
 pub const CUT_OFF_MAX_MS: u64 = 30 * DAY_MS;
+/// As long as [`CUT_OFF_MAX_MS`], so that the late data of a site meets few salts.
 const SALT_PERIOD_MS: i64 = 30 * DAY_MS as i64;
 /// Records about a visit begin before it is entered, and go on after its end.
 const MARGIN_MS: u64 = 60 * 60 * 1000;

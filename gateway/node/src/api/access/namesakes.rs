@@ -1,4 +1,4 @@
-//! Has security asked about the other visitors with the name of one who was just blocked. They can be the same person: a visit keeps the
+//! Asks security about the other visitors with the name of one who was just blocked. They can be the same person: a visit keeps the
 //! visitor id that it was entered with, also if a misspelt name is corrected.
 
 use super::blocks::commit;
