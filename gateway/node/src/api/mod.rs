@@ -51,7 +51,7 @@ use spalla_history::{History, Reader};
 use spalla_service::errors;
 use spalla_service::limits::limit_bodies;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tower::ServiceExt;
 
 /// Dependencies of the request handlers.
@@ -185,6 +185,15 @@ async fn propose_to(group: &GroupRef, command: Command) -> Result<(Receipt, Acce
         Ok(accepted) => Ok((receipt, accepted)),
         Err(rejection) => Err(rejection.into()),
     }
+}
+
+/// Also waits until this gateway has applied the change, so that the next request finds it.
+async fn propose_and_apply(group: &GroupRef, command: Command) -> Result<(Receipt, Accepted), ApiError> {
+    const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
+    let (receipt, accepted) = propose_to(group, command).await?;
+    let mut applied = group.applied();
+    drop(tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await);
+    Ok((receipt, accepted))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The unlock schedule, the hold and the alarms of a door.
 
-use crate::api::{App, Routes, propose_to};
+use crate::api::{App, Routes, propose_and_apply};
 use crate::auth::Principal;
 use spalla_api::access::door_control::{ChangedHold, DoorControl, DoorUnlocking, EndDoorHold, HoldDoor, ShowDoorControl, UnlockObstacle};
 use spalla_api::access::rules::Titled;
@@ -15,12 +15,9 @@ use spalla_engine::{Command, State};
 use spalla_shared::device::DoorModeName;
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::time::Timestamp;
-use std::time::Duration;
 
 /// Characters of the reason for a hold.
 const REASON_LEN_MAX: usize = 500;
-/// How long a response waits until this gateway has applied the change, so that the next request finds it.
-const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 pub fn routes() -> Routes {
     Routes::default().serve(show).serve(hold).serve(end_hold)
@@ -106,8 +103,6 @@ async fn end_hold(app: App, principal: Principal, EndDoorHold { site, name }: En
 
 async fn commit(app: &App, door: &DeviceId, command: HoldCommand) -> Result<u64, ApiError> {
     let group = app.local_group(&GroupId::of_site(&door.site()))?;
-    let (receipt, _) = propose_to(&group, Command::Hold(command)).await?;
-    let mut applied = group.applied();
-    let _ = tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await;
+    let (receipt, _) = propose_and_apply(&group, Command::Hold(command)).await?;
     Ok(receipt.index)
 }

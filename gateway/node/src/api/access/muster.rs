@@ -6,7 +6,7 @@
 //! ```
 
 use super::evacuation::{Warning, left_since_alarm, released_since};
-use crate::api::{App, Routes, pagination, propose_to};
+use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
@@ -32,12 +32,9 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 /// People in one response. More than in other lists, because wardens keep the whole list on their phones.
 const PEOPLE_LEN_MAX: usize = 5_000;
-/// How long a response waits until this gateway has applied the marks, so that the next request finds them.
-const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
 /// The `state` that undoes a mark.
 const UNDONE: &str = "none";
 
@@ -346,9 +343,7 @@ async fn finish(app: App, principal: Principal, FinishRollCall { site, body }: F
 pub(super) async fn commit(app: &App, site: &str, command: MusterCommand) -> Result<Data<RollCallChanged>, ApiError> {
     let group: GroupRef = app.local_group(&GroupId::of_site(&SiteId::new(site)))?;
     muster::check_supported(&group.state().read())?;
-    let (receipt, accepted) = propose_to(&group, Command::Muster(command)).await?;
-    let mut applied = group.applied();
-    let _ = tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await;
+    let (receipt, accepted) = propose_and_apply(&group, Command::Muster(command)).await?;
     Ok(Data { data: RollCallChanged { index: receipt.index, group: group.id().clone(), duplicate: accepted == Accepted::Duplicate } })
 }
 

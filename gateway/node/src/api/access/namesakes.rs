@@ -1,8 +1,7 @@
 //! Asks security about the other visitors with the name of one who was just blocked. They can be the same person: a visit keeps the
 //! visitor id that it was entered with, also if a misspelt name is corrected.
 
-use super::blocks::commit;
-use crate::api::App;
+use crate::api::{App, propose_and_apply};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{BlockCommand, VisitCommand};
 use spalla_engine::state::block::{Block, BlockTarget};
@@ -22,7 +21,9 @@ pub(super) async fn screen(app: &App, group: &GroupRef, block: &Block) {
         return;
     }
     // A building must find the block when it compares, and only the mesh group has the older visits.
-    if app.group.freshness().stale || commit(&app.group, BlockCommand::Add { block: block.clone() }).await.is_err() {
+    if app.group.freshness().stale
+        || propose_and_apply(&app.group, Command::Block(BlockCommand::Add { block: block.clone() })).await.is_err()
+    {
         in_mesh.clear();
     }
     for (visit, group) in here.iter().map(|id| (id, group)).chain(in_mesh.difference(&here).map(|id| (id, &app.group))) {

@@ -5,7 +5,7 @@ use crate::api::access::titles;
 use crate::api::flows::versions;
 use crate::api::pagination;
 use crate::api::sight::Sight;
-use crate::api::{App, Routes, propose_to};
+use crate::api::{App, Routes, propose_and_apply};
 use crate::auth::Principal;
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Raw;
@@ -34,8 +34,6 @@ const PICTURE_DELAY_MAX_MS: u64 = 5_000;
 const REPORT_DELAY_MAX_MS: u64 = 10_000;
 /// Between two searches for new alarms.
 const PICTURE_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a response waits until this gateway has applied the change, so that the next request finds it.
-const APPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show).serve(handle).serve(picture)
@@ -97,9 +95,7 @@ async fn handle(app: App, principal: Principal, HandleAlarm { site, id, body }: 
     });
     // A guard can take the same alarm several times.
     let key = format!("{id}/{:032x}", rand::random::<u128>()).into();
-    let (receipt, _) = propose_to(&group, Command::WorkItem { id, action, by: principal.actor, key }).await?;
-    let mut applied = group.applied();
-    let _ = tokio::time::timeout(APPLY_TIME_MAX, applied.wait_for(|applied| *applied >= receipt.index)).await;
+    let (receipt, _) = propose_and_apply(&group, Command::WorkItem { id, action, by: principal.actor, key }).await?;
     Ok(Data { data: AlarmHandled { index: receipt.index } })
 }
 
