@@ -48,8 +48,9 @@ impl FileSystem for FsyncMonitor {
     fn open<P: AsRef<Path>>(&self, path: P, permission: Permission) -> io::Result<MonitoredHandle> {
         Ok(self.monitored(self.inner.open(path, permission)?))
     }
+    /// raft-engine deletes a file once it takes the copies of its entries for durable. After a failed fsync, they may not be.
     fn delete<P: AsRef<Path>>(&self, path: P) -> io::Result<()> {
-        self.inner.delete(path)
+        if self.failure().is_some() { Ok(()) } else { self.inner.delete(path) }
     }
     fn rename<P: AsRef<Path>>(&self, from: P, to: P) -> io::Result<()> {
         self.inner.rename(from, to)
@@ -78,5 +79,41 @@ impl Handle for MonitoredHandle {
             let _ = self.failure.set(format!("fsync failed: {error}; check whether the disk is defective"));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use raft_engine::{Config, Engine, LogBatch};
+
+    #[test]
+    fn confirmed_writes_survive_the_loss_of_copies_whose_fsync_has_failed() {
+        for (earlier_rewrites, is_failure_known) in [(0, true), (1, true), (0, false), (1, false)] {
+            let folder = tempfile::tempdir().unwrap();
+            let config = Config { dir: folder.path().to_str().unwrap().into(), enable_log_recycle: false, ..Config::default() };
+            let files = || std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path()).collect::<Vec<_>>();
+            let monitor = Arc::new(FsyncMonitor::new());
+            let engine = Engine::open_with_file_system(config.clone(), monitor.clone()).unwrap();
+            let mut batch = LogBatch::default();
+            batch.put(7, b"vote".to_vec(), b"v1".to_vec()).unwrap();
+            engine.write(&mut batch, true).unwrap();
+            let rewrite = || {
+                engine.purge_manager().must_rewrite_rewrite_queue();
+                engine.purge_manager().must_rewrite_append_queue(None, None);
+            };
+            (0..earlier_rewrites).for_each(|_| rewrite());
+            let durable = files();
+            if is_failure_known {
+                monitor.failure.set("fsync failed".into()).unwrap();
+            }
+            rewrite();
+            drop(engine);
+            for copy in files().iter().filter(|file| !durable.contains(file)) {
+                std::fs::remove_file(copy).unwrap();
+            }
+            // Without a failure the old files must go, or an erasure would not reach them.
+            assert_eq!(Engine::open(config).unwrap().get(7, b"vote").is_some(), is_failure_known, "after {earlier_rewrites} rewrites");
+        }
     }
 }
