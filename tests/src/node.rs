@@ -205,13 +205,16 @@ impl Node {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 
-    /// Log lines that report a panic. raft-engine reports a failed rewrite in no other way, and the gateway handles that as a disk error.
+    /// Log lines that report a panic. raft-engine reports a failed rewrite, and a failed fsync of its folder, in no other way; the gateway
+    /// handles both as disk errors.
     pub fn panics(&self) -> Vec<String> {
-        let with_site = |line: &str| format!("the gateway of {}: {line}", self.site);
+        let with_site = |(place, message): (&str, &str)| format!("the gateway of {}: {place} {message}", self.site);
         let log = self.log();
-        let is_disk_error = |place: &str, message: &str| place.contains("raft-engine-") && message.contains("`Err` value: Io(");
+        let is_disk_error = |place: &str, message: &str| {
+            place.contains("raft-engine-") && ["`Err` value: Io(", "`Err` value: Os { code: 5,"].iter().any(|error| message.contains(error))
+        };
         let lines = log.lines().zip(log.lines().skip(1).chain([""]));
-        lines.filter(|(line, next)| line.contains("panicked") && !is_disk_error(line, next)).map(|(line, _)| with_site(line)).collect()
+        lines.filter(|(line, next)| line.contains("panicked") && !is_disk_error(line, next)).map(with_site).collect()
     }
 
     /// Runs a command of the gateway binary with this gateway's configuration.

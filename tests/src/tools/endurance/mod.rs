@@ -111,8 +111,8 @@ impl Run {
         let done = campus.done.take();
         if is_set_up {
             // Both are checked again at the end, which can be half an hour away.
-            let panics: Vec<String> = world.mesh.nodes.iter().flat_map(|node| node.panics()).collect();
-            self.log(&format!("so far: {} wrong openings; panics: {panics:?}", campus.state().model.check_openings().len()));
+            let panics: Vec<String> = world.mesh.nodes.iter().flat_map(|node| node.panics()).chain(world.violations.clone()).collect();
+            self.log(&format!("so far: {} wrong openings; processes: {panics:?}", campus.state().model.check_openings().len()));
             self.log(&format!("comparing people, roll calls and records with the model; done: {}", json!(done)));
             inspection.gateways().await;
             self.log("comparing the modes of the doors, and opening each");
