@@ -2,6 +2,7 @@
 
 use spalla_shared::expression::{Budget, EvalError, Expression};
 use spalla_shared::problem::Problem;
+use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 
 /// Far more than a usual filter needs.
@@ -18,8 +19,8 @@ impl EntryBudget {
         Self { remaining: Budget::per_entry(), has_reserve: false }
     }
     /// Each evaluation gets at least [`RESERVE`]. A task can wait for the next entry, but a filter that fails misses its event.
-    pub fn with_reserve() -> Self {
-        Self { has_reserve: true, ..Self::new() }
+    pub fn with_reserve(semantics: u32) -> Self {
+        Self { has_reserve: semantics >= DOORS, ..Self::new() }
     }
     /// Whether too little is left for another step. Ready tokens then continue in the next entry.
     pub fn is_low(&self) -> bool {

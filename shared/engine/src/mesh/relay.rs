@@ -134,7 +134,7 @@ pub(crate) fn enqueue_event(context: &mut ApplyContext, event: &Event, from: Opt
     if remote_flows.is_empty() {
         return;
     }
-    let mut budget = EntryBudget::new();
+    let mut budget = EntryBudget::with_reserve(context.state.semantics);
     let mut targets = BTreeSet::new();
     for flow in remote_flows.iter().filter(|flow| flow.needs_event(&mut budget, event)) {
         targets.extend(sites(context.state).into_iter().filter(|site| flow.runs_at(site)));
@@ -161,7 +161,7 @@ fn is_overflow_of_site(state: &State, event: &Event) -> bool {
 }
 
 fn has_listener(state: &State, event: &Event) -> bool {
-    let mut budget = EntryBudget::new();
+    let mut budget = EntryBudget::with_reserve(state.semantics);
     state.flows_need_event(event) || state.remote_flows.iter().any(|flow| flow.needs_event(&mut budget, event))
 }
 

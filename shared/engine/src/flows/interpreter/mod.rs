@@ -30,7 +30,6 @@ use crate::state::instance::{Frame, Instance, NextStep, TaskFrame, TaskList, Tok
 use spalla_shared::flow::plan::{Plan, TaskId};
 use spalla_shared::id::InstanceId;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -89,7 +88,7 @@ pub(crate) enum Step {
 impl<'a, 's> Interpreter<'a, 's> {
     pub fn new(context: &'a mut ApplyContext<'s>) -> Self {
         Self {
-            budget: if context.state.semantics >= DOORS { EntryBudget::with_reserve() } else { EntryBudget::new() },
+            budget: EntryBudget::with_reserve(context.state.semantics),
             context,
             queue: VecDeque::new(),
             consumers: BTreeSet::new(),

@@ -5,6 +5,7 @@ use crate::state::relay::{ITEMS_LEN_MAX, RelayItem};
 use crate::tests::events::webhook_event;
 use crate::tests::harness::{Harness, json};
 use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::semantics::RELEASED;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
@@ -334,4 +335,26 @@ fn the_creator_of_a_token_cannot_approve_what_it_started_at_a_site() {
         .unwrap();
     assert!(pair.approve_at_site("anna").unwrap_err().contains("no-own-approval"));
     pair.approve_at_site("sid").unwrap();
+}
+
+#[test]
+fn costly_filters_keep_no_event_from_the_group_of_another_flow() {
+    let starts_on = |name: &str, scope: &str, condition: &str| {
+        let schedule = format!("schedule: {{ on: {{ one: {{ with: {{ type: first, data: '${{ {condition} }}' }} }} }} }}");
+        flow(name, &format!("spalla/scope: {scope}"), &format!("{schedule}\ndo: [ {{ note: {{ set: {{ a: 1 }} }} }} ]"))
+    };
+    for scope in ["mesh", "site"] {
+        let costly = (0..30).map(|number| starts_on(&format!("costly-{number}"), scope, "[range(200000)] == ."));
+        let mut pair = GroupPair::new(&costly.chain([starts_on("usual", scope, ". != 7")]).collect::<Vec<_>>());
+        let event = Event { kind: "first".into(), ..webhook_event("1") };
+        for (semantics, is_needed) in [(RELEASED, false), (DOORS, true)] {
+            let state = &mut pair.mesh.state;
+            state.semantics = semantics;
+            assert_eq!(needs_relayed_event(state, &event), is_needed, "{scope}");
+            assert_eq!(state.flows_need_event(&event) || state.site_flows_may_need_event(&"hq".into(), &event), is_needed, "{scope}");
+            let index = state.applied + 1;
+            enqueue_event(&mut ApplyContext::new(state, index, pair.mesh.at), &event, None);
+            assert_eq!(state.relay.outboxes.values().any(|outbox| !outbox.items.is_empty()), is_needed && scope == "site");
+        }
+    }
 }
