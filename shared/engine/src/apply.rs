@@ -10,7 +10,7 @@ use super::{ApplyOutput, dedupe};
 use crate::access::control::DoorHandling;
 use crate::access::door_control;
 use crate::access::modes;
-use crate::access::{blocks, control, muster, presence, provisioning, visit, watch_list};
+use crate::access::{control, muster, presence, provisioning, visit, watch_list};
 use crate::declare::{change_control, deletion, deploy, pending_change, proposal, secret, staged};
 use crate::flows::interpreter::{Interpreter, NewInstance, operator_action};
 use crate::flows::{effect_lifecycle, function, policy, reading_changes, schedule, versions, work_item};
@@ -130,7 +130,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::Sweep => crate::people::retention::sweep(context),
         Command::Delete { resource, checked, by } => deletion::handle(context, resource, *checked, by),
         Command::Visit(command) => visit::entry::handle(context, command),
-        Command::Block(command) => blocks::handle(context, command),
+        Command::Block(command) => visit::namesakes::handle_blocks(context, command),
         Command::WatchList(command) => watch_list::handle(context, command),
         Command::GroupMembers { change, checked, by } => pending_change::change_members(context, change, *checked, by),
         Command::Calls(command) => crate::flows::restore::handle(context, command),

@@ -4,6 +4,7 @@ use super::watch_list::matching_entries;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::access::blocks;
+use spalla_engine::access::visit::namesakes;
 use spalla_engine::state::journey::Journey;
 use spalla_engine::state::visit::Visit;
 use std::collections::BTreeSet;
@@ -29,5 +30,5 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
 /// Anybody can leave out their address or name another host, and a visit keeps the visitor id that it was entered with.
 fn blocks_of_namesakes(state: &State, journey: &Journey) -> Vec<Arc<str>> {
     let blocks = state.journeys_named(&journey.name_key).filter_map(|(.., other)| blocks::find(state, Some(&other.visitor_id), None));
-    blocks.map(|block| format!("block:{}", block.id).into()).collect()
+    blocks.map(namesakes::entry).collect()
 }

@@ -234,7 +234,7 @@ step_kinds! {
     /// The visitor was registered at the building before the invitation arrived there.
     Superseded "superseded",
     NoFlow "no-flow",
-    /// A new entry of the watch list may concern the visitor.
+    /// A new block or entry of the watch list may concern the visitor.
     Listed "listed",
     Cleared "cleared",
     /// Security has refused the visitor.

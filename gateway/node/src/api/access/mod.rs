@@ -11,7 +11,6 @@ pub mod evacuation;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;
-mod namesakes;
 mod passages;
 mod preview;
 mod rules;

@@ -7,7 +7,7 @@
 //! Steps that the mesh group learns from a copy go into its audit trail, so that one trail has the whole journey.
 
 use super::actions::{self, submit};
-use super::{recognition, register};
+use super::{namesakes, recognition, register};
 use crate::context::ApplyContext;
 use crate::state::journey::{Step, StepKind, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
@@ -91,9 +91,14 @@ pub(crate) fn receive_copy(context: &mut ApplyContext, from: &GroupId, id: &Inst
         return;
     }
     let is_new = |step: &&Step| known.is_none_or(|known| !known.steps.contains(step));
-    let steps = journey.steps.iter().filter(is_new).cloned().collect();
+    let steps: Vec<Step> = journey.steps.iter().filter(is_new).cloned().collect();
+    let since = steps.iter().map(|step| step.at).fold(visit.changed_at, Ord::min);
+    let has_new_flow_or_name = known.is_none_or(|known| known.instance != journey.instance || known.name_key != journey.name_key);
     if known.is_none() {
         let _ = register::reserve(context, 1);
     }
     register::commit(context, id, visit.clone(), steps);
+    if has_new_flow_or_name {
+        namesakes::catch_up(context, &journey.name_key, since);
+    }
 }

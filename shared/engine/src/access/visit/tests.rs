@@ -1,6 +1,7 @@
 //! The register in a mesh group and a site group that are connected or cut off. `config/scenarios/visitor.yaml` has the journeys in one group.
 
 mod lost_data;
+mod namesakes;
 
 use super::hours::Hours;
 use super::recognition::{known_visitor, name_key};
