@@ -130,6 +130,8 @@ pub struct Reception<'a> {
     pub arrived: Instant,
     /// When the first copy arrived. `None`: this is the first one that the gateway knows of.
     pub first_at: Option<Timestamp>,
+    /// The same by the monotonic clock, and also for the first copy.
+    pub first_arrived: Instant,
     /// The same for all copies, and otherwise unique since the gateway started.
     pub number: u64,
     /// The number of ids that its events have been given.

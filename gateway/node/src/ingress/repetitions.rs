@@ -38,6 +38,7 @@ struct DeferredTransmissions {
 struct Deferred {
     number: u64,
     received_at: Timestamp,
+    arrived: Instant,
     failed_at: Instant,
 }
 
@@ -60,7 +61,8 @@ impl Repetitions {
     pub fn identify<'a>(&self, transmission: Transmission<'a>, now: Instant, at: Timestamp) -> Reception<'a> {
         let known = self.take_deferred(&transmission, now).filter(|known| known.is_expected(now));
         let number = known.map_or_else(|| self.last.fetch_add(1, Ordering::Relaxed), |known| known.number);
-        Reception { transmission, at, arrived: now, first_at: known.map(|known| known.received_at), number, id_count: AtomicU32::new(0) }
+        let (first_at, first_arrived) = known.map_or((None, now), |known| (Some(known.received_at), known.arrived));
+        Reception { transmission, at, arrived: now, first_at, first_arrived, number, id_count: AtomicU32::new(0) }
     }
 
     /// The id of the next event in this transmission.
@@ -87,7 +89,9 @@ impl Repetitions {
         if deferred.by_hash.len() < RESENDS_MAX {
             deferred.newest = Some(now);
             let received_at = reception.first_at.unwrap_or(reception.at);
-            deferred.by_hash.insert(hash, Deferred { number: reception.number, received_at, failed_at: now });
+            deferred
+                .by_hash
+                .insert(hash, Deferred { number: reception.number, received_at, arrived: reception.first_arrived, failed_at: now });
         }
     }
 }
@@ -116,13 +120,13 @@ mod tests {
         assert_ne!(first_ids[0], first_ids[1]);
         repetitions.defer(&first, now);
         assert_ne!(ids(&repetitions.identify(Transmission { content: b"[]", ..sent }, now, Timestamp(5))), first_ids);
-        let second = receive(now, 6);
+        let second = receive(now + Duration::from_secs(1), 6);
         assert_eq!(ids(&second), first_ids, "sent again");
         assert_eq!((first.first_at, second.first_at), (None, Some(Timestamp(5))));
         assert_ne!(ids(&receive(now, 7)), first_ids, "a new transmission with the same content");
         repetitions.defer(&second, now);
-        let third = receive(now, 8);
-        assert_eq!(third.first_at, Some(Timestamp(5)), "deferred twice");
+        let third = receive(now + Duration::from_secs(2), 8);
+        assert_eq!((third.first_at, third.first_arrived), (Some(Timestamp(5)), now), "deferred twice");
         repetitions.defer(&third, now);
         assert_ne!(ids(&receive(now + RESEND_TIMEOUT, 9)), first_ids);
         for number in 0..RESENDS_MAX + 5 {

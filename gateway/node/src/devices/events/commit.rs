@@ -135,7 +135,7 @@ impl EventCommitter {
             return answer;
         }
         if targets.mesh {
-            let command = normalized.command_for(&self.ingress.mesh);
+            let command = normalized.command_for(&self.ingress.mesh, reception);
             let substitute = self.ingress.site.as_ref().filter(|_| targets.site_may_substitute);
             let result = match substitute {
                 None => propose_with_retry(&self.ingress.mesh, command).await,
@@ -153,7 +153,7 @@ impl EventCommitter {
             }
         }
         if let Some(site) = self.ingress.site.as_ref().filter(|_| targets.site) {
-            let result = propose_with_retry(site, normalized.command_for(site)).await;
+            let result = propose_with_retry(site, normalized.command_for(site, reception)).await;
             if let Some(answer) = self.rejection_answer(device, event, reception, result) {
                 return answer;
             }
@@ -173,7 +173,7 @@ impl EventCommitter {
             // An older mesh group cannot answer the questions of a site.
             Box::new(site_group::access_snapshot(&mesh, event, holder.as_ref(), is_connected && mesh.semantics >= DOORS))
         });
-        let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site), historical: normalized.historical, access };
+        let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site, reception), historical: normalized.historical, access };
         let result = propose_with_retry(site, Command::Site(offline)).await;
         self.rejection_answer(device, event, reception, result).unwrap_or(Answer::Accepted)
     }

@@ -2,15 +2,16 @@
 
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
-use spalla_drivers::Event as ReportedEvent;
+use spalla_drivers::{Event as ReportedEvent, Reception};
 use spalla_engine::Command;
-use spalla_shared::device::PRESENTED;
+use spalla_shared::device::{ADMITTED, PASSED, PRESENTED};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Smaller differences are ignored: clocks that are synchronised by NTP differ by less.
 const CLOCK_TOLERANCE_MS: u64 = 1_000;
@@ -39,13 +40,14 @@ pub(super) struct NormalizedEvent {
 
 impl NormalizedEvent {
     /// The event for the log of `group`.
-    pub fn event_for(&self, group: &GroupRef) -> Event {
-        let event = if self.has_device_time { self.event.clone() } else { in_log_time(group, &self.event) };
+    pub fn event_for(&self, group: &GroupRef, reception: &Reception) -> Event {
+        let event =
+            if self.has_device_time { self.event.clone() } else { in_log_time(group, &self.event, reception.first_arrived.elapsed()) };
         Event { time: not_after(group.now(), &event.kind, event.time), ..event }
     }
 
-    pub fn command_for(&self, group: &GroupRef) -> Command {
-        Command::Event { event: self.event_for(group), historical: self.historical }
+    pub fn command_for(&self, group: &GroupRef, reception: &Reception) -> Command {
+        Command::Event { event: self.event_for(group, reception), historical: self.historical }
     }
 }
 
@@ -54,10 +56,19 @@ impl NormalizedEvent {
 ///
 /// Applies only to events that this gateway timestamped. An event with the device's own time may really be that old if this
 /// gateway's clock is behind.
-fn in_log_time(group: &GroupRef, event: &Event) -> Event {
-    let ahead_ms = group.now().since(wall_now());
+fn in_log_time(group: &GroupRef, event: &Event, age: Duration) -> Event {
+    let log_time = group.now();
+    let ahead_ms = log_time.since(wall_now());
     let time = if ahead_ms < CLOCK_TOLERANCE_MS { event.time } else { event.time.plus(ahead_ms) };
-    Event { time, ..event.clone() }
+    Event { time: not_older_than(age, log_time, &event.kind, time), ..event.clone() }
+}
+
+/// If the clock has jumped ahead since its reception, a passage would count as older than the previous one of that person, and be ignored.
+/// Other events stay old, because they may open a door: `age` is by the monotonic clock, which stands still while a machine is suspended.
+fn not_older_than(age: Duration, log_time: Timestamp, kind: &str, time: Timestamp) -> Timestamp {
+    let jump_ms = log_time.since(time).saturating_sub(u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+    let is_passage = matches!(kind.strip_prefix(DEVICE_EVENTS), Some(PASSED | ADMITTED));
+    if is_passage && jump_ms >= CLOCK_TOLERANCE_MS { time.plus(jump_ms) } else { time }
 }
 
 /// The log does not follow a clock that is far ahead, and neither may events: in the mesh group, to which a site relays them, such a passage
@@ -125,6 +136,17 @@ mod tests {
     fn only_a_presentation_can_be_ahead_of_the_log() {
         for (name, time, expected) in [("passed", 9, 5), ("admitted", 9, 5), ("forced", 9, 5), ("passed", 2, 2), (PRESENTED, 9, 9)] {
             assert_eq!(not_after(Timestamp(5), &format!("{DEVICE_EVENTS}{name}"), Timestamp(time)), Timestamp(expected), "{name}");
+        }
+    }
+
+    #[test]
+    fn only_a_passage_keeps_its_age_when_the_clock_jumps_ahead() {
+        let (received, age) = (Timestamp(1_000_000), Duration::from_secs(3));
+        for (name, is_passage) in [(PASSED, true), (ADMITTED, true), (PRESENTED, false), ("exit-requested", false)] {
+            for (jump_ms, is_noticed) in [(0, false), (999, false), (7_608_000, true)] {
+                let time = not_older_than(age, received.plus(3_000 + jump_ms), &format!("{DEVICE_EVENTS}{name}"), received);
+                assert_eq!(time, received.plus(if is_passage && is_noticed { jump_ms } else { 0 }), "{name}, {jump_ms} ms");
+            }
         }
     }
 }
