@@ -72,6 +72,7 @@ impl Inspection<'_> {
         while !violations.is_empty() && began.elapsed() < self.patience {
             if violations.len() < fewest && violations.iter().all(|(check, _)| *check != Check::Progress) {
                 (began, fewest) = (Instant::now(), violations.len());
+                eprintln!("waiting for {fewest} differences to go away, such as: {}", violations[0].1);
             }
             // Each comparison reads all people, which slows the gateways down.
             tokio::time::sleep(INTERVAL * if violations.len() > FAR_FROM_SETTLED { 15 } else { 1 }).await;
