@@ -130,7 +130,7 @@ pub struct Reception<'a> {
     pub arrived: Instant,
     /// When the first copy arrived. `None`: this is the first one that the gateway knows of.
     pub first_at: Option<Timestamp>,
-    /// The same by the monotonic clock, and also for the first copy.
+    /// When the first copy arrived, by the monotonic clock. For the first copy, this is `arrived`.
     pub first_arrived: Instant,
     /// The same for all copies, and otherwise unique since the gateway started.
     pub number: u64,

@@ -48,7 +48,7 @@ impl FileSystem for FsyncMonitor {
     fn open<P: AsRef<Path>>(&self, path: P, permission: Permission) -> io::Result<MonitoredHandle> {
         Ok(self.monitored(self.inner.open(path, permission)?))
     }
-    /// raft-engine deletes a file once it takes the copies of its entries for durable. After a failed fsync, they may not be.
+    /// raft-engine deletes a file after it has copied its entries. If an fsync has failed, the copies may not be on the disk.
     fn delete<P: AsRef<Path>>(&self, path: P) -> io::Result<()> {
         if self.failure().is_some() { Ok(()) } else { self.inner.delete(path) }
     }

@@ -1,4 +1,4 @@
-//! Has the other visitors with the name of a blocked one compared again. They can be the same person: a visit keeps the visitor id that it
+//! When a visitor is blocked, others with that name are screened again. They can be the same person: a visit keeps the visitor id that it
 //! was entered with, also if a misspelt name is corrected.
 //!
 //! Each group does this for the visits that it has. The step has the time and the author of the block, so a visit gets it once.
@@ -39,7 +39,7 @@ pub(crate) fn handle_blocks(context: &mut ApplyContext, command: &BlockCommand) 
     Ok(accepted)
 }
 
-/// The mesh group learns of a visit with this name, which its building has had `since` then, perhaps without the blocks of the others.
+/// For a visit that reaches the mesh group after a block, which its building may not have known. `since`: its oldest new step.
 pub(super) fn catch_up(context: &mut ApplyContext, name: &str, since: Timestamp) {
     let state = &*context.state;
     let is_late = context.now.since(since) > blocks::LATE_AFTER_MS;
