@@ -16,7 +16,7 @@ use super::telemetry::{STALE_AFTER_DEFAULT_MS, Telemetry};
 use crate::auth::signed_claims::{self, Purpose};
 use crate::ingress::Ingress;
 use credentials::{verify_presented, with_card_holder};
-use normalize::{NormalizedEvent, Origin, from_device, from_reading};
+use normalize::{NormalizedEvent, Origin, from_device, from_reading, time_of_repetition};
 use spalla_drivers::{Answer, Event, Reading, Reception};
 use spalla_engine::ClientAuditAction;
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, check_event};
@@ -53,8 +53,9 @@ impl Events {
         self.telemetry.record_event(device, now);
         let origin = Origin { device, id: self.ingress.repetitions.next_event_id(reception), now };
         let alarm = profile.is_some_and(|profile| profile.is_alarm(name));
+        let age = reception.arrived.saturating_duration_since(reception.first_arrived);
         let device_time = self.device_time(device, name, &reported, reception);
-        let time = device_time.or(reception.first_at);
+        let time = device_time.or(reception.first_at.map(|first_at| time_of_repetition(first_at, age, now, alarm)));
         // A presentation opens a door, which must not happen long after a person stood there. A resend without a time was first sent to
         // another gateway, or before this one restarted.
         let historical = reported.historical || name == PRESENTED && time.is_none() && reception.transmission.is_resend;

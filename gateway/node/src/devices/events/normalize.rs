@@ -77,6 +77,12 @@ fn not_after(log_time: Timestamp, kind: &str, time: Timestamp) -> Timestamp {
     if kind.strip_prefix(DEVICE_EVENTS) == Some(PRESENTED) { time } else { time.min(log_time) }
 }
 
+/// The time of an event that was first received at `first_at`, and `age` ago by the monotonic clock. A jump of the clock since then must
+/// not make an alarm historical.
+pub(super) fn time_of_repetition(first_at: Timestamp, age: Duration, now: Timestamp, is_alarm: bool) -> Timestamp {
+    if is_alarm { Timestamp(now.millis().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))) } else { first_at }
+}
+
 pub(super) fn from_device(origin: &Origin, name: &str, reported: ReportedEvent, alarm: bool) -> NormalizedEvent {
     let device_time = reported.time.unwrap_or(origin.now);
     // A device clock that is ahead must not make the event look recent later.
@@ -147,6 +153,19 @@ mod tests {
                 let time = not_older_than(age, received.plus(3_000 + jump_ms), &format!("{DEVICE_EVENTS}{name}"), received);
                 assert_eq!(time, received.plus(if is_passage && is_noticed { jump_ms } else { 0 }), "{name}, {jump_ms} ms");
             }
+        }
+    }
+
+    #[test]
+    fn a_repeated_alarm_is_historical_by_its_real_age_and_a_card_also_by_the_clock() {
+        let (device, first_at) = (DeviceId::new("hq/panel"), Timestamp(1_000_000));
+        for (is_alarm, age_s, jump_s, expected) in
+            [(true, 3, 0, false), (true, 3, 7_200, false), (true, 301, 0, true), (false, 3, 0, false), (false, 3, 7_200, true)]
+        {
+            let origin = Origin { device: &device, id: "1".into(), now: first_at.plus((age_s + jump_s) * 1_000) };
+            let time = Some(time_of_repetition(first_at, Duration::from_secs(age_s), origin.now, is_alarm));
+            let reported = ReportedEvent { id: None, time, historical: false, data: Value::empty_object() };
+            assert_eq!(from_device(&origin, "event", reported, is_alarm).historical, expected, "{is_alarm}, {age_s} s, {jump_s} s");
         }
     }
 }
