@@ -16,8 +16,10 @@ use spalla_shared::id::GroupId;
 use spalla_shared::resource::FileId;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
+use tokio::sync::OwnedSemaphorePermit;
 
 /// Name prefix of the temporary folders for backups.
 const PREFIX: &str = "backup-";
@@ -25,6 +27,9 @@ const PREFIX: &str = "backup-";
 const RESERVED: u64 = 64 * 1024 * 1024;
 /// Time for the site groups to copy an erasure.
 const SITES_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// The right to create a backup, which only one caller has at a time.
+type Turn = Arc<OwnedSemaphorePermit>;
 
 /// Deletes temporary folders that a crash left behind.
 pub fn remove_leftovers(data: &Path) {
@@ -43,7 +48,7 @@ pub(super) fn is_loading(config: &Config, mesh: &Mesh) -> bool {
 }
 
 /// Returns the path of the backup and its temporary folder; dropping the folder deletes both.
-pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(TempDir, PathBuf), BackupError> {
+pub async fn create(config: &Config, mesh: &Mesh, history: &History, turn: &Turn) -> Result<(TempDir, PathBuf), BackupError> {
     if is_loading(config, mesh) {
         let message = "this gateway is still loading its data; if it replaces a dead gateway, remove that with `spalla mesh remove`";
         return Err(BackupError::Failed(message.into()));
@@ -51,7 +56,7 @@ pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(
     // In the data folder, which other users cannot read.
     let folder = tempfile::Builder::new().prefix(PREFIX).tempdir_in(&config.data);
     let folder = folder.map_err(|error| BackupError::File { path: config.data.clone(), error })?;
-    finish_erasures(mesh, history).await?;
+    finish_erasures(mesh, history, turn).await?;
     let (mut snapshots, history_snapshot) = mesh.snapshot_groups(|| history.snapshot()).await?;
     erase_from_sites(&mut snapshots).await?;
     let (stored, used) = (Folder::new(&config.data), used_files(&snapshots));
@@ -59,7 +64,7 @@ pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(
         tracing::warn!(%file, "the backup lacks a picture, because no reachable gateway has it");
     }
     let (config, path) = (config.clone(), folder.path().join("mesh.backup"));
-    let written = tokio::task::spawn_blocking(move || {
+    let written = run_blocking(turn, move || {
         let history_snapshot = history_snapshot.recv().map_err(|_| BackupError::Failed("cannot read the history".into()))?;
         let history_snapshot = history_snapshot.map_err(BackupError::Failed)?;
         let files_size: u64 = used.iter().filter_map(|id| stored.size(id)).sum();
@@ -69,11 +74,19 @@ pub async fn create(config: &Config, mesh: &Mesh, history: &History) -> Result<(
         history_snapshot.copy_to(&history).map_err(BackupError::Failed)?;
         write(&config, &path, &history, snapshots).map(|()| (folder, path))
     });
-    written.await.map_err(|error| BackupError::Failed(error.to_string()))?
+    written.await?
+}
+
+/// The work goes on if the client disconnects. It keeps the turn, so that a client that retries cannot fill the disk with copies.
+async fn run_blocking<T: Send + 'static>(turn: &Turn, work: impl FnOnce() -> T + Send + 'static) -> Result<T, BackupError> {
+    let turn = turn.clone();
+    let (result, _turn) =
+        tokio::task::spawn_blocking(move || (work(), turn)).await.map_err(|error| BackupError::Failed(error.to_string()))?;
+    Ok(result)
 }
 
 /// A backup right after an erasure must not have the name. A site that is cut off does not delay it for long.
-async fn finish_erasures(mesh: &Mesh, history: &History) -> Result<(), BackupError> {
+async fn finish_erasures(mesh: &Mesh, history: &History, turn: &Turn) -> Result<(), BackupError> {
     let groups = mesh.groups();
     let newest =
         |group: &GroupRef| group.state().read().erasures.values().max_by_key(|erasure| erasure.at).map(|erasure| erasure.pseudonym.clone());
@@ -84,8 +97,7 @@ async fn finish_erasures(mesh: &Mesh, history: &History) -> Result<(), BackupErr
         }
     }
     let (erasures, history) = (Erasures::of(&groups), history.clone());
-    let erased = tokio::task::spawn_blocking(move || history.at_full_speed(|| erasures.erase_from(&history))).await;
-    erased.map_err(|error| BackupError::Failed(error.to_string()))??;
+    run_blocking(turn, move || history.at_full_speed(|| erasures.erase_from(&history))).await??;
     Ok(())
 }
 
@@ -204,5 +216,17 @@ mod tests {
         assert!(["/var/lib/spalla", "needs 3.0 GB", "3.0 GB are free"].iter().all(|part| error.contains(part)), "{error}");
         check_space(folder, needed, Some(needed)).expect("exactly enough space");
         check_space(folder, needed, None).expect("unknown free space");
+    }
+
+    #[tokio::test]
+    async fn an_abandoned_backup_keeps_its_turn_until_its_work_ends() {
+        use futures::FutureExt;
+        let (turns, (end_tx, end_rx)) = (Arc::new(tokio::sync::Semaphore::new(1)), std::sync::mpsc::channel::<()>());
+        let turn = Arc::new(turns.clone().try_acquire_owned().unwrap());
+        assert!(run_blocking(&turn, move || end_rx.recv()).now_or_never().is_none());
+        drop(turn);
+        assert!(turns.try_acquire().is_err());
+        drop(end_tx);
+        assert!(turns.acquire().await.is_ok());
     }
 }

@@ -106,10 +106,10 @@ impl ScheduledBackups {
     }
 
     async fn make(&self, keep: usize) -> Result<(), BackupError> {
-        let _turn = self.turn.acquire().await;
+        let turn = Arc::new(self.turn.clone().acquire_owned().await.map_err(|error| BackupError::Failed(error.to_string()))?);
         let mesh = self.members.mesh.upgrade().ok_or_else(|| BackupError::Failed("this gateway is shutting down".into()))?;
         let at = Timestamp::now();
-        let (temporary, made) = create(&self.config, &mesh, &self.history).await?;
+        let (temporary, made) = create(&self.config, &mesh, &self.history, &turn).await?;
         drop(mesh);
         // `create` has verified an encrypted backup, which only its recipients can read.
         let (folder, is_readable) = (self.folder(), self.config.backup.encrypt_to.is_empty());

@@ -7,6 +7,7 @@ use axum::http::header;
 use spalla_api::content::Raw;
 use spalla_api::mesh::backup::{DownloadBackup, GatewayBackups, ListBackups};
 use spalla_api::{ApiError, ErrorCode, Read};
+use std::sync::Arc;
 use tokio::io::AsyncReadExt;
 
 const CHUNK_LEN: usize = 64 * 1024;
@@ -29,7 +30,7 @@ async fn list(app: App, _: ListBackups) -> Result<Read<Vec<GatewayBackups>>, Api
 
 async fn download(app: App, _: DownloadBackup) -> Result<Raw, ApiError> {
     // A backup needs as much disk space as the data itself.
-    let Ok(permit) = app.backups.clone().try_acquire_owned() else {
+    let Ok(permit) = app.backups.clone().try_acquire_owned().map(Arc::new) else {
         return Err(ApiError::new(ErrorCode::Busy, "another backup is in progress on this gateway; retry when it is complete"));
     };
     let mesh = app
@@ -37,7 +38,7 @@ async fn download(app: App, _: DownloadBackup) -> Result<Raw, ApiError> {
         .mesh
         .upgrade()
         .ok_or_else(|| ApiError::new(ErrorCode::Stopping, "this gateway is shutting down; use another gateway"))?;
-    let created = backup::create(&app.config, &mesh, &app.history_file).await;
+    let created = backup::create(&app.config, &mesh, &app.history_file, &permit).await;
     let (folder, path) = created.map_err(|error| match error {
         BackupError::NoSpace { .. } => ApiError::new(ErrorCode::NoSpace, error.to_string()),
         other => ApiError::internal(other.to_string()),
