@@ -59,6 +59,7 @@ mod rolling_upgrade;
 mod rotation;
 mod safety;
 mod scim;
+mod screening;
 mod secrets;
 mod shutdown;
 mod site_groups;

@@ -3,6 +3,7 @@
 mod calendar;
 mod emergency;
 mod guest_view;
+mod late_screening;
 pub mod people_inside;
 mod photos;
 mod print_jobs;
@@ -16,6 +17,7 @@ pub use calendar::{Method, calendar_file};
 pub use emergency::emergency_at;
 pub(crate) use guest_view::system_codes;
 pub use guest_view::{building_view, format_code, guest_view, parse_code, pass_view, person_name, unconfirmed_doors};
+pub use late_screening::screen_missed_visits;
 pub use photos::{PHOTO_SIZE_MAX, Photos};
 pub use print_jobs::PrintJobs;
 pub use printers::{Printers, can_print, printers_at};

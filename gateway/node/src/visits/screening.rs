@@ -5,8 +5,9 @@ use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::access::blocks;
 use spalla_engine::access::visit::namesakes;
+use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::journey::Journey;
-use spalla_engine::state::visit::Visit;
+use spalla_engine::state::visit::{Visit, Visitor};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -20,15 +21,42 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
     let groups = [mesh, group];
     let is_blocked = groups.iter().any(|group| blocks::find(&group.state().read(), Some(&journey.visitor_id), None).is_some());
     if !is_blocked {
-        entries.extend(groups.iter().flat_map(|group| blocks_of_namesakes(&group.state().read(), journey)).collect::<BTreeSet<_>>());
+        let blocks = groups.iter().flat_map(|group| resembling_blocks(&group.state().read(), &visit.visitor, journey));
+        entries.extend(blocks.collect::<BTreeSet<_>>());
     }
     entries.retain(|entry| !journey.cleared.contains(entry));
     entries.extend(is_blocked.then(|| BLOCKED.into()));
     entries
 }
 
-/// Anybody can leave out their address or name another host, and a visit keeps the visitor id that it was entered with.
-fn blocks_of_namesakes(state: &State, journey: &Journey) -> Vec<Arc<str>> {
-    let blocks = state.journeys_named(&journey.name_key).filter_map(|(.., other)| blocks::find(state, Some(&other.visitor_id), None));
-    blocks.map(namesakes::entry).collect()
+fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec<Arc<str>> {
+    let resembles = |block: &&Block| BlockedVisitor::of(state, block).is_some_and(|blocked| blocked.resembles(visitor, journey));
+    state.blocks.iter().filter(resembles).map(namesakes::entry).collect()
+}
+
+/// What the visits of a blocked visitor say about them.
+pub(super) struct BlockedVisitor {
+    id: Arc<str>,
+    name_keys: BTreeSet<Arc<str>>,
+    /// In lower case.
+    emails: BTreeSet<String>,
+}
+
+impl BlockedVisitor {
+    pub fn of(state: &State, block: &Block) -> Option<Self> {
+        let BlockTarget::Person(id) = &block.target else { return None };
+        let mut blocked = Self { id: id.clone(), name_keys: BTreeSet::new(), emails: BTreeSet::new() };
+        for (_, visit, journey) in state.journeys_of(id) {
+            blocked.name_keys.insert(journey.name_key.clone());
+            blocked.emails.extend(visit.visitor.email.as_deref().map(str::to_lowercase));
+        }
+        (!blocked.name_keys.is_empty()).then_some(blocked)
+    }
+
+    /// Whether another visitor may be the same person. Anybody can leave out their address, misspell their name or name another host, and
+    /// a visit keeps the visitor id that it was entered with.
+    pub fn resembles(&self, visitor: &Visitor, journey: &Journey) -> bool {
+        let has_address = || visitor.email.as_ref().is_some_and(|email| self.emails.contains(&email.to_lowercase()));
+        journey.visitor_id != self.id && (self.name_keys.contains(&journey.name_key) || has_address())
+    }
 }

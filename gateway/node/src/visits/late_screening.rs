@@ -1,0 +1,130 @@
+//! Screens the visits that a new entry of the watch list or a new block has missed, because the mesh group did not have the visit or could
+//! not reach its building, or because only the address is that of a blocked visitor. The leader of each site group compares its open visits
+//! with everything that it has not compared yet.
+
+use super::screening::BlockedVisitor;
+use super::watch_list::is_match;
+use spalla_consensus::{GroupRef, Mesh};
+use spalla_engine::access::visit::namesakes;
+use spalla_engine::command::VisitCommand;
+use spalla_engine::state::journey::{Journey, StepKind, VisitAction};
+use spalla_engine::state::visit::Visitor;
+use spalla_engine::state::watch_list::WatchEntry;
+use spalla_engine::{Command, State};
+use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+/// Also the time that the request of the mesh group gets to arrive first.
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// A reason to ask security about a visitor.
+struct Cause {
+    /// As `visit.screen` names it.
+    entry: Arc<str>,
+    by: Actor,
+    at: Timestamp,
+    wanted: Wanted,
+}
+
+enum Wanted {
+    Listed(WatchEntry),
+    Blocked(BlockedVisitor),
+}
+
+/// A visit whose flow has started.
+struct Candidate {
+    id: InstanceId,
+    visitor: Visitor,
+    journey: Journey,
+    /// The entries about which security is being asked.
+    asked: Vec<Arc<str>>,
+}
+
+/// The ids of entries and blocks.
+type Compared = BTreeSet<Arc<str>>;
+
+/// Runs until dropped; spawn it once.
+pub async fn screen_missed_visits(mesh: Weak<Mesh>, mesh_group: GroupRef) {
+    let mut compared: BTreeMap<GroupId, Compared> = BTreeMap::new();
+    while let Some(mut groups) = mesh.upgrade().map(|mesh| mesh.groups()) {
+        groups.retain(|group| group.id().site().is_some() && group.is_loaded() && group.current_leadership().is_self);
+        compared.retain(|id, _| groups.iter().any(|group| group.id() == id));
+        let with_causes = |group: GroupRef| {
+            let causes = new_causes(&mesh_group.state().read(), compared.entry(group.id().clone()).or_default());
+            (!causes.is_empty()).then_some((group, causes))
+        };
+        let due: Vec<(GroupRef, Vec<Cause>)> = groups.into_iter().filter_map(with_causes).collect();
+        tokio::time::sleep(INTERVAL).await;
+        for (group, causes) in due {
+            if let Err(error) = screen(&group, causes).await {
+                tracing::warn!(group = %group.id(), error, "cannot compare the open visits with the watch list; it will be retried");
+                compared.remove(group.id());
+            }
+        }
+    }
+}
+
+fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
+    let mut causes = Vec::new();
+    for (id, entry) in mesh.watch_list.iter().filter(|(id, _)| compared.insert(Arc::clone(id))) {
+        causes.push(Cause { entry: id.clone(), by: entry.by.clone(), at: entry.added_at, wanted: Wanted::Listed(entry.clone()) });
+    }
+    for block in mesh.blocks.iter().filter(|block| compared.insert(block.id.clone())) {
+        if let Some(wanted) = BlockedVisitor::of(mesh, block).map(Wanted::Blocked) {
+            causes.push(Cause { entry: namesakes::entry(block), by: block.by.clone(), at: block.at, wanted });
+        }
+    }
+    if compared.len() > mesh.watch_list.len() + mesh.blocks.iter().len() {
+        compared.retain(|id| mesh.watch_list.contains_key(id) || mesh.blocks.get(id).is_some());
+    }
+    causes
+}
+
+async fn screen(group: &GroupRef, causes: Vec<Cause>) -> Result<(), String> {
+    let candidates = candidates(&group.state().read());
+    // After a start, each visit is compared with the whole list.
+    let missed = tokio::task::spawn_blocking(move || -> Vec<(InstanceId, Actor)> {
+        let first_missed =
+            |visit: Candidate| causes.iter().find(|cause| cause.has_missed(&visit)).map(|cause| (visit.id, cause.by.clone()));
+        candidates.into_iter().filter_map(first_missed).collect()
+    });
+    for (visit, by) in missed.await.map_err(|error| error.to_string())? {
+        let command = VisitCommand::Act { visits: vec![visit], action: VisitAction::ScreenAgain, by };
+        // Rejected if the visit has ended meanwhile.
+        drop(group.propose(Command::Visit(Box::new(command))).await.map_err(|error| error.to_string())?);
+    }
+    Ok(())
+}
+
+fn candidates(site: &State) -> Vec<Candidate> {
+    let mut asked: BTreeMap<&InstanceId, Vec<Arc<str>>> = BTreeMap::new();
+    for item in site.work_items.values() {
+        if let Some((instance, entries)) = item.owner.instance().zip(item.data.get("watchList").and_then(Value::as_array)) {
+            asked.entry(instance).or_default().extend(entries.iter().filter_map(Value::as_str).map(Arc::from));
+        }
+    }
+    let started = site.open_journeys().filter_map(|(id, visit, journey)| {
+        let asked = asked.remove(journey.instance.as_ref()?).unwrap_or_default();
+        Some(Candidate { id: id.clone(), visitor: visit.visitor.clone(), journey: journey.clone(), asked })
+    });
+    started.collect()
+}
+
+impl Cause {
+    fn has_missed(&self, Candidate { visitor, journey, asked, .. }: &Candidate) -> bool {
+        let is_hit = match &self.wanted {
+            Wanted::Listed(entry) => is_match(entry, visitor, &journey.name_key),
+            Wanted::Blocked(blocked) => blocked.resembles(visitor, journey),
+        };
+        let mut steps = journey.steps.iter();
+        is_hit
+            && !journey.cleared.contains(&self.entry)
+            && !asked.contains(&self.entry)
+            && !steps
+                .any(|step| step.kind == StepKind::Stopped || step.kind == StepKind::Listed && step.by == self.by && step.at >= self.at)
+    }
+}
