@@ -79,3 +79,13 @@ test("the roll call is finished only when everybody is safe, and the open page o
   await until("the page names her", async () => (await names()).includes("Dora Down"));
   await greta.save("all-clear");
 });
+
+test("a mark that the phone sent in an earlier roll call does not show anybody as safe", async () => {
+  await row(gus, "Dora", "needs-help").waitFor();
+  await row(gus, "Dora").evaluate((shown) => {
+    const mark = { id: "drill", person: shown.dataset.person, state: "safe", at: new Date(Date.now() - 86_400_000), sent: true };
+    shown.closest("muster-list").store(mark);
+  });
+  await gus.open("/muster/mill");
+  assert.equal(await row(gus, "Dora").getAttribute("data-state"), "needs-help");
+});

@@ -14,6 +14,8 @@ const USE_TIME = 30_000;
 // Changes within this time are read together. A long list takes more work, so it is read less often.
 const PAUSE = 1000;
 const PAUSE_PER_ROW = 4;
+// A list that is this much newer than the confirmation of a mark includes it.
+const LIST_LAG_MAX = 5000;
 const MARKS_PER_REQUEST = 100;
 const TOPICS = ["muster", "areas", "visits", "devices"];
 const URGENT_FIRST = ["needs-help", "missing", "open", "safe"];
@@ -31,6 +33,8 @@ class MusterList extends HTMLElement {
   connectedCallback() {
     this.key = `spalla-muster ${this.dataset.site} ${this.dataset.actor} `;
     this.marks = this.stored();
+    // The list has these already, or they belong to an earlier roll call.
+    this.forget(this.marks.filter((mark) => mark.sent && Date.parse(this.dataset.now) - (mark.sentAt ?? Date.parse(mark.at)) > LIST_LAG_MAX));
     this.batch = MARKS_PER_REQUEST;
     this.rows = this.querySelector("[data-rows]");
     this.filter = { show: this.dataset.show, search: this.dataset.search };
@@ -55,6 +59,7 @@ class MusterList extends HTMLElement {
     this.paint();
     this.tick();
     this.keepFiles();
+    if (this.marks.length > 0) this.plan();
   }
 
   disconnectedCallback() {
@@ -204,6 +209,7 @@ class MusterList extends HTMLElement {
       if (response?.ok) {
         for (const mark of marks) {
           mark.sent = true;
+          mark.sentAt = Date.now() + this.clock;
           this.store(mark);
         }
         isDone = true;
