@@ -38,12 +38,17 @@ fn rename(connection: &mut Connection, active: &[GroupId], suffix: &str) -> rusq
     Ok(groups.into_iter().map(|group| format!("{group}{suffix}")).collect())
 }
 
+/// Stops at the first record of the new incarnation: every later snapshot has the same switch point, and new records wait meanwhile.
+const ARCHIVE_RECORDS: &str = "UPDATE audit SET grp = ?2 WHERE grp = ?1 AND seq > ?3 AND seq < coalesce(
+    (SELECT seq FROM audit WHERE grp = ?1 AND seq > ?3 AND log_index >= ?4 ORDER BY seq LIMIT 1),
+    (SELECT max(seq) + 1 FROM audit WHERE grp = ?1))";
+
 /// Archives the audit records of entries before `switch_point` that the group continued without, under the name `<group>~<index>`. Returns
 /// their number.
 pub fn archive_audit_records(transaction: &Transaction<'_>, group: &GroupId, switch_point: SwitchPoint) -> rusqlite::Result<usize> {
     let archived = format!("{group}{}", archive_suffix(switch_point.index));
     let params = params![group.as_str(), archived, schema::signed(switch_point.audit_seq), schema::signed(switch_point.index)];
-    transaction.execute("UPDATE audit SET grp = ?2 WHERE grp = ?1 AND seq > ?3 AND log_index < ?4", params)
+    transaction.prepare_cached(ARCHIVE_RECORDS)?.execute(params)
 }
 
 /// Names of active groups never contain this character.
@@ -57,4 +62,26 @@ pub fn is_archived(group: &str) -> bool {
 /// `~1` for the history from before the first restore.
 pub fn archive_suffix(epoch: u64) -> String {
     format!("{ARCHIVE_MARKER}{epoch}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rusqlite::StatementStatus;
+
+    #[test]
+    fn only_abandoned_records_are_archived_and_later_ones_are_not_read() {
+        for (abandoned, later) in [(0, 0), (3, 0), (0, 5_000), (3, 5_000)] {
+            let folder = tempfile::tempdir().unwrap();
+            let mut connection = schema::open_for_writing(&folder.path().join("history.db")).unwrap();
+            let transaction = connection.transaction().unwrap();
+            let mut insert = transaction.prepare("INSERT INTO audit VALUES ('site:hq', ?1, ?2, 0, '', '', '', '{}', '', '')").unwrap();
+            for (seq, index) in (1..).zip((1..=10 + abandoned).chain(100..100 + later)) {
+                insert.execute([seq, index]).unwrap();
+            }
+            let switch_point = SwitchPoint { index: 100, audit_seq: 10, copied: 10 };
+            assert_eq!(archive_audit_records(&transaction, &GroupId::new("site:hq"), switch_point).unwrap(), abandoned as usize);
+            assert!(transaction.prepare_cached(ARCHIVE_RECORDS).unwrap().get_status(StatementStatus::VmStep) < 5_000);
+        }
+    }
 }
