@@ -81,11 +81,14 @@ test("the roll call is finished only when everybody is safe, and the open page o
 });
 
 test("a mark that the phone sent in an earlier roll call does not show anybody as safe", async () => {
-  await row(gus, "Dora", "needs-help").waitFor();
+  await until("the list has all marks of the phone", () => gus.locator("muster-list").evaluate((list) => list.marks.length === 0));
   await row(gus, "Dora").evaluate((shown) => {
     const mark = { id: "drill", person: shown.dataset.person, state: "safe", at: new Date(Date.now() - 86_400_000), sent: true };
     shown.closest("muster-list").store(mark);
   });
-  await gus.open("/muster/mill");
+  // A weak connection: the page arrives, and the next reading of the list does not.
+  await gus.addInitScript(() => (window.fetch = () => new Promise(() => {})));
+  await gus.reload();
+  await gus.locator("muster-list:defined").waitFor();
   assert.equal(await row(gus, "Dora").getAttribute("data-state"), "needs-help");
 });
