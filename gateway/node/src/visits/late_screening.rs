@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-/// Also the time that the request of the mesh group gets to arrive first.
+/// Between two comparisons. Each waits this long, so that the mesh group's own request usually arrives first.
 const INTERVAL: Duration = Duration::from_secs(2);
 
 /// A reason to ask security about a visitor.

@@ -77,8 +77,8 @@ fn not_after(log_time: Timestamp, kind: &str, time: Timestamp) -> Timestamp {
     if kind.strip_prefix(DEVICE_EVENTS) == Some(PRESENTED) { time } else { time.min(log_time) }
 }
 
-/// The time of an event that was first received at `first_at`, and `age` ago by the monotonic clock. A jump of the clock since then must
-/// not make an alarm historical.
+/// A repeated event keeps the time of its first copy. An alarm keeps its `age` by the monotonic clock instead, so that a jump of the clock
+/// cannot make it historical.
 pub(super) fn time_of_repetition(first_at: Timestamp, age: Duration, now: Timestamp, is_alarm: bool) -> Timestamp {
     if is_alarm { Timestamp(now.millis().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))) } else { first_at }
 }
