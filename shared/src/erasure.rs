@@ -4,6 +4,7 @@
 //! therefore holds salted hashes of the name, the addresses and the numbers, and never these texts themselves.
 
 mod filter;
+mod json_texts;
 mod records;
 
 pub use filter::NameFilter;

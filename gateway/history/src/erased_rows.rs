@@ -13,6 +13,8 @@ use spalla_engine::people::retention::EXPIRED;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Key of the pseudonym in the data of an erased audit record.
 const ERASED_KEY: &str = "erased";
@@ -30,8 +32,8 @@ pub enum NamingRow {
 /// What a search hands to the writer.
 pub enum ErasedRows {
     /// New contents of rows.
-    Changed { pseudonym: String, rows: Vec<NamingRow> },
-    /// After the last page.
+    Changed { pseudonyms: BTreeSet<Arc<str>>, rows: Vec<NamingRow> },
+    /// After the last page of a step.
     Searched(Progress),
 }
 
@@ -103,8 +105,8 @@ pub fn is_recorded(connection: &Connection, pseudonym: &str) -> rusqlite::Result
 
 /// Called by the writer. Returns the number of changed rows.
 pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Result<usize> {
-    let (pseudonym, rows) = match erased {
-        ErasedRows::Changed { pseudonym, rows } => (pseudonym, rows),
+    let (pseudonyms, rows) = match erased {
+        ErasedRows::Changed { pseudonyms, rows } => (pseudonyms, rows),
         ErasedRows::Searched(progress) => return progress.store(transaction).map(|()| 0),
     };
     // Overwrites the old content in the file.
@@ -119,8 +121,8 @@ pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Re
             NamingRow::Instance(row) => write_instance(transaction, row)?,
         };
     }
-    if changed > 0 {
-        transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2", [pseudonym.as_str(), UNUSED_SPACE])?;
+    for pseudonym in pseudonyms {
+        transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2", [&**pseudonym, UNUSED_SPACE])?;
     }
     transaction.execute_batch("PRAGMA secure_delete = FAST")?;
     Ok(changed)

@@ -2,6 +2,7 @@
 //! person, so that `apply` never waits.
 
 mod pace;
+mod plan;
 pub(crate) mod progress;
 mod search;
 
@@ -10,17 +11,22 @@ use super::schema::{self, signed, unsigned};
 use super::writer::{Job, RowsReply};
 use super::{History, HistoryError, settle};
 use pace::Pace;
+use plan::{Pass, plan};
 use progress::{Progress, searched};
-use rusqlite::{Connection, OptionalExtension, params};
-use search::Search;
+use rusqlite::{Connection, OptionalExtension};
+use search::{Page, Search};
 use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 /// Records of a site that was disconnected arrive late. After this time, the history is not searched again.
 const LATE_RECORDS_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+
+/// By pseudonym.
+type ChangedRows = BTreeMap<Arc<str>, usize>;
 
 #[derive(Clone, Copy)]
 pub struct ScopedErasure<'a> {
@@ -29,51 +35,11 @@ pub struct ScopedErasure<'a> {
     pub site: Option<&'a GroupId>,
 }
 
-/// Erasures with the same start read the rows of a group together.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Start {
-    after_entry: i64,
-    since: Option<Timestamp>,
-    needs_all_running: bool,
-}
-
 impl ScopedErasure<'_> {
     fn name(&self) -> String {
         let pseudonym = &self.erasure.pseudonym;
         self.site.map_or_else(|| pseudonym.to_string(), |site| format!("{pseudonym} {site}"))
     }
-}
-
-/// The searches that the group needs. `settled_before`: new entries do not concern the erasures before this time.
-fn plan<'a>(
-    connection: &Connection,
-    erasures: &[ScopedErasure<'a>],
-    (group, newest): (&str, u64),
-    settled_before: Timestamp,
-) -> rusqlite::Result<BTreeMap<Start, Vec<ScopedErasure<'a>>>> {
-    let (mut by_start, mut unsearched) = (BTreeMap::<Start, Vec<ScopedErasure>>::new(), Vec::new());
-    for scoped in erasures.iter().filter(|scoped| scoped.site.is_none_or(|site| site.as_str() == group)) {
-        // An expiry is about records that are old already.
-        let is_final = scoped.site.is_none() && scoped.erasure.since.is_some() || scoped.erasure.at < settled_before;
-        match searched(connection, &scoped.name(), group)? {
-            Some(upto) if upto < newest && !is_final => {
-                by_start.entry(Start { after_entry: signed(upto), since: None, needs_all_running: false }).or_default().push(*scoped);
-            }
-            Some(_) => {}
-            None => unsearched.push(*scoped),
-        }
-    }
-    let entry_before = |since: Option<Timestamp>| since.map_or(Ok(None), |since| last_entry_before(connection, group, since));
-    // A new gateway has one of these for each erased person, so they begin together.
-    let of_site = unsearched.iter().filter(|scoped| scoped.site.is_some());
-    let too_early_at_site = entry_before(of_site.map(|scoped| scoped.erasure.since).min().flatten())?;
-    for scoped in unsearched {
-        let since = scoped.erasure.since.filter(|_| scoped.site.is_none());
-        let too_early = if scoped.site.is_some() { too_early_at_site } else { entry_before(since)? };
-        let after_entry = progress::reopened_after(connection, &scoped.name(), group)?.max(too_early).unwrap_or(-1);
-        by_start.entry(Start { after_entry, since, needs_all_running: too_early.is_none() }).or_default().push(scoped);
-    }
-    Ok(by_start)
 }
 
 impl History {
@@ -96,16 +62,46 @@ impl History {
         let settled_before = settled_before(&connection, now).map_err(file)?;
         let mut changed = 0;
         for (group, newest) in groups(&connection).map_err(file)? {
-            let by_start = plan(&connection, erasures, (&group, newest), settled_before).map_err(file)?;
-            for (Start { after_entry: from, since, needs_all_running }, batch) in by_start {
-                let until = batch.iter().map(|scoped| scoped.erasure.at).max().unwrap_or_default();
-                let (connection, path, to) = (&connection, self.path(), signed(newest));
-                let search = Search { connection, path, group: &group, from, to, since, until, needs_all_running };
-                changed += self.erase_found(&search, &batch, &mut pace)?;
-                self.store_progress(batch.iter().map(ScopedErasure::name).collect(), &group, newest)?;
+            for (since, pass) in plan(&connection, erasures, (&group, newest), settled_before).map_err(file)? {
+                changed += self.run_pass(&connection, (&group, newest), since, pass, &mut pace)?;
             }
         }
         Ok(changed)
+    }
+
+    fn run_pass(
+        &self,
+        connection: &Connection,
+        (group, newest): (&str, u64),
+        since: Option<Timestamp>,
+        mut pass: Pass,
+        pace: &mut Pace,
+    ) -> Result<usize, HistoryError> {
+        let (mut names, mut filter, mut changed) = (Vec::new(), NameFilter::new([]), ChangedRows::new());
+        let (path, needs_all_running) = (self.path(), pass.needs_all_running);
+        let mut next = pass.joining.keys().next().copied();
+        while let Some(from) = next {
+            if let Some(joining) = pass.joining.remove(&from) {
+                names.extend(joining.iter().map(ScopedErasure::name));
+                filter = NameFilter::new(filter.erasures().iter().chain(joining.iter().map(|scoped| scoped.erasure)));
+            }
+            let erasures = filter.erasures().to_vec();
+            let until = erasures.iter().map(|erasure| erasure.at).max().unwrap_or_default();
+            let end = pass.end_of_step(connection, group, from).map_err(|error| HistoryError::File { path: path.into(), error })?;
+            let to = end.min(signed(newest));
+            let is_last = to == signed(newest) && pass.joining.is_empty();
+            Search { connection, path, group, from, to, is_last, since, until, needs_all_running }.run(&mut filter, &mut |page| {
+                self.erase_page(page, &erasures, &mut changed)?;
+                pace.rest();
+                Ok(true)
+            })?;
+            self.store_progress(names.clone(), group, unsigned(to), is_last)?;
+            next = (!is_last).then_some(to);
+        }
+        for (pseudonym, rows) in &changed {
+            tracing::info!(%pseudonym, %group, rows, "a person was erased from the history");
+        }
+        Ok(changed.values().sum())
     }
 
     /// While `work` runs, [`Self::erase_all`] does not rest, on any thread.
@@ -116,35 +112,26 @@ impl History {
         result
     }
 
-    fn erase_found(&self, search: &Search, batch: &[ScopedErasure], pace: &mut Pace) -> Result<usize, HistoryError> {
-        let mut filter = NameFilter::new(batch.iter().map(|scoped| scoped.erasure));
-        let mut changed: BTreeMap<&str, usize> = BTreeMap::new();
-        search.run(&mut |mut page| {
-            page.retain(|(_, row)| filter.matches_value(&row.content()));
-            for ScopedErasure { erasure, .. } in batch {
-                let mut rows = Vec::new();
-                for (_, row) in page.iter_mut().filter(|(at, _)| *at <= erasure.at) {
-                    // The next erasure must not write this name back.
-                    rows.extend(row.erase(erasure).inspect(|erased| row.clone_from(erased)));
-                }
-                if !rows.is_empty() {
-                    let erased = ErasedRows::Changed { pseudonym: erasure.pseudonym.to_string(), rows };
-                    *changed.entry(&erasure.pseudonym).or_default() += self.write_erased(erased)?;
+    fn erase_page(&self, page: Page, erasures: &[Erasure], changed: &mut ChangedRows) -> Result<(), HistoryError> {
+        let (mut pseudonyms, mut rows) = (BTreeSet::new(), Vec::new());
+        for mut candidate in page {
+            let mut is_changed = false;
+            for erasure in erasures {
+                if let Some(erased) = candidate.erase(erasure) {
+                    (candidate.row, is_changed) = (erased, true);
+                    pseudonyms.insert(erasure.pseudonym.clone());
+                    *changed.entry(erasure.pseudonym.clone()).or_default() += 1;
                 }
             }
-            pace.rest();
-            Ok(true)
-        })?;
-        for (pseudonym, rows) in &changed {
-            tracing::info!(%pseudonym, group = %search.group, rows, "a person was erased from the history");
+            rows.extend(is_changed.then_some(candidate.row));
         }
-        Ok(changed.values().sum())
+        if rows.is_empty() { Ok(()) } else { self.write_erased(ErasedRows::Changed { pseudonyms, rows }).map(drop) }
     }
 
-    fn store_progress(&self, names: Vec<String>, place: &str, index: u64) -> Result<(), HistoryError> {
+    fn store_progress(&self, names: Vec<String>, place: &str, index: u64, is_complete: bool) -> Result<(), HistoryError> {
         // Held until the progress is written, so that no import comes between.
         let fetched = self.inner.fetched_from.lock();
-        let progress = Progress { names, place: place.into(), index, fetched_from: fetched.get(place).copied() };
+        let progress = Progress { names, place: place.into(), index, is_complete, fetched_from: fetched.get(place).copied() };
         self.write_erased(ErasedRows::Searched(progress)).map(drop)
     }
 
@@ -173,11 +160,10 @@ impl History {
         let (mut found, mut filter) = (Vec::new(), NameFilter::new([person]));
         for (group, newest) in groups(&connection).map_err(|error| HistoryError::File { path: self.path().into(), error })? {
             let (connection, path, to, until) = (&connection, self.path(), signed(newest), person.at);
-            let search = Search { connection, path, group: &group, from: -1, to, since: None, until, needs_all_running: true };
-            search.run(&mut |page| {
-                found.extend(
-                    page.into_iter().map(|(_, row)| row).filter(|row| filter.matches_value(&row.content()) && row.erase(person).is_some()),
-                );
+            let search =
+                Search { connection, path, group: &group, from: -1, to, is_last: true, since: None, until, needs_all_running: true };
+            search.run(&mut filter, &mut |page| {
+                found.extend(page.into_iter().filter(|candidate| candidate.erase(person).is_some()).map(|candidate| candidate.row));
                 Ok(found.len() < limit)
             })?;
         }
@@ -198,7 +184,7 @@ impl History {
     }
 
     pub fn set_erased_from(&self, erasure: &Erasure, place: &str) -> Result<(), HistoryError> {
-        self.store_progress(vec![erasure.pseudonym.to_string()], place, 0)
+        self.store_progress(vec![erasure.pseudonym.to_string()], place, 0, true)
     }
 
     fn write_erased(&self, erased: ErasedRows) -> Result<usize, HistoryError> {
@@ -217,11 +203,6 @@ fn groups(connection: &Connection) -> rusqlite::Result<Vec<(String, u64)>> {
                   ifnull((SELECT log_index FROM audit WHERE grp = ?1 ORDER BY seq DESC LIMIT 1), 0))";
     let mut newest = connection.prepare_cached(newest)?;
     names.into_iter().map(|name| newest.query_row([&name], |row| row.get(0)).map(|index| (name.clone(), unsigned(index)))).collect()
-}
-
-fn last_entry_before(connection: &Connection, group: &str, time: Timestamp) -> rusqlite::Result<Option<i64>> {
-    let query = "SELECT log_index FROM audit INDEXED BY audit_by_at WHERE at < ?2 AND grp = ?1 ORDER BY at DESC LIMIT 1";
-    connection.prepare_cached(query)?.query_row(params![group, time.millis()], |row| row.get(0)).optional()
 }
 
 /// Flows that were running in a restored backup still write what they know, so the oldest running one sets a limit too.

@@ -1,10 +1,12 @@
 //! Finds the few records that can name one of many people. A text costs a hash for each salt. Most texts repeat, and are checked once.
 #![expect(clippy::disallowed_types, reason = "the set is never iterated")]
 
+use super::json_texts::json_texts;
 use super::{Erasure, HASH_LEN, ID_PREFIXES, WORDS_MAX, words};
 use crate::event::Event;
 use crate::value::Value;
 use sha2::{Digest, Sha256};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// These bound the memory for remembered texts to about 10 MB.
@@ -66,6 +68,11 @@ impl NameFilter {
 
     pub fn matches_event(&mut self, event: &Event) -> bool {
         self.matches_value(&super::records::content(event))
+    }
+
+    /// The keys, strings and numbers that match.
+    pub fn matches_in_json<'j>(&mut self, json: &'j str) -> impl Iterator<Item = Cow<'j, str>> {
+        json_texts(json).filter(|text| self.matches_text(text))
     }
 
     pub fn matches_value(&mut self, value: &Value) -> bool {

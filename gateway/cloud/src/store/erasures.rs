@@ -176,7 +176,7 @@ fn read_events(connection: &mut Connection, mesh: i64, building: i64, after: i64
 
 fn erased_event(row: Row, filter: &mut NameFilter) -> Option<ErasedEvent> {
     let body = row.optional_text(2)?;
-    let is_in_body = serde_json::from_str::<Event>(body).map_or(true, |event| filter.matches_event(&event));
+    let is_in_body = !body.starts_with('{') || filter.matches_in_json(body).next().is_some();
     if !is_in_body && !filter.matches_text(&row.text(1)) && !filter.matches_text(&row.text(3)) {
         return None;
     }

@@ -1,16 +1,18 @@
 //! How far each place was searched for each person: the table `erasures`. A place is a group, or something else such as the workbooks.
 //!
 //! When rows of a group are fetched from another gateway, its place is renamed to `GROUP reopened`, with the last entry before those rows.
+//! A search that has not ended stores its progress there too.
 
 use crate::schema::{signed, unsigned};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 
-/// Searches that have ended together.
+/// Searches that run together.
 pub struct Progress {
     pub names: Vec<String>,
     pub place: String,
     /// The newest log entry that they have covered.
     pub index: u64,
+    pub is_complete: bool,
     /// The first log entry of which rows were fetched meanwhile.
     pub fetched_from: Option<u64>,
 }
@@ -19,9 +21,11 @@ impl Progress {
     pub fn store(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         let mut insert = transaction.prepare_cached("INSERT OR REPLACE INTO erasures VALUES (?1, ?2, ?3)")?;
         let mut delete = transaction.prepare_cached("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2")?;
+        let reopened = reopened(&self.place);
+        let (place, outdated) = if self.is_complete { (&self.place, &reopened) } else { (&reopened, &self.place) };
         for name in &self.names {
-            insert.execute(params![name, self.place, signed(self.index)])?;
-            delete.execute([name, &reopened(&self.place)])?;
+            insert.execute(params![name, place, signed(self.index)])?;
+            delete.execute([name, outdated])?;
         }
         self.fetched_from.map_or(Ok(()), |from| reopen(transaction, &self.place, from))
     }

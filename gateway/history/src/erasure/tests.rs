@@ -153,7 +153,7 @@ fn fetched_rows_are_searched_years_later_and_if_they_arrive_during_a_search_but_
         let connection = schema::open_for_reading(history.path()).unwrap();
         let search_again = || {
             if is_search_running {
-                history.store_progress(vec![vera.pseudonym.to_string()], "mesh", 3).unwrap();
+                history.store_progress(vec![vera.pseudonym.to_string()], "mesh", 3, true).unwrap();
             }
             (progress::reopened_after(&connection, &vera.pseudonym, "mesh").unwrap(), history.erase(&vera, Timestamp::MAX).unwrap())
         };
@@ -172,8 +172,11 @@ fn one_search_serves_all_erasures_that_a_site_has_learnt_late() {
     let late = [("Vera Vogel", 2), ("Ütz, Jörg", 3)].map(|(name, at)| Erasure { since: Some(Timestamp(at)), ..person(name, at) });
     let scoped = late.each_ref().map(|erasure| ScopedErasure { erasure, site: Some(&group) });
     let connection = schema::open_for_reading(history.path()).unwrap();
-    let starts =
-        |group| Vec::from_iter(plan(&connection, &scoped, (group, 3), Timestamp(0)).unwrap().keys().map(|start| start.after_entry));
+    let starts = |group| {
+        Vec::from_iter(
+            plan(&connection, &scoped, (group, 3), Timestamp(0)).unwrap().into_values().flat_map(|pass| pass.joining.into_keys()),
+        )
+    };
     assert_eq!((starts("mesh"), starts("site:other")), (vec![1], vec![]));
     history.erase_all(&scoped, Timestamp(3)).unwrap();
     assert!(starts("mesh").is_empty());

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::cloud_messages::{OutboxClass, OutboxItem};
-use spalla_shared::erasure::Erasure;
+use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::event::Event;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
@@ -82,7 +82,9 @@ impl Outbox {
 
     /// Replaces the person in the events up to `until`.
     pub(crate) fn erase(&mut self, erasure: &Erasure, until: Timestamp) {
-        for item in self.items.iter_mut().filter(|item| item.event.time <= until && !item.is_erasure()) {
+        let mut filter = NameFilter::new([erasure]);
+        for item in self.items.iter_mut().filter(|item| item.event.time <= until && !item.is_erasure() && filter.matches_event(&item.event))
+        {
             if let Some(erased) = erasure.erase_event(&item.event) {
                 self.size = self.size.saturating_sub(item.size());
                 item.event = erased;
