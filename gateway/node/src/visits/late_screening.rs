@@ -73,8 +73,12 @@ fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
     for (id, entry) in mesh.watch_list.iter().filter(|(id, _)| compared.insert(Arc::clone(id))) {
         causes.push(Cause { entry: id.clone(), by: entry.by.clone(), at: entry.added_at, wanted: Wanted::Listed(entry.clone()) });
     }
-    for block in mesh.blocks.iter().filter(|block| compared.insert(block.id.clone())) {
-        if let Some(wanted) = BlockedVisitor::of(mesh, block).map(Wanted::Blocked) {
+    for block in mesh.blocks.iter() {
+        // A block can arrive before the visit that tells whom it means.
+        if !compared.contains(&block.id)
+            && let Some(wanted) = BlockedVisitor::of(mesh, block).map(Wanted::Blocked)
+        {
+            compared.insert(block.id.clone());
             causes.push(Cause { entry: namesakes::entry(block), by: block.by.clone(), at: block.at, wanted });
         }
     }
@@ -126,5 +130,28 @@ impl Cause {
             && !asked.contains(&self.entry)
             && !steps
                 .any(|step| step.kind == StepKind::Stopped || step.kind == StepKind::Listed && step.by == self.by && step.at >= self.at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use spalla_engine::state::block::{Block, BlockTarget};
+    use spalla_engine::state::visit::Visit;
+
+    #[test]
+    fn a_block_that_arrives_before_its_visit_is_compared_once_that_is_there() {
+        let (mut mesh, mut compared, at) = (State::new(GroupId::mesh()), Compared::new(), Timestamp(0));
+        let target = BlockTarget::person("visitor-1");
+        let block = Block { id: "1".into(), target, reason: "theft".into(), by: Actor::system(), at, site: "hq".into() };
+        mesh.blocks =
+            serde_json::from_value(json!({ "active": { "1": block }, "by_target": [], "lifted": {}, "changed_index": 1 })).unwrap();
+        assert!(new_causes(&mesh, &mut compared).is_empty());
+
+        let journey = Some(Box::new(Journey { visitor_id: "visitor-1".into(), ..Journey::default() }));
+        mesh.visits.insert("visit".into(), Visit { journey, ..Visit::new(at) });
+        mesh.rebuild_plans(spalla_shared::semantics::VERSION).unwrap();
+        assert_eq!([(); 2].map(|()| new_causes(&mesh, &mut compared).len()), [1, 0]);
     }
 }
