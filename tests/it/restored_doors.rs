@@ -4,6 +4,7 @@ use crate::blocks::unconfirmed;
 use crate::isolated_site::{wait_mirrored, wait_replicas_equal};
 use crate::many_sites::wait_for;
 use crate::pages::wait_for_default_flows;
+use crate::site_groups::group_members;
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_shared::device::{CommandPayload, Format};
@@ -61,13 +62,14 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
     let lab = &old.nodes[3];
     declare_entrances(&old, &[3]).await;
     lock_down(lab).await;
+    let replicas = wait_for_replicas(lab).await;
     let mut backups = Vec::new();
     for node in &old.nodes {
         let file = old.folder.path().join(format!("{}.backup", node.site)).display().to_string();
-        let made = json_output(&node.cli_async(&["backup", "--out", &file, "--json"]).await);
-        backups.push((file, made["manifest"]["missing_sites"].to_string().contains("lab")));
+        json_output(&node.cli_async(&["backup", "--out", &file, "--json"]).await);
+        backups.push(file);
     }
-    let without_lab = &old.nodes[backups.iter().position(|(_, lacks_lab)| *lacks_lab).expect("a gateway without a replica of the site")];
+    let without_lab = &old.nodes[(0..4).find(|index| !replicas.contains(index)).expect("a gateway without a replica of the site")];
     without_lab.api.declare(&card_holder("anna", 1001)).await;
     old.wait_converged().await;
     let newest = old.folder.path().join("newest.backup").display().to_string();
@@ -78,9 +80,9 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
     assert!(alone["missing_sites"].to_string().contains("lab"), "{alone}");
 
     let mut new = Mesh::init(PROGRAM, &["lab"]);
-    let refused = new.nodes[0].cli_async(&["restore", &backups[3].0, "--with", &newest, "--reason", "fire"]).await;
+    let refused = new.nodes[0].cli_async(&["restore", &backups[3], "--with", &newest, "--reason", "fire"]).await;
     assert!(String::from_utf8_lossy(&refused.stderr).contains("it is newer") && !new.nodes[0].data.exists(), "{refused:?}");
-    restore.extend(backups.iter().flat_map(|(file, _)| ["--with", file]));
+    restore.extend(backups.iter().flat_map(|file| ["--with", file]));
     assert_eq!(json_output(&new.nodes[0].cli_async(&restore).await)["missing_sites"], json!([]));
     new.start_all();
     new.wait_ready().await;
@@ -109,12 +111,14 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     let visit = format!("/visits/{}", entered.data()["id"].as_str().expect("an id"));
     admit(&mesh.nodes[1].api).await;
     lock_down(&mesh.nodes[1]).await;
+    wait_for_replicas(&mesh.nodes[1]).await;
     let lab = mesh.add_gateway(0, "lab", &[]).await;
     mesh.nodes[lab].start();
     mesh.nodes[lab].wait_ready().await;
     wait_for(&mesh.nodes[lab].api, "/whoami", |me| me["lockdowns_elsewhere"] == json!(["plant"])).await;
     let before = wait_for(&mesh.nodes[lab].api, &visit, |visit| visit["credential"].is_string()).await;
     wait_for(&mesh.nodes[lab].api, "/audit/verify", |trail| trail["result"] == "verified").await;
+    wait_mirrored(&mesh, "lab", &[lab]).await;
     mesh.kill_all();
 
     for command in [&["recover", "--json"][..], &["recover", "--confirm", "campus", "--reason", "fire", "--json"]] {
@@ -124,11 +128,10 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     mesh.nodes[lab].start();
     mesh.nodes[lab].wait_ready().await;
     let api = &mesh.nodes[lab].api;
-    let roll_call = read_page(api, "/muster/plant").await.expect("a page");
-    assert!(
-        ["Vera", "print the list", "has no gateway.", "has reported a lockdown"].iter().all(|text| roll_call.contains(text)),
-        "{roll_call}"
-    );
+    // Until its own building has a leader, the page warns of that instead.
+    let read = async || read_page(api, "/muster/plant").await.filter(|page| page.contains("has no gateway."));
+    let roll_call = until("the roll call says that the building has no gateway", read).await;
+    assert!(["Vera", "print the list", "has reported a lockdown"].iter().all(|text| roll_call.contains(text)), "{roll_call}");
     let invited = api.post_with_retry("/visits", &json!({ "site": "plant", "visitor": { "name": "Ivo" }, "host": "anna" })).await;
     let invitation = format!("/visits/{}", invited.data()["id"].as_str().expect("an id"));
     json_output(&mesh.nodes[lab].cli_async(&["block", "add", "--card", "1001", "--reason", "lost", "--json"]).await);
@@ -166,6 +169,13 @@ async fn the_lockdown_of_a_closed_building_can_be_ended_without_its_gateway() {
         until(&command.join(" "), async || hq.cli_async(command).await.status.success().then_some(())).await;
     }
     wait_for(&hq.api, "/whoami", |me| me["door_modes"].is_null()).await;
+}
+
+/// The indexes of the gateways that have the group of this one's site. Those of other sites join it some seconds after the start.
+async fn wait_for_replicas(node: &Node) -> Vec<usize> {
+    let group = format!("site:{}", node.site);
+    let members = until("two other sites have a replica", async || group_members(node, &group).await.filter(|members| members.len() == 3));
+    members.await.into_iter().map(|(node, _)| node as usize - 1).collect()
 }
 
 /// A new mesh deploys the flow some seconds after its start.

@@ -9,6 +9,8 @@ const FIRST: u16 = 13_000;
 const LAST: u16 = 31_000;
 /// Ports are allocated in multiples of this number: enough for three listeners of five gateways, with a reserve.
 const BLOCK_LEN: u16 = 20;
+/// Blocks between the first ones of processes with consecutive ids, so that those that start together stay apart.
+const PROCESS_STRIDE: u32 = 343;
 
 /// Next block to try.
 static NEXT: AtomicU16 = AtomicU16::new(0);
@@ -18,8 +20,7 @@ pub fn free_block(count: u16) -> anyhow::Result<u16> {
     let needed = count.div_ceil(BLOCK_LEN);
     let blocks = (LAST - FIRST) / BLOCK_LEN;
     anyhow::ensure!(needed <= blocks, "there are fewer than {count} ports from {FIRST} to {LAST}");
-    // Concurrent processes start at different blocks.
-    let offset = u16::try_from(std::process::id() % u32::from(blocks)).unwrap_or(0);
+    let offset = u16::try_from(std::process::id().wrapping_mul(PROCESS_STRIDE) % u32::from(blocks)).unwrap_or(0);
     for _ in 0..blocks {
         let block = (NEXT.fetch_add(needed, Ordering::Relaxed) % blocks + offset) % blocks;
         if block + needed > blocks {
