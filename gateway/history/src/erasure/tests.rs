@@ -182,3 +182,76 @@ fn one_search_serves_all_erasures_that_a_site_has_learnt_late() {
     assert!(starts("mesh").is_empty());
     assert_eq!(late.each_ref().map(|one| history.find_person(one, 99).unwrap().len()), [3, 1], "only entry 1 is left");
 }
+
+/// The numbers jump in the middle, as they do when the only gateway of a site is replaced.
+fn entry(number: u64) -> u64 {
+    if number > 200 { number + (1 << 40) } else { number }
+}
+
+/// Each entry has three rows with Vera Vogel, one of them also with Otto Adler. Every tenth instance is still running.
+fn record_many(history: &History, chain: &mut AuditChain, numbers: std::ops::RangeInclusive<u64>) {
+    for number in numbers {
+        let (index, at) = (entry(number), Timestamp(1));
+        let note = RecordBody::Audit(chain.append(at, Actor::system(), "note", "Otto Adler", "Vera Vogel".into()));
+        let bodies = visit(&format!("i{number}")).into_iter().take(if number % 10 == 0 { 2 } else { 3 }).chain([note]);
+        history.append(&GroupId::mesh(), index, (0..).zip(bodies).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect());
+    }
+    settle(&history.inner.job_tx);
+}
+
+#[test]
+fn an_interrupted_search_continues_near_its_end_also_years_later() {
+    let ((_folder, history), vera) = (open(), person("Vera Vogel", 1));
+    record_many(&history, &mut AuditChain::default(), 1..=500);
+    let file = Connection::open(history.path()).unwrap();
+    let set_data = |seq: i64, data: &str| file.execute("UPDATE audit SET data = ?2 WHERE seq = ?1", (seq, data)).unwrap();
+    set_data(450, r#"["Vera Vogel""#);
+    history.erase(&vera, Timestamp(1)).unwrap_err();
+
+    // The first shows what is read again.
+    for seq in [340, 450] {
+        set_data(seq, r#""Vera Vogel""#);
+    }
+    history.erase(&vera, Timestamp::MAX).unwrap();
+    let left = history.find_person(&vera, 9).unwrap();
+    assert!(matches!(&left[..], [NamingRow::Audit(row)] if row.seq == 340), "{left:?}");
+}
+
+#[test]
+fn a_new_erasure_and_an_earlier_one_share_a_pass_that_leaves_no_row_out() {
+    for known in [1, 101, 200, 201, 349] {
+        let ((_folder, history), mut chain) = (open(), AuditChain::default());
+        let people = [person("Vera Vogel", 1), Erasure { pseudonym: "erased-other".into(), ..person("Otto Adler", 1) }];
+        let scoped = people.each_ref().map(|erasure| ScopedErasure { erasure, site: None });
+        record_many(&history, &mut chain, 1..=known);
+        let changed = history.erase(&people[0], Timestamp(1)).unwrap();
+        record_many(&history, &mut chain, known + 1..=350);
+        let connection = schema::open_for_reading(history.path()).unwrap();
+        let passes = || plan(&connection, &scoped, ("mesh", entry(350)), Timestamp(0)).unwrap().len();
+        assert_eq!(passes(), 1);
+        assert_eq!(changed + history.erase_all(&scoped, Timestamp(1)).unwrap(), 4 * 350, "{known}");
+        assert_eq!(passes(), 0);
+    }
+}
+
+#[test]
+fn a_name_is_found_in_each_column_on_its_own() {
+    let (text, json) = ("Jörg Ütz", r#"{"a":["for\nJ\u00f6rg \u00dctz"]}"#);
+    for (table, columns, content) in [
+        ("audit", "actor subject", text),
+        ("audit", "data", json),
+        ("tasks", "data", json),
+        ("instances", "business_key started_by", text),
+        ("instances", "input output problem", json),
+    ] {
+        for column in columns.split(' ') {
+            let (_folder, history) = open();
+            record_many(&history, &mut AuditChain::default(), 1..=1);
+            let file = Connection::open(history.path()).unwrap();
+            file.execute(&format!("UPDATE {table} SET {column} = ?1"), [content]).unwrap();
+            history.erase(&person(text, 1), Timestamp(1)).unwrap();
+            let stored: String = file.query_row(&format!("SELECT {column} FROM {table}"), [], |row| row.get(0)).unwrap();
+            assert!(stored.contains("erased-10") && !stored.contains("tz"), "{table}.{column}: {stored}");
+        }
+    }
+}
