@@ -1,4 +1,4 @@
-//! Finds the rows of one group that can name one of some people, page by page.
+//! Finds the rows of one group that match a [`NameFilter`], page by page.
 
 use crate::erased_rows::NamingRow;
 use crate::rows::{GapRow, INSTANCE_COLUMNS, audit_row, instance_row};

@@ -208,7 +208,7 @@ fn an_interrupted_search_continues_near_its_end_also_years_later() {
     set_data(450, r#"["Vera Vogel""#);
     history.erase(&vera, Timestamp(1)).unwrap_err();
 
-    // The first shows what is read again.
+    // Record 340 keeps the name only if the finished steps are not read again.
     for seq in [340, 450] {
         set_data(seq, r#""Vera Vogel""#);
     }
