@@ -14,7 +14,7 @@ use pace::Pace;
 use plan::{Pass, plan};
 use progress::{Progress, searched};
 use rusqlite::{Connection, OptionalExtension};
-use search::{Page, Search};
+use search::{Page, Search, end_of_period};
 use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -79,18 +79,20 @@ impl History {
     ) -> Result<usize, HistoryError> {
         let (mut names, mut filter, mut changed) = (Vec::new(), NameFilter::new([]), ChangedRows::new());
         let (path, needs_all_running) = (self.path(), pass.needs_all_running);
+        let file = |error| HistoryError::File { path: path.into(), error };
+        let (mut erasures, mut until, mut audit_end) = (Vec::new(), Timestamp::default(), i64::MAX);
         let mut next = pass.joining.keys().next().copied();
         while let Some(from) = next {
             if let Some(joining) = pass.joining.remove(&from) {
                 names.extend(joining.iter().map(ScopedErasure::name));
-                filter = NameFilter::new(filter.erasures().iter().chain(joining.iter().map(|scoped| scoped.erasure)));
+                filter = NameFilter::new(erasures.iter().chain(joining.iter().map(|scoped| scoped.erasure)));
+                erasures = filter.erasures().to_vec();
+                until = erasures.iter().map(|erasure| erasure.at).max().unwrap_or_default();
+                audit_end = since.map_or(Ok(i64::MAX), |since| end_of_period(connection, group, since, until)).map_err(file)?;
             }
-            let erasures = filter.erasures().to_vec();
-            let until = erasures.iter().map(|erasure| erasure.at).max().unwrap_or_default();
-            let end = pass.end_of_step(connection, group, from).map_err(|error| HistoryError::File { path: path.into(), error })?;
-            let to = end.min(signed(newest));
+            let to = pass.end_of_step(connection, group, from).map_err(file)?.min(signed(newest));
             let is_last = to == signed(newest) && pass.joining.is_empty();
-            Search { connection, path, group, from, to, is_last, since, until, needs_all_running }.run(&mut filter, &mut |page| {
+            Search { connection, path, group, from, to, is_last, audit_end, until, needs_all_running }.run(&mut filter, &mut |page| {
                 self.erase_page(page, &erasures, &mut changed)?;
                 pace.rest();
                 Ok(true)
@@ -160,8 +162,17 @@ impl History {
         let (mut found, mut filter) = (Vec::new(), NameFilter::new([person]));
         for (group, newest) in groups(&connection).map_err(|error| HistoryError::File { path: self.path().into(), error })? {
             let (connection, path, to, until) = (&connection, self.path(), signed(newest), person.at);
-            let search =
-                Search { connection, path, group: &group, from: -1, to, is_last: true, since: None, until, needs_all_running: true };
+            let search = Search {
+                connection,
+                path,
+                group: &group,
+                from: -1,
+                to,
+                is_last: true,
+                audit_end: i64::MAX,
+                until,
+                needs_all_running: true,
+            };
             search.run(&mut filter, &mut |page| {
                 found.extend(page.into_iter().filter(|candidate| candidate.erase(person).is_some()).map(|candidate| candidate.row));
                 Ok(found.len() < limit)

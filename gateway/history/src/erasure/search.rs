@@ -8,6 +8,7 @@ use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::time::Timestamp;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::Path;
 
 /// Rows that are searched at once.
@@ -41,6 +42,7 @@ struct Cursor {
 }
 
 type Found = rusqlite::Result<Option<(Page, Cursor)>>;
+type ReadPage<'a, S> = dyn Fn(&S, &mut NameFilter, Option<&Cursor>) -> Found + 'a;
 
 /// How the result of a query is read. The columns are those of [`NamingRow::content`].
 struct Table<'a> {
@@ -87,8 +89,8 @@ pub struct Search<'a> {
     pub to: i64,
     /// No search of later entries follows, so this one has the instances that have ended meanwhile too.
     pub is_last: bool,
-    /// No audit record before this time is needed.
-    pub since: Option<Timestamp>,
+    /// No audit record from this number on is needed.
+    pub audit_end: i64,
     pub until: Timestamp,
     /// Also the running instances without a trace line in these entries. The last search has them all.
     pub needs_all_running: bool,
@@ -98,7 +100,10 @@ impl Search<'_> {
     /// Passes on the candidates, page by page, until `next` returns false. Running instances are passed on again when they have ended.
     pub fn run(&self, filter: &mut NameFilter, next: &mut dyn FnMut(Page) -> Result<bool, HistoryError>) -> Result<(), HistoryError> {
         let file = |error| HistoryError::File { path: self.path.into(), error };
-        for table in [Self::audit, Self::tasks, Self::instances, Self::running_instances] {
+        let records = self.audit_records().map_err(file)?;
+        let audit = |search: &Self, filter: &mut NameFilter, after: Option<&Cursor>| search.audit(&records, filter, after);
+        let tables: [&ReadPage<Self>; 4] = [&audit, &Self::tasks, &Self::instances, &Self::running_instances];
+        for table in tables {
             let mut after = None;
             while let Some((rows, last)) = table(self, filter, after.as_ref()).map_err(file)? {
                 after = Some(last);
@@ -111,23 +116,18 @@ impl Search<'_> {
     }
 
     /// The newest records first.
-    fn audit(&self, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
+    fn audit(&self, records: &Range<i64>, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
         let mut statement = self.connection.prepare_cached(
             "SELECT grp, seq, log_index, at, actor, action, subject, data, previous, hash FROM audit
              WHERE grp = ?1 AND seq >= ?2 AND seq < ?3 ORDER BY seq DESC LIMIT ?4",
         )?;
-        let before = after.map_or_else(|| self.end_of_audit(), |last| Ok(last.number))?;
-        let rows =
-            statement.query(params![self.group, first_record_after(self.connection, self.group, self.from)?, before, PAGE_ROWS_MAX])?;
-        self.page(&AUDIT, filter, rows)
+        let before = after.map_or(records.end, |last| last.number);
+        self.page(&AUDIT, filter, statement.query(params![self.group, records.start, before, PAGE_ROWS_MAX])?)
     }
 
-    /// The number after that of the last needed record, so that a search of one past day does not read the years after it.
-    fn end_of_audit(&self) -> rusqlite::Result<i64> {
+    fn audit_records(&self) -> rusqlite::Result<Range<i64>> {
         let end = if self.is_last { i64::MAX } else { first_record_after(self.connection, self.group, self.to)? };
-        let Some(since) = self.since else { return Ok(end) };
-        let query = "SELECT min(?4, ifnull(max(seq), 0) + 1) FROM audit INDEXED BY audit_by_at WHERE at BETWEEN ?2 AND ?3 AND grp = ?1";
-        self.connection.prepare_cached(query)?.query_row(params![self.group, since.millis(), self.until.millis(), end], |row| row.get(0))
+        Ok(first_record_after(self.connection, self.group, self.from)?..end.min(self.audit_end))
     }
 
     fn tasks(&self, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
@@ -197,6 +197,12 @@ impl Table<'_> {
         }
         Ok(texts)
     }
+}
+
+/// The number after that of the last record of a period, so that a search of one past day does not read the years after it.
+pub fn end_of_period(connection: &Connection, group: &str, since: Timestamp, until: Timestamp) -> rusqlite::Result<i64> {
+    let query = "SELECT ifnull(max(seq), 0) + 1 FROM audit INDEXED BY audit_by_at WHERE at BETWEEN ?2 AND ?3 AND grp = ?1";
+    connection.prepare_cached(query)?.query_row(params![group, since.millis(), until.millis()], |row| row.get(0))
 }
 
 /// The records from this number on are those of later log entries. By bisection, because the table has no index for log entries.
