@@ -11,13 +11,16 @@ use spalla_shared::id::{Actor, DeviceId};
 const LOST_REASON: &str = "In force when data of the building was lost";
 
 /// Takes over the lockdowns that the site has reported to the mesh, and that began after the last entry of this replica. They have no flow,
-/// and so no planned end. Of one that both know, the later end counts.
+/// and so no planned end. Of one that both know, the later end counts, and the doors of both.
 pub(crate) fn keep_lockdowns(state: &mut State, mesh: &State) {
     let Some((site, reported)) = state.group.site().and_then(|site| mesh.site_lockdowns.get_key_value(&site)) else { return };
     for lockdown in &reported.in_force {
         let target = Target { mode: DoorMode::LockedDown, site: site.clone(), area: lockdown.area.clone() };
         if let Some(known) = state.door_modes.orders.iter_mut().find(|order| lockdown.is_of(order)) {
             known.until = known.until.zip(lockdown.until).map(|(own, reported)| own.max(reported));
+            let added: Vec<DeviceId> = lockdown.area_doors.difference(&known.area_doors).cloned().collect();
+            known.area_doors.extend(added.iter().cloned());
+            added.into_iter().for_each(|door| reconcile_soon(state, door));
         }
         if !has_missed(state, lockdown) {
             continue;

@@ -153,6 +153,22 @@ fn an_outdated_replica_does_not_end_an_extended_lockdown() {
 }
 
 #[test]
+fn an_outdated_replica_keeps_a_door_locked_down_that_was_in_the_area_for_a_while() {
+    let mut building = Building::new("turnstile");
+    let area = |door: &str| format!("{{ kind: area, name: lab, doors: [ {door} ] }}");
+    building.declare("{ kind: device, id: hq/lab, profile: turnstile }");
+    building.declare(&area("hq/lab"));
+    building.start("spalla/lockdown", r#"{"site":"hq","reason":"A leak","area":"lab"}"#);
+    let replica = building.group.state.clone();
+    building.declare(&area(DOOR));
+    building.declare(&area("hq/lab"));
+    let reported = mesh_copy::lockdowns(&building.group.state).in_force.remove(0);
+    assert_eq!([&replica, &building.group.state].map(|state| mesh_copy::lacks_doors(state, &reported)), [true, false]);
+    continue_from(&mut building, replica);
+    assert_eq!(building.door(DOOR), (DoorMode::LockedDown, None));
+}
+
+#[test]
 fn a_lockdown_does_not_return_if_the_replica_knows_its_end() {
     let mut building = Building::new("turnstile");
     LOCK_DOWN(&mut building);
