@@ -50,6 +50,8 @@ impl Inspection<'_> {
     /// Each door that somebody of its building may open does open. Without this, a mesh that opens nothing would pass.
     pub async fn admissions(&self) {
         let campus = self.campus;
+        // The log time can be hours ahead after the faults, also those of an upgrade.
+        campus.sends_times.set(false);
         let opened = |has_opened: bool| if has_opened { Ok(()) } else { Err(String::from("it stays shut for somebody who may enter")) };
         for (door, site) in campus.company.sites.iter().copied().enumerate() {
             let mut staff = (site..campus.people).step_by(SITES.len());

@@ -117,7 +117,6 @@ impl Run {
             inspection.gateways().await;
             self.log("comparing the modes of the doors, and opening each");
             inspection.modes().await;
-            campus.sends_times.set(false);
             inspection.admissions().await;
             self.log("comparing the states and audit trails");
             campus.deadline.set(Instant::now() + patience);
@@ -195,6 +194,7 @@ impl Run {
     async fn work(&self, world: &mut World, inspection: &Inspection<'_>, plan: &Plan) {
         let (campus, began, duration) = (inspection.campus, Instant::now(), Duration::from_secs(self.args.minutes * 60));
         campus.deadline.set(began + duration + inspection.patience);
+        campus.sends_times.set(true);
         let faults = async {
             let (mut steps, mut backups) = (FaultPlan::new(self.seed, world.mesh.nodes.len()), 0_u32);
             let (mut backup_time, mut reported_at) = (Duration::ZERO, began);
