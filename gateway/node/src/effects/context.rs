@@ -7,6 +7,7 @@ use crate::devices::commands::acks::AckRouter;
 use crate::devices::metrics::DeviceMetrics;
 use crate::devices::telemetry::Telemetry;
 use crate::effects::mail_server::MailSettings;
+use crate::ingress::PresentedPasses;
 use crate::mesh::secrets::badge_key::BadgeKey;
 use parking_lot::Mutex;
 use spalla_api::letters::{Draft, Mail};
@@ -63,6 +64,7 @@ impl ExecutorOptions {
 pub struct ExecutorDeps {
     pub telemetry: Arc<Telemetry>,
     pub acks: Arc<AckRouter>,
+    pub presented_passes: Arc<PresentedPasses>,
     pub metrics: Arc<DeviceMetrics>,
     pub http: HttpClient,
     pub connections: Connections,

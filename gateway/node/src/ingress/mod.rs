@@ -2,11 +2,13 @@
 //! transmissions, the rate limit, and the audit of what was denied. Knows no protocol, and changes the state only by proposing commands.
 
 mod client_audit;
+mod presented_passes;
 mod rate_limit;
 mod recent_cards;
 mod repetitions;
 
 pub use client_audit::ClientAuditBuffer;
+pub use presented_passes::PresentedPasses;
 pub use rate_limit::{EVENTS_PER_DAY_DEFAULT, RateLimit};
 pub use recent_cards::{RecentCard, RecentCards};
 pub use repetitions::Repetitions;
@@ -36,6 +38,7 @@ pub struct Ingress {
     /// `None`: no PIN and no short code is accepted.
     pub badge_key: Option<BadgeKey>,
     pub recent_cards: Arc<RecentCards>,
+    pub presented_passes: Arc<PresentedPasses>,
 }
 
 impl Ingress {
@@ -46,7 +49,8 @@ impl Ingress {
 
     pub fn with_badge_key(node: NodeId, boot: u64, mesh: GroupRef, site: Option<GroupRef>, badge_key: Option<BadgeKey>) -> Arc<Self> {
         let repetitions = Repetitions::new(node);
-        Arc::new(Self { node, boot, mesh, site, repetitions, client_audit: Arc::default(), badge_key, recent_cards: Arc::default() })
+        let (client_audit, recent_cards, presented_passes) = Default::default();
+        Arc::new(Self { node, boot, mesh, site, repetitions, client_audit, badge_key, recent_cards, presented_passes })
     }
 
     /// The mesh group, which learns about new resources first, then the group of this site.

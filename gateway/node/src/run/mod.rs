@@ -268,6 +268,7 @@ async fn serve(
     let executor_deps = ExecutorDeps {
         telemetry: telemetry.clone(),
         acks: hub.acks.clone(),
+        presented_passes: hub.ingress.presented_passes.clone(),
         metrics: hub.metrics.clone(),
         http: http.clone(),
         connections: connections.clone(),

@@ -14,6 +14,7 @@ use crate::state::State;
 use crate::state::door_mode::DoorReport;
 use crate::state::effect::{Effect, EffectClass, Request};
 use crate::state::precedence::{self, CommandRequest, Mode, Priority};
+use spalla_shared::time::Timestamp;
 
 /// A device command, with what its own group knows about it.
 pub struct CommandIntent<'a> {
@@ -89,10 +90,11 @@ impl<'a> CommandIntent<'a> {
     }
 
     /// Why the command must not be sent now: a door mode or a hold of the `other` group has precedence, or `other` has just sent the same opening command.
-    pub fn conflict_with(&self, other: &State) -> Option<String> {
+    /// `issued_at`: by the log time of `other`. After a clock was ahead, that of two groups can differ for hours.
+    pub fn conflict_with(&self, other: &State, issued_at: Timestamp) -> Option<String> {
         let Request::DeviceCommand { device, command, args, .. } = &self.effect.request else { return None };
         let request = CommandRequest { command, mode: self.mode, priority: self.priority, flow: self.flow.as_deref() };
-        if let Some(mode) = enforcement::refusal(other, device, other.clock.max(self.effect.issued_at), &request, None) {
+        if let Some(mode) = enforcement::refusal(other, device, other.clock.max(issued_at), &request, None) {
             return Some(format!("{device} is {}", enforcement::describe(mode)));
         }
         let holds = other.device_commands.holds.get(device);
@@ -107,10 +109,10 @@ impl<'a> CommandIntent<'a> {
         }
         // Each group opens doors for its own credentials, and knows the other one's openings only from here.
         let is_checked = self.mode == Some(Mode::Open) && self.priority < Priority::Emergency;
-        if let Some(door) = interlock::unlocked_neighbour(other, self.effect.issued_at, device).filter(|_| is_checked) {
+        if let Some(door) = interlock::unlocked_neighbour(other, issued_at, device).filter(|_| is_checked) {
             return Some(format!("group `{}` has unlocked {door}, which is interlocked with {device}", other.group));
         }
-        let is_duplicate = self.yields && device::was_just_sent(other, device, command, args, self.effect.issued_at);
+        let is_duplicate = self.yields && device::was_just_sent(other, device, command, args, issued_at);
         is_duplicate.then(|| format!("group `{}` has just sent the same command to {device}", other.group))
     }
 }

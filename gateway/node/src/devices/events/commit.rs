@@ -135,6 +135,7 @@ impl EventCommitter {
             return answer;
         }
         if targets.mesh {
+            self.ingress.presented_passes.record(device, event);
             let command = normalized.command_for(&self.ingress.mesh, reception);
             let substitute = self.ingress.site.as_ref().filter(|_| targets.site_may_substitute);
             let result = match substitute {

@@ -202,7 +202,8 @@ fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem>
     if with_other_group(context, effect, CommandIntent::ends_evacuation_of)? && !other_group.freshness().stale {
         return Some(Problem::spalla("refused", 409, format!("{device} stays released until the all-clear of the evacuation")));
     }
-    let reason = with_other_group(context, effect, CommandIntent::conflict_with)??;
+    let issued_at = Timestamp(other_group.now().millis().saturating_sub_unsigned(context.group.now().since(effect.issued_at)));
+    let reason = with_other_group(context, effect, |intent, other| intent.conflict_with(other, issued_at))??;
     Some(Problem::spalla("refused", 409, reason))
 }
 
@@ -361,6 +362,9 @@ async fn send_opening(context: &ExecutorContext, outgoing: &RunningCommand<'_>) 
         }
         if let Some(problem) = group_conflict(context, outgoing.effect).or_else(|| unmet_condition(context, outgoing)) {
             return Delivery::NotSent(NotSent::Rejected(problem.detail.unwrap_or(problem.title).to_string()));
+        }
+        if !context.deps.presented_passes.claim_opening(&context.group.state().read(), outgoing.effect) {
+            return Delivery::NotSent(NotSent::Rejected("another group has sent an opening for the same presentation".into()));
         }
         match outgoing.encoded.deliver(outgoing.send_until).await {
             Delivery::NotSent(NotSent::Busy(_)) => tokio::time::sleep(DELIVERY_RETRY_DELAY).await,

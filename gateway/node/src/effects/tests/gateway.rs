@@ -167,6 +167,7 @@ pub fn dispatcher(
     let deps = ExecutorDeps {
         telemetry: hub.telemetry.clone(),
         acks: hub.acks.clone(),
+        presented_passes: hub.ingress.presented_passes.clone(),
         metrics: hub.metrics.clone(),
         http: HttpClient::new(LocalCalls::Allowed),
         connections,
@@ -175,7 +176,8 @@ pub fn dispatcher(
         history: None,
     };
     let links = hub.links(MqttLink::new(broker, group.clone(), hub.telemetry.clone()));
-    let context = ExecutorContext::new(options, deps, links, group.clone(), None, std::sync::Weak::new());
+    let other_group = hub.ingress.groups().find(|other| other.id() != group.id()).cloned();
+    let context = ExecutorContext::new(options, deps, links, group.clone(), other_group, std::sync::Weak::new());
     Dispatcher::new(context, ConcurrencyLimits::default())
 }
 

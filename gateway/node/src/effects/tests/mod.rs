@@ -39,6 +39,7 @@ mod gateway;
 mod memory_driver;
 mod mqtt_commands;
 mod real_broker;
+mod two_groups;
 
 const DOOR: &str = "hq/door-1";
 

@@ -155,7 +155,7 @@ impl Building {
         let Request::DeviceCommand { device, command, .. } = &effect.request else { return };
         let intent = CommandIntent::new(effect, &self.group.state).unwrap();
         let evacuation = (!self.is_cut_off && intent.ends_evacuation_of(&self.mesh)).then(|| "evacuated".to_owned());
-        if let Some(reason) = evacuation.or_else(|| intent.conflict_with(&self.mesh)) {
+        if let Some(reason) = evacuation.or_else(|| intent.conflict_with(&self.mesh, effect.issued_at)) {
             self.group.answer(effect.id, Outcome::Failed { problem: Problem::spalla("refused", 409, reason) });
             return;
         }

@@ -39,7 +39,7 @@ fn effect_of_mesh(building: &mut Building, command: &str, priority: Priority) ->
 
 pub(super) fn is_refused_for_mesh(building: &mut Building, command: &str, priority: Priority) -> bool {
     let effect = effect_of_mesh(building, command, priority);
-    CommandIntent::new(&effect, &building.mesh).unwrap().conflict_with(&building.group.state).is_some()
+    CommandIntent::new(&effect, &building.mesh).unwrap().conflict_with(&building.group.state, effect.issued_at).is_some()
 }
 
 #[test]

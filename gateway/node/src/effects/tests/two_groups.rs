@@ -1,0 +1,111 @@
+//! The mesh group and a site group command the same door, and the times of their logs differ.
+
+use super::*;
+use crate::auth::credential_token::{self, Content};
+use crate::devices::hub::{DeviceHub, DeviceOptions};
+use crate::ingress::Ingress;
+use serde_json::json;
+use spalla_engine::State;
+use spalla_engine::state::credential::{Credential, Grant};
+use spalla_engine::state::{MeshMirror, identity};
+use spalla_shared::id::GroupId;
+
+const HOUR_MS: u64 = 3_600_000;
+
+struct Building {
+    /// The mesh group, then the site group. Their times stand still, ahead of the clock.
+    groups: [Arc<LocalGroup>; 2],
+    hub: Arc<DeviceHub>,
+}
+
+impl Building {
+    fn new(hours_ahead: [u64; 2]) -> Self {
+        let groups = [GroupId::mesh(), GroupId::new("site:hq")].map(|id| LocalGroup::with_id(id, 1, &[DOOR, "hq/inner"]));
+        for (group, hours) in groups.iter().zip(hours_ahead) {
+            group.change(|state| {
+                state.clock = wall_now().plus(hours * HOUR_MS);
+                state.devices.get_mut(&door()).unwrap().device.opens = Some(door());
+            });
+        }
+        groups[1].change(|site| {
+            site.mesh_mirror = Some(MeshMirror { last_contact_at: Some(site.clock), lease_ms: HOUR_MS, ..MeshMirror::default() });
+        });
+        let options = DeviceOptions { events_per_day: EVENTS_PER_DAY_DEFAULT, isolation_timeout: Duration::from_secs(60) };
+        let hub = DeviceHub::new(options, Ingress::new(NODE, 1, groups[0].clone(), Some(groups[1].clone())), Vec::new());
+        Self { groups, hub }
+    }
+
+    async fn present(&self, id: &str, token: &str) {
+        let payload = json!({ "id": id, "data": { "token": token } }).to_string().into_bytes().into();
+        let topic = DeviceTopic::Event(door(), "presented".into()).to_string();
+        let message = Message { topic, payload, qos: Qos::AtLeastOnce, ..Message::default() };
+        assert!(matches!(mqtt_driver(&self.hub).publish(&door_principal(), &message).await, Verdict::Accept { .. }));
+    }
+
+    /// Whether the only open command of the group reaches the door.
+    async fn sends(&self, index: usize) -> bool {
+        // As if the commands were seconds apart.
+        self.groups.iter().for_each(|group| group.change(|state| state.device_commands.recent.clear()));
+        let (group, (broker, mut messages), secrets) = (&self.groups[index], FakeBroker::new(), SecretFolder::default());
+        let effect = *group.state().read().effects.keys().next().expect("the group has granted an opening");
+        let mut tasks = Tasks::default();
+        tasks.spawn("dispatcher", dispatcher(group, &self.hub, broker, secrets.clone(), connections(secrets), None).run());
+        tokio::select! {
+            biased;
+            message = messages.recv() => {
+                group.change(|state| state.effects.remove(&effect));
+                message.is_some()
+            }
+            outcome = outcome_of(group, effect) => {
+                assert_eq!(status(&outcome), "refused", "{outcome:?}");
+                false
+            }
+        }
+    }
+}
+
+/// Returns its token.
+fn issue_pass(mesh: &mut State) -> String {
+    let (key, from, until) = (signed_claims::signing_key(&"07".repeat(32)).unwrap(), Timestamp(0), mesh.clock.plus(9 * HOUR_MS));
+    mesh.identity.signing_keys.insert(signed_claims::public_key(&key).into(), identity::SigningKey { node: NODE, since: from });
+    let (id, owner, holder, kind) = ("pass".into(), Owner::Detached, "vera".into(), "qr".into());
+    let pass = Credential { id, owner, holder, kind, valid_from: from, valid_until: until, claims: no_args(), revoked_at: None };
+    let grant =
+        Grant { id: "grant".into(), owner: Owner::Detached, credential: pass.id.clone(), area: None, doors: vec![door()], from, until };
+    let token = credential_token::sign(&Content::of(&pass, "acme/three"), &key).unwrap();
+    mesh.credentials.insert(pass.id.clone(), pass);
+    mesh.grants.insert(grant.id.clone(), grant);
+    mesh.rebuild_plans(mesh.semantics).unwrap();
+    token
+}
+
+#[tokio::test]
+async fn a_presentation_that_both_groups_grant_opens_once_and_the_next_one_opens_again() {
+    for (semantics, hours_ahead) in [(1, [1, 2]), (2, [1, 1]), (2, [2, 1])] {
+        let building = Building::new(hours_ahead);
+        building.groups.iter().for_each(|group| group.change(|state| state.semantics = semantics));
+        let token = building.groups[0].change(issue_pass);
+        for (event, first, second) in [("e1", 0, 1), ("e2", 1, 0), ("e3", 0, 1)] {
+            *building.groups[0].replies_to_lose.lock() = 1;
+            building.present(event, &token).await;
+            assert_eq!([building.sends(first).await, building.sends(second).await], [true, false], "{event}, {hours_ahead:?}");
+            building.groups.iter().for_each(|group| group.change(|state| state.clock = state.clock.plus(2_000)));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_door_of_an_interlock_is_unlocked_for_as_long_as_the_log_of_its_group_says() {
+    for (own, hours_ahead) in [(0, [1, 2]), (0, [2, 1]), (1, [1, 2]), (1, [2, 1])] {
+        for unlocked_ms in [0, 3_000] {
+            let building = Building::new(hours_ahead);
+            building.groups[1 - own].change(|other| {
+                let area = json!({ "name": "airlock", "doors": [DOOR, "hq/inner"], "interlock": true });
+                other.areas.insert("airlock".into(), serde_json::from_value(area).unwrap());
+                other.interlock.unlocked.insert("hq/inner".into(), other.clock.plus(unlocked_ms));
+            });
+            building.groups[own].open_effect(EffectClass::Opening, 20_000, unlock());
+            assert_eq!(building.sends(own).await, unlocked_ms == 0, "group {own}, {hours_ahead:?}");
+        }
+    }
+}
