@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Longer than a presentation can be granted and its opening be sent.
+/// Well above the age at which a presentation is denied, plus the time in which its opening expires.
 const KEPT_FOR: Duration = Duration::from_secs(60);
 
 /// The oldest first. The rate limit of each reader bounds their number.

@@ -364,7 +364,7 @@ async fn send_opening(context: &ExecutorContext, outgoing: &RunningCommand<'_>) 
             return Delivery::NotSent(NotSent::Rejected(problem.detail.unwrap_or(problem.title).to_string()));
         }
         if !context.deps.presented_passes.claim_opening(&context.group.state().read(), outgoing.effect) {
-            return Delivery::NotSent(NotSent::Rejected("another group has sent an opening for the same presentation".into()));
+            return Delivery::NotSent(NotSent::Rejected("another group has attempted an opening for the same presentation".into()));
         }
         match outgoing.encoded.deliver(outgoing.send_until).await {
             Delivery::NotSent(NotSent::Busy(_)) => tokio::time::sleep(DELIVERY_RETRY_DELAY).await,
