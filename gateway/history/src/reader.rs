@@ -74,7 +74,7 @@ impl Reader {
 
     /// Runs for minutes.
     pub async fn run_slow_query(&self) -> Result<i64, HistoryError> {
-        const SLOW: &str = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10000000000) SELECT max(i) FROM n";
+        const SLOW: &str = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000000) SELECT max(i) FROM n";
         self.query(|connection| connection.query_row(SLOW, [], |row| row.get(0))).await
     }
 }
@@ -287,13 +287,10 @@ impl Reader {
                 Some(connection) => connection,
                 None => schema::open_for_reading(&inner.path)?,
             };
-            if !running.start(&connection) {
-                return Err(HistoryError::Stopped("cancelled".into()));
-            }
             // One transaction, so that all reads of a query see the same data.
-            let result = connection.unchecked_transaction().and_then(|transaction| query(&transaction));
+            let transaction = running.start(&connection).and_then(|()| connection.unchecked_transaction());
+            let result = transaction.and_then(|transaction| query(&transaction));
             let rows = result.map_err(|error| HistoryError::File { path: inner.path.clone(), error })?;
-            running.finish();
             // A cancellation can interrupt the end of the transaction. The next query could then not begin its own.
             let mut idle = inner.idle.lock();
             if connection.is_autocommit() && idle.len() < CONNECTIONS_MAX {
