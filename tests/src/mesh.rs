@@ -3,7 +3,7 @@
 use crate::api::Api;
 use crate::device::Login;
 use crate::node::Node;
-use crate::wait::until;
+use crate::wait::{STEP_TIMEOUT, until, until_within};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::devices::declared::{AddDevice, NewDevice};
@@ -172,10 +172,14 @@ impl Mesh {
     }
 
     pub async fn wait_ready(&self) {
+        self.wait_ready_within(STEP_TIMEOUT).await;
+    }
+
+    pub async fn wait_ready_within(&self, timeout: Duration) {
         for node in &self.nodes {
-            node.wait_ready().await;
+            node.wait_ready_within(timeout).await;
             // A new gateway registers a moment after it is ready. Until then, resources cannot name its site.
-            until(&format!("the gateway of {} has registered", node.site), async || {
+            until_within(timeout, &format!("the gateway of {} has registered", node.site), async || {
                 let status = node.api.try_call(ShowGatewayStatus {}).await?.data;
                 status.nodes.iter().any(|known| known.node == status.node).then_some(())
             })
@@ -199,7 +203,7 @@ impl Mesh {
     /// Waits until all gateways have applied the same log entries and recorded them in their histories; returns their common state
     /// digest.
     pub async fn wait_converged(&self) -> Value {
-        self.wait_converged_within("mesh", crate::wait::STEP_TIMEOUT).await
+        self.wait_converged_within("mesh", STEP_TIMEOUT).await
     }
 
     /// Like [`Self::wait_converged`], for any group that all gateways replicate and with a timeout of its own: verifying a long audit

@@ -1,7 +1,7 @@
 //! One gateway process, which tests start, kill, pause and restart on the same data folder.
 
 use crate::api::Api;
-use crate::wait::until;
+use crate::wait::{STEP_TIMEOUT, until, until_within};
 use nix::sys::signal::{Signal, kill};
 use nix::time::ClockId;
 use nix::unistd::Pid;
@@ -178,7 +178,12 @@ impl Node {
 
     /// Waits until `/readyz` succeeds: the gateway knows the leader and can read and write.
     pub async fn wait_ready(&self) {
-        until(&format!("the gateway of {} is ready", self.site), async || self.api.try_call(CheckReadiness {}).await.map(drop)).await;
+        self.wait_ready_within(STEP_TIMEOUT).await;
+    }
+
+    pub async fn wait_ready_within(&self, timeout: Duration) {
+        let what = format!("the gateway of {} is ready", self.site);
+        until_within(timeout, &what, async || self.api.try_call(CheckReadiness {}).await.map(drop)).await;
     }
 
     /// Waits until the replicated state contains the current session of the device, and not an earlier one.

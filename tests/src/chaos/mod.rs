@@ -159,8 +159,9 @@ impl World {
         (sensors, doors)
     }
 
-    pub async fn upgrade(&mut self, index: usize, program: &Path) {
-        self.mesh.wait_ready().await;
+    /// `patience`: with a large company, the debug build of a baseline is slow to recover from a fault.
+    pub async fn upgrade(&mut self, index: usize, program: &Path, patience: Duration) {
+        self.mesh.wait_ready_within(patience).await;
         let node = &mut self.mesh.nodes[index];
         let status = node.stop().await;
         if !status.success() {
@@ -168,7 +169,7 @@ impl World {
         }
         node.set_program(program);
         self.restart(index);
-        self.mesh.wait_ready().await;
+        self.mesh.wait_ready_within(patience).await;
     }
 
     pub async fn run_step(&mut self, step: &Step) {

@@ -59,7 +59,7 @@ pub struct Args {
     /// Turnstiles, each with a reader. Three of five are in the first building.
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(3..=5_000))]
     doors: u32,
-    /// Seconds that the mesh gets for each step before the first fault and after the last.
+    /// Seconds that the mesh gets for each step before the first fault, around an upgrade, and after the last fault.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     settle_s: u64,
     /// The gateway to test. Default: this build.
@@ -174,7 +174,7 @@ impl Run {
                     world.run_step(&step).await;
                 }
                 self.log(&format!("upgrade {index}"));
-                world.upgrade(index, &self.program).await;
+                world.upgrade(index, &self.program, patience).await;
             }
             campus.deadline.set(Instant::now() + patience);
             let is_current = async || -> Result<(), String> {
