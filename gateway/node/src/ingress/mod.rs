@@ -2,6 +2,7 @@
 //! transmissions, the rate limit, and the audit of what was denied. Knows no protocol, and changes the state only by proposing commands.
 
 mod client_audit;
+pub(crate) mod log_offset;
 mod presented_passes;
 mod rate_limit;
 mod recent_cards;

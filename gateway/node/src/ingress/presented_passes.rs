@@ -3,7 +3,7 @@
 //! If the mesh group does not answer, the site group gets the event. The first proposal can still be committed, before or after that, and
 //! neither log knows of the other. Both openings pass through this gateway, so it sends the first one only.
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use spalla_engine::access::control::PRESENTED_EVENT;
 use spalla_engine::{Effect, Owner, Request, State, dedupe};
 use spalla_shared::event::Event;
@@ -33,10 +33,7 @@ impl PresentedPasses {
     /// Call it before the event is proposed. Ignores everything but the presentation of a pass.
     pub fn record(&self, reader: &DeviceId, event: &Event) {
         let Some(credential) = event.data.get("credentialId").filter(|_| &*event.kind == PRESENTED_EVENT) else { return };
-        let (event_key, mut recent) = (dedupe::event_key(event), self.0.lock());
-        while recent.front().is_some_and(|oldest| oldest.at.elapsed() > KEPT_FOR) {
-            recent.pop_front();
-        }
+        let (event_key, mut recent) = (dedupe::event_key(event), self.recent());
         if recent.iter().all(|known| known.event_key != event_key) {
             let (reader, credential) = (reader.clone(), credential.clone());
             recent.push_back(Presentation { at: Instant::now(), event_key, reader, credential, opened_by: None });
@@ -45,9 +42,17 @@ impl PresentedPasses {
 
     /// Whether the group with `state` may send this opening. If so, no other group may send one for the same presentation.
     pub fn claim_opening(&self, state: &State, opening: &Effect) -> bool {
-        let mut recent = self.0.lock();
+        let mut recent = self.recent();
         let mut causes = recent.iter_mut().filter(|presentation| presentation.has_caused(state, opening));
         causes.all(|cause| *cause.opened_by.get_or_insert_with(|| state.group.clone()) == state.group)
+    }
+
+    fn recent(&self) -> MutexGuard<'_, VecDeque<Presentation>> {
+        let mut recent = self.0.lock();
+        while recent.front().is_some_and(|oldest| oldest.at.elapsed() > KEPT_FOR) {
+            recent.pop_front();
+        }
+        recent
     }
 }
 

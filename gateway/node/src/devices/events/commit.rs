@@ -6,6 +6,7 @@
 use super::freshness;
 use super::normalize::NormalizedEvent;
 use crate::devices::metrics::DeviceMetrics;
+use crate::ingress::log_offset::LogOffset;
 use crate::ingress::{Ingress, RateLimit, propose_with_retry};
 use spalla_consensus::span::Span;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
@@ -170,9 +171,11 @@ impl EventCommitter {
         let access = is_access_event(event).then(|| {
             // One lock at a time.
             let holder = site_group::presenter(&site.state().read(), event);
+            let offset = LogOffset::between(&self.ingress.mesh, site);
             let mesh = self.ingress.mesh.state().read();
             // An older mesh group cannot answer the questions of a site.
-            Box::new(site_group::access_snapshot(&mesh, event, holder.as_ref(), is_connected && mesh.semantics >= DOORS))
+            let snapshot = site_group::access_snapshot(&mesh, event, holder.as_ref(), is_connected && mesh.semantics >= DOORS);
+            Box::new(offset.convert_snapshot(snapshot))
         });
         let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site, reception), historical: normalized.historical, access };
         let result = propose_with_retry(site, Command::Site(offline)).await;

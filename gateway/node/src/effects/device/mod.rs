@@ -12,6 +12,7 @@ mod outcome;
 use super::context::ExecutorContext;
 use crate::devices::commands::acks::AckWaiter;
 use crate::devices::telemetry::{Quality, Telemetry};
+use crate::ingress::log_offset::LogOffset;
 use crate::reported_lockdowns::knows_lockdowns;
 use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, done_outcome, outcome_of_ack, unconfirmed_outcome, unknown_outcome};
 use spalla_broker::clock::wall_now;
@@ -19,6 +20,7 @@ use spalla_consensus::ProposeError;
 use spalla_drivers::{Delivery, Link, NotSent, Outgoing};
 use spalla_engine::access::device_command_conflict::CommandIntent;
 use spalla_engine::access::modes::controller_holds::{self, Precaution};
+use spalla_engine::state::door_mode::Switch;
 use spalla_engine::state::effect::AckStage;
 use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request, State};
 use spalla_shared::device::{Ack, AckStatus, CommandSpec, OPENING_EXPIRY_MAX_MS};
@@ -202,7 +204,7 @@ fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem>
     if with_other_group(context, effect, CommandIntent::ends_evacuation_of)? && !other_group.freshness().stale {
         return Some(Problem::spalla("refused", 409, format!("{device} stays released until the all-clear of the evacuation")));
     }
-    let issued_at = Timestamp(other_group.now().millis().saturating_sub_unsigned(context.group.now().since(effect.issued_at)));
+    let issued_at = LogOffset::between(&context.group, &other_group).convert(effect.issued_at);
     let reason = with_other_group(context, effect, |intent, other| intent.conflict_with(other, issued_at))??;
     Some(Problem::spalla("refused", 409, reason))
 }
@@ -231,6 +233,10 @@ fn is_already_open(context: &ExecutorContext, effect: &Effect) -> bool {
 
 fn precaution(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> Option<Precaution> {
     let of_mesh = context.mesh().state().read().door_modes.last_switches.get(outgoing.device).copied();
+    let of_mesh = of_mesh.map(|switch| {
+        let at = LogOffset::between(context.mesh(), &context.group).convert_door_change(switch.at, switch.holds_open);
+        Switch { at, ..switch }
+    });
     controller_holds::precaution(&context.group.state().read(), outgoing.effect, of_mesh, &*context.deps.telemetry)
 }
 

@@ -7,6 +7,7 @@ use crate::ingress::Ingress;
 use serde_json::json;
 use spalla_engine::State;
 use spalla_engine::state::credential::{Credential, Grant};
+use spalla_engine::state::interlock::ContactReport;
 use spalla_engine::state::{MeshMirror, identity};
 use spalla_shared::id::GroupId;
 
@@ -100,12 +101,41 @@ async fn a_door_of_an_interlock_is_unlocked_for_as_long_as_the_log_of_its_group_
         for unlocked_ms in [0, 3_000] {
             let building = Building::new(hours_ahead);
             building.groups[1 - own].change(|other| {
-                let area = json!({ "name": "airlock", "doors": [DOOR, "hq/inner"], "interlock": true });
-                other.areas.insert("airlock".into(), serde_json::from_value(area).unwrap());
+                declare_airlock(other);
                 other.interlock.unlocked.insert("hq/inner".into(), other.clock.plus(unlocked_ms));
             });
             building.groups[own].open_effect(EffectClass::Opening, 20_000, unlock());
             assert_eq!(building.sends(own).await, unlocked_ms == 0, "group {own}, {hours_ahead:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_site_grants_no_pass_while_either_log_shows_the_other_door_of_an_interlock_open_or_unlocked() {
+    for hours_ahead in [[1, 1], [1, 2], [2, 1]] {
+        // The group whose report, the newer one, says that the door is open; and for how long the mesh group has unlocked it.
+        for (open_in, unlocked_ms) in [(Some(0), 0), (Some(1), 0), (None, 3_000), (None, 0)] {
+            let building = Building::new(hours_ahead);
+            for (index, group) in building.groups.iter().enumerate() {
+                group.change(|state| {
+                    state.semantics = 2;
+                    declare_airlock(state);
+                    let is_open = open_in == Some(index);
+                    let at = Timestamp(state.clock.millis() - if is_open { 1_000 } else { 2_000 });
+                    state.interlock.contacts.insert("hq/inner".into(), ContactReport { is_open, at });
+                });
+            }
+            let [mesh, site] = &building.groups;
+            mesh.change(|state| state.interlock.unlocked.insert("hq/inner".into(), state.clock.plus(unlocked_ms)));
+            *mesh.replies_to_lose.lock() = 1;
+            building.present("e1", &mesh.change(issue_pass)).await;
+            let is_granted = !site.state().read().effects.is_empty();
+            assert_eq!(is_granted, open_in.is_none() && unlocked_ms == 0, "{hours_ahead:?}, {open_in:?}, {unlocked_ms}");
+        }
+    }
+}
+
+fn declare_airlock(state: &mut State) {
+    let area = json!({ "name": "airlock", "doors": [DOOR, "hq/inner"], "interlock": true });
+    state.areas.insert("airlock".into(), serde_json::from_value(area).unwrap());
 }

@@ -1,5 +1,6 @@
 //! Delivers the items that one group has queued for another, in batches.
 
+use crate::ingress::log_offset::LogOffset;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::mesh::relay::{delivery_len_max, needs_relayed_event};
 use spalla_engine::state::relay::{GroupOutbox, RelayItem, RelayPayload};
@@ -85,7 +86,7 @@ fn is_relevant(to: &State, item: &RelayItem) -> bool {
 /// while; without the conversion, all passages would be late in the other group, and start no flow there.
 fn convert_time(item: &mut RelayItem, from_now: Timestamp, to_now: Timestamp) {
     if matches!(item.payload, RelayPayload::DeviceEvent { .. } | RelayPayload::FlowEvent { .. } | RelayPayload::AreaQuestion(_)) {
-        item.at = Timestamp(to_now.millis().saturating_sub_unsigned(from_now.since(item.at)));
+        item.at = LogOffset::of_times(from_now, to_now).convert(item.at).min(to_now);
     }
 }
 

@@ -1,0 +1,48 @@
+//! Converts times from the log of one group to that of another. After a leader's clock was ahead, its log stays ahead for a while.
+
+use spalla_consensus::GroupRef;
+use spalla_engine::state::access_snapshot::AccessSnapshot;
+use spalla_shared::time::Timestamp;
+
+/// The times of two groups are read one after the other. So small a difference must not change the order of reports.
+const TOLERANCE_MS: u64 = 100;
+
+/// By how many milliseconds the target's log is ahead now.
+#[derive(Clone, Copy)]
+pub struct LogOffset(i64);
+
+impl LogOffset {
+    /// Do not hold the state of either group.
+    pub fn between(from: &GroupRef, to: &GroupRef) -> Self {
+        Self::of_times(from.now(), to.now())
+    }
+
+    pub fn of_times(from_now: Timestamp, to_now: Timestamp) -> Self {
+        Self(to_now.millis().saturating_sub(from_now.millis()))
+    }
+
+    pub fn convert(self, at: Timestamp) -> Timestamp {
+        Timestamp(at.millis().saturating_add(self.0))
+    }
+
+    /// For the time at which a door became open or closed. It may be in the target's time already: it was relayed from there, or is older
+    /// than the offset. In doubt the door counts as open, so an opening gets the later of both times, and a closing the earlier.
+    pub fn convert_door_change(self, at: Timestamp, is_open: bool) -> Timestamp {
+        let converted = if self.0.unsigned_abs() < TOLERANCE_MS { at } else { self.convert(at) };
+        if is_open { at.max(converted) } else { at.min(converted) }
+    }
+
+    /// Credentials and grants keep their times, which are dates.
+    pub fn convert_snapshot(self, mut snapshot: AccessSnapshot) -> AccessSnapshot {
+        for door in &mut snapshot.interlocked {
+            door.unlocked_until = door.unlocked_until.map(|until| self.convert(until));
+            if let Some(report) = &mut door.contact {
+                report.at = self.convert_door_change(report.at, report.is_open);
+            }
+        }
+        for opening in snapshot.areas.iter_mut().filter_map(|area| area.opening.as_mut()) {
+            opening.until = self.convert(opening.until);
+        }
+        snapshot
+    }
+}
