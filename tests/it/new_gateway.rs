@@ -54,6 +54,19 @@ async fn a_gateway_that_has_missed_the_lockdown_of_its_building_keeps_it() {
     assert!(page.contains("opens no doors") && !page.contains("Doors, check-in and alarms work"), "{page}");
 }
 
+#[tokio::test]
+async fn a_new_gateway_marks_its_lists_as_stale_until_it_has_their_data() {
+    const PEOPLE: usize = 2_000;
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let people: Vec<String> = (0..PEOPLE).map(|number| format!("{{ kind: person, id: p{number}, name: Person {number} }}")).collect();
+    mesh.nodes[0].api.declare(&people.join("\n---\n")).await;
+    let new = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
+    mesh.nodes[new].start();
+    let (api, path) = (&mesh.nodes[new].api, "/people?limit=1");
+    until("the list is current", async || api.try_get(path).await.filter(|list| list.body["freshness"]["stale"] == false)).await;
+    assert_eq!(api.get(path).await.body["total"], PEOPLE);
+}
+
 /// Connects the door to this gateway.
 async fn assert_no_flow_opens(node: &Node, login: &Login) -> Device {
     node.wait_ready().await;

@@ -154,7 +154,8 @@ pub fn json(value: &impl Serialize) {
 /// Warns on standard error if the data may be outdated.
 pub fn warn_if_stale(freshness: &Freshness) {
     if freshness.stale {
-        eprintln!("warning: the gateway has no contact with a leader; the data may be outdated (applied index {})", freshness.applied);
+        let applied = freshness.applied;
+        eprintln!("warning: the gateway has no contact with a leader or is behind it; the data may be outdated (applied index {applied})");
     }
 }
 

@@ -195,8 +195,9 @@ impl Activity<'_> {
         campus.state().hrms[number] = Employment::Erased;
         let erase = async || -> Result<(), String> {
             let Err(error) = campus.post(site, &format!("/people/{id}/erase"), &json!({ "also": "" })).await else { return Ok(()) };
-            // An earlier attempt may have succeeded without a response.
-            if campus.get(site, &format!("/people?ids={id}")).await?["total"] == 0 { Ok(()) } else { Err(error) }
+            // An earlier attempt may have succeeded without a response. A replacement knows no one until it has loaded its state.
+            let found = campus.get(site, &format!("/people?ids={id}")).await?;
+            if found["total"] == 0 && found["freshness"]["stale"] == false { Ok(()) } else { Err(error) }
         };
         campus.retry("an erasure", erase).await?;
         campus.state().model.people.insert(id, Employment::Erased);

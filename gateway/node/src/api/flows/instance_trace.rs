@@ -47,7 +47,7 @@ async fn page(app: App, principal: Principal, ShowTrace { id, query }: ShowTrace
     let limit = query.limit.unwrap_or(ENTRIES_MAX).min(ENTRIES_MAX);
     let page = app.history.trace(id, after, limit).await.map_err(internal)?;
     let next = page.next.map(|(index, ordinal)| format!("{index}.{ordinal}"));
-    Ok(TracePage { data: page.rows.iter().map(trace_entry).collect(), next, freshness: app.group.freshness() })
+    Ok(TracePage { data: page.rows.iter().map(trace_entry).collect(), next, freshness: app.group.state_freshness() })
 }
 
 async fn stream(app: App, principal: Principal, FollowTrace { id, query }: FollowTrace) -> Result<Raw, ApiError> {

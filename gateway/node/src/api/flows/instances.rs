@@ -152,7 +152,7 @@ async fn show(app: App, principal: Principal, ShowInstance { id }: ShowInstance)
         let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(|error| ApiError::internal(error.to_string()))?;
         (data.trace, data.trace_cut) = (Some(trace.rows.iter().map(trace_entry).collect()), trace.next.is_some());
     }
-    Ok(Read { data, freshness: seen.running.as_ref().map_or(&app.group, |(group, _)| group).freshness() })
+    Ok(Read { data, freshness: seen.running.as_ref().map_or(&app.group, |(group, _)| group).state_freshness() })
 }
 
 /// The flow of an instance, and the instance without its trace.

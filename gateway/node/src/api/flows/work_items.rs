@@ -104,7 +104,7 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     let data = row(&mesh, &group, site, item);
     drop(mesh);
     let visit = instance.and_then(|instance| visits::for_question(&app, &instance));
-    Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.freshness() })
+    Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.state_freshness() })
 }
 
 fn title(item: &WorkItem) -> &Arc<str> {

@@ -58,7 +58,7 @@ async fn show(app: App, ShowMesh { query }: ShowMesh) -> Result<Read<GroupMember
         members: members.collect(),
         groups: group_summaries(&app),
     };
-    Ok(Read { data, freshness: group.freshness() })
+    Ok(Read { data, freshness: group.state_freshness() })
 }
 
 async fn status(app: App, principal: Principal, _: ShowMeshStatus) -> Result<Read<MeshStatus>, ApiError> {
@@ -147,5 +147,5 @@ async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<
         StateDigest { applied: state.applied, digest: state.digest(), audit_seq: state.audit.seq, audit_head: state.audit.head.to_string() }
     });
     let data = digest.await.map_err(|error| ApiError::internal(error.to_string()))?;
-    Ok(Read { data, freshness: group.freshness() })
+    Ok(Read { data, freshness: group.state_freshness() })
 }

@@ -169,7 +169,7 @@ async fn verify(app: App, principal: Principal, VerifyAudit { query }: VerifyAud
     principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
     let group = app.requested_group(&query)?;
     let found = app.history.verify(group.id().clone()).await.map_err(internal)?;
-    Ok(Read { data: verification(&app, group.id(), found), freshness: group.freshness() })
+    Ok(Read { data: verification(&app, group.id(), found), freshness: group.state_freshness() })
 }
 
 async fn check(app: App, principal: Principal, CheckAudit { query }: CheckAudit) -> Result<Read<AuditCheck>, ApiError> {
@@ -178,7 +178,7 @@ async fn check(app: App, principal: Principal, CheckAudit { query }: CheckAudit)
     let group = app.requested_group(&query)?;
     let CheckStatus { as_of, percent, outcome } = app.audit_checks.ask(&app.history, group.id(), since, app.group.now());
     let outcome = outcome.transpose().map_err(ApiError::internal)?.map(|found| verification(&app, group.id(), found));
-    Ok(Read { data: AuditCheck { as_of: as_of.millis(), percent, outcome }, freshness: group.freshness() })
+    Ok(Read { data: AuditCheck { as_of: as_of.millis(), percent, outcome }, freshness: group.state_freshness() })
 }
 
 fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerification {
