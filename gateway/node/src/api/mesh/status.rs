@@ -78,7 +78,8 @@ async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<
             token_warnings,
         }
     };
-    Ok(app.read(data))
+    // Only the contact with a leader: the pages show a stale status as "cut off".
+    Ok(Read { data, freshness })
 }
 
 fn token_warnings(app: &App, principal: &Principal) -> Vec<WarnedToken> {
