@@ -7,7 +7,7 @@ pub struct Freshness {
     /// Index of the newest log entry that this gateway has applied.
     pub applied: u64,
     pub leader: Option<NodeId>,
-    /// No contact with a leader for longer than an election takes, or the group is halted here.
+    /// No contact with a leader for longer than an election takes, or the group is halted here. For lists, also while catching up.
     pub stale: bool,
     /// Milliseconds since the last contact with the leader (0 on the leader itself while it has a quorum).
     pub leader_seen_ms: Option<u64>,

@@ -54,17 +54,33 @@ async fn a_gateway_that_has_missed_the_lockdown_of_its_building_keeps_it() {
     assert!(page.contains("opens no doors") && !page.contains("Doors, check-in and alarms work"), "{page}");
 }
 
-#[tokio::test]
-async fn a_new_gateway_marks_its_lists_as_stale_until_it_has_their_data() {
-    const PEOPLE: usize = 2_000;
+/// Enough that a new gateway has contact with the leader well before it has them.
+const PEOPLE: usize = 2_000;
+const FIRST_PERSON: &str = "/people?limit=1";
+
+/// The second gateway has only just been started.
+async fn mesh_with_a_new_gateway() -> Mesh {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let people: Vec<String> = (0..PEOPLE).map(|number| format!("{{ kind: person, id: p{number}, name: Person {number} }}")).collect();
     mesh.nodes[0].api.declare(&people.join("\n---\n")).await;
     let new = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
     mesh.nodes[new].start();
-    let (api, path) = (&mesh.nodes[new].api, "/people?limit=1");
-    until("the list is current", async || api.try_get(path).await.filter(|list| list.body["freshness"]["stale"] == false)).await;
-    assert_eq!(api.get(path).await.body["total"], PEOPLE);
+    mesh
+}
+
+#[tokio::test]
+async fn a_new_gateway_marks_its_lists_as_stale_until_it_has_their_data() {
+    let mesh = mesh_with_a_new_gateway().await;
+    let api = &mesh.nodes[1].api;
+    until("the list is current", async || api.try_get(FIRST_PERSON).await.filter(|list| list.body["freshness"]["stale"] == false)).await;
+    assert_eq!(api.get(FIRST_PERSON).await.body["total"], PEOPLE);
+}
+
+#[tokio::test]
+async fn a_new_gateway_is_not_ready_until_it_has_the_data() {
+    let mesh = mesh_with_a_new_gateway().await;
+    mesh.nodes[1].wait_ready().await;
+    assert_eq!(mesh.nodes[1].api.get(FIRST_PERSON).await.body["total"], PEOPLE);
 }
 
 /// Connects the door to this gateway.

@@ -27,12 +27,12 @@ endpoints! {
         access: Public,
     }
 
-    /// Readiness probe: succeeds while this gateway is in contact with a leader.
+    /// Readiness probe: succeeds while this gateway is in contact with a leader. A new gateway must also have loaded the data of the mesh.
     CheckReadiness {
         route: GET "/readyz",
         response: Raw,
         media_types: ["text/plain"],
-        errors: { 503: "No contact with a leader" },
+        errors: { 503: "No contact with a leader, or still loading" },
         access: Public,
     }
 

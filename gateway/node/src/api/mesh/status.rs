@@ -128,6 +128,9 @@ async fn readyz(app: App, _: CheckReadiness) -> Result<Raw, ApiError> {
     if app.group.freshness().stale {
         return Err(ApiError::new(ErrorCode::NoQuorum, "no contact with a leader; reads may be stale and writes fail"));
     }
+    if !app.group.is_loaded() {
+        return Err(ApiError::new(ErrorCode::NoQuorum, "this gateway is new, and still loading the data of the mesh"));
+    }
     Ok(Raw::new("ready\n"))
 }
 
