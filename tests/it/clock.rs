@@ -2,11 +2,13 @@
 //! caught up with, and no door opens late because of it.
 #![cfg(target_os = "linux")]
 
+use crate::isolated_site::wait_mirrored;
 use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
 use spalla_broker::clock::wall_now;
 use spalla_tests::chaos::machine::Machine;
+use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::config_folder;
 use spalla_tests::{Device, Mesh, until};
 use std::time::Duration;
@@ -74,6 +76,34 @@ async fn timers_fire_and_openings_expire_after_a_clock_jump_ahead_and_back() {
     mesh.wait_ready().await;
     assert_not_opened(&mesh, &barrier, &id).await;
     mesh.wait_converged().await;
+}
+
+#[tokio::test]
+async fn a_building_that_was_off_during_a_jump_has_its_people_on_the_roll_call() {
+    let (mut mesh, machines) = start_on_simulated_machines().await;
+    mesh.nodes[0].api.declare(&card_holder("anna", 1001)).await;
+    let logins = declare_entrances(&mesh, &[0, 1]).await;
+    let hq = Entrance::connect(&mesh.nodes[0].api, &logins[0]).await;
+    mesh.nodes[1].stop().await;
+    let last_seen = async |mesh: &Mesh| Some(mesh.nodes[0].api.try_get("/people/anna/data").await?.data()["last_seen"].clone());
+
+    let hour_ahead = wall_now().millis() + HOURS_2_MS / 2;
+    machines.iter().for_each(|machine| machine.set_clock_offset_ms(HOURS_2_MS));
+    until("anna leaves hq at a time that is ahead", async || {
+        hq.door.publish_event("passed", &json!({ "holder": "anna", "direction": "out" })).await.ok()?;
+        last_seen(&mesh).await?["at"].as_i64().filter(|at| *at > hour_ahead)
+    })
+    .await;
+    machines.iter().for_each(|machine| machine.set_clock_offset_ms(0));
+
+    mesh.nodes[1].start_with_env(&machines[1].env());
+    let mut plant = Entrance::connect(&mesh.nodes[1].api, &logins[1]).await;
+    wait_mirrored(&mesh, "plant", &[1]).await;
+    plant.enter(&json!({ "card": "1001" })).await;
+    let roll_call = mesh.nodes[1].api.get("/muster/plant").await;
+    assert_eq!(roll_call.data()["people"][0]["id"], "anna", "{}", roll_call.text);
+    let seen = until("the mesh knows where anna is", async || last_seen(&mesh).await.filter(|seen| seen["site"] == "plant")).await;
+    assert!(seen["inside"] == true && seen["at"].as_i64() < Some(hour_ahead), "the log of the plant must not be ahead: {seen}");
 }
 
 /// The device reconnects; the flow completes with a problem and the device receives no command.

@@ -161,7 +161,7 @@ fn measure_erasures(group: &mut Group, people: usize) {
             data: Value::object([("direction", Value::from("in")), ("holder", Value::from(holder))]),
             extensions: Default::default(),
         };
-        RelayItem { seq, at, payload: RelayPayload::DeviceEvent { event, historical: false } }
+        RelayItem { seq, at, offset_ms: 0, payload: RelayPayload::DeviceEvent { event, historical: false } }
     };
     measure("receive 256 late passages after 300 erasures", people, 20, |n| {
         let (from, upto_seq) = (GroupId::of_site(&"hq".into()), (n as u64 + 1) * 256);

@@ -10,6 +10,7 @@ use super::channels::{Channels, Contact, MESSAGES_AT_ONCE, PHONE, Sent};
 use super::connection_call;
 use super::context::ExecutorContext;
 use super::evacuation_message::{EVACUATION, Evacuation};
+use crate::ingress::log_offset::LogOffset;
 use crate::visits::people_inside::Known;
 use futures::StreamExt;
 use lettre::Address;
@@ -135,8 +136,11 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     let (at, mut audience) = (context.group.now(), Audience::default());
     for site in sites {
         // One lock at a time.
-        let groups = std::iter::once(&context.group).chain(&context.other_group);
-        let Some(known) = groups.map(|group| Known::of(&group.state().read(), site)).reduce(Known::merge) else { continue };
+        let mut known = Known::of(&context.mesh().state().read(), site);
+        if let Some(own) = std::iter::once(&context.group).chain(&context.other_group).find(|group| group.id().site().is_some()) {
+            let local = Known::of(&own.state().read(), site);
+            known = known.merge(local, LogOffset::between(own, context.mesh()));
+        }
         audience.add_building(&context.mesh().state().read(), to, site, &known, at);
     }
     let data = evacuation.as_ref().map(|evacuation| evacuation.data(&context.mesh().state().read(), sites, notification.data));

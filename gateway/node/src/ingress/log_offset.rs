@@ -8,7 +8,7 @@ use spalla_shared::time::Timestamp;
 const TOLERANCE_MS: u64 = 100;
 
 /// By how many milliseconds the target's log is ahead now.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub struct LogOffset(i64);
 
 impl LogOffset {
@@ -21,6 +21,15 @@ impl LogOffset {
         Self(to_now.millis().saturating_sub(from_now.millis()))
     }
 
+    /// Zero if the logs agree within the tolerance.
+    pub fn significant(self) -> Self {
+        if self.0.unsigned_abs() < TOLERANCE_MS { Self(0) } else { self }
+    }
+
+    pub fn millis(self) -> i64 {
+        self.0
+    }
+
     pub fn convert(self, at: Timestamp) -> Timestamp {
         Timestamp(at.millis().saturating_add(self.0))
     }
@@ -28,7 +37,7 @@ impl LogOffset {
     /// For the time at which a door became open or closed. It may be in the target's time already: it was relayed from there, or is older
     /// than the offset. In doubt the door counts as open, so an opening gets the later of both times, and a closing the earlier.
     pub fn convert_door_change(self, at: Timestamp, is_open: bool) -> Timestamp {
-        let converted = if self.0.unsigned_abs() < TOLERANCE_MS { at } else { self.convert(at) };
+        let converted = self.significant().convert(at);
         if is_open { at.max(converted) } else { at.min(converted) }
     }
 

@@ -3,6 +3,7 @@
 
 use super::{Now, Timings};
 use crate::devices::telemetry::{Quality, Telemetry};
+use crate::ingress::log_offset::LogOffset;
 use crate::mode_report;
 use crate::visits::people_inside::Known;
 use async_trait::async_trait;
@@ -204,7 +205,8 @@ impl SummarySource for TelemetrySource {
             counts.occupancy = counts.occupancy.saturating_add(live("occupancy").and_then(Value::as_i64).unwrap_or(0));
         }
         let [mesh, local] = self.groups.each_ref().map(|group| Known::of(&group.state().read(), &self.site));
-        let known = i64::try_from(mesh.merge(local).people_at(&self.site).count()).unwrap_or(i64::MAX);
+        let offset = LogOffset::between(&self.groups[1], &self.groups[0]);
+        let known = i64::try_from(mesh.merge(local, offset).people_at(&self.site).count()).unwrap_or(i64::MAX);
         counts.occupancy = counts.occupancy.max(known);
         counts
     }

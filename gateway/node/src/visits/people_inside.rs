@@ -1,5 +1,6 @@
 //! Who is at a site, as doors and reception know it. Both the mesh group and the group of the site see people pass.
 
+use crate::ingress::log_offset::LogOffset;
 use spalla_engine::State;
 use spalla_engine::state::presence::LastSeen;
 use spalla_engine::state::visit::Visit;
@@ -59,9 +60,15 @@ impl Known {
         visits.into_iter().map(|(person, visit)| (person, visit.clone())).collect()
     }
 
-    pub fn merge(mut self, other: Self) -> Self {
+    /// Adds what the site group knows to what the mesh group knows. `offset`: from the log of the site to that of the mesh. If it leaves the
+    /// order of two passages in doubt, the person counts as inside.
+    pub fn merge(mut self, other: Self, offset: LogOffset) -> Self {
         for (person, seen) in other.seen {
-            if self.seen.get(&person).is_none_or(|known| known.at < seen.at) {
+            let is_later = |known: &LastSeen| {
+                let (as_reported, as_converted) = (known.at < seen.at, known.converted_at() < offset.significant().convert(seen.at));
+                if seen.inside { as_reported || as_converted } else { as_reported && as_converted }
+            };
+            if self.seen.get(&person).is_none_or(is_later) {
                 self.seen.insert(person, seen);
             }
         }

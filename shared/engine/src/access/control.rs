@@ -56,8 +56,8 @@ pub const PRESENTATION_AGE_MAX_MS: u64 = 10_000;
 pub enum DoorHandling<'a> {
     /// Decide access. A site group gets the mesh group's data on the credential with the event.
     Decide(Option<&'a AccessSnapshot>),
-    /// Only record what the door reports: the site group has decided access already.
-    RecordReport,
+    /// Only record what the door reports: the site group has decided access already. `offset_ms`: that of the relayed item.
+    RecordReport { offset_ms: i64 },
     /// Only watch the door: its contact and its exit button. The gateway sends presentations and passages in another way.
     Watch,
     /// Do nothing: another group handles the event.
@@ -74,20 +74,21 @@ pub fn handle_device_event(context: &mut ApplyContext, event: &Event, historical
         PRESENTED_EVENT => handle_presentation(context, event, historical, snapshot),
         _ => {
             let named = presence::with_badge_holder(context, event);
-            record_report(context, named.as_ref().unwrap_or(event), snapshot.and_then(|snapshot| snapshot.credential.as_ref()), false);
+            record_report(context, named.as_ref().unwrap_or(event), snapshot.and_then(|snapshot| snapshot.credential.as_ref()), None);
         }
     }
 }
 
 /// Records what a door reports: who went through it, whom its controller admitted or refused. `credential`: the credential that the event
-/// names, if another group sent it along. `is_repeated`: the group of the door's site has recorded it already.
-pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, is_repeated: bool) {
+/// names, if another group sent it along. `site_offset_ms`: the offset of the site group's log, if that has recorded it already.
+pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, site_offset_ms: Option<i64>) {
     interlock::record_contact(context, event);
     let objection = if &*event.kind == ADMITTED_EVENT { ended_access::check(context, event) } else { None };
     record_decision_of_system(context, event);
     if matches!(&*event.kind, PASSED_EVENT | ADMITTED_EVENT) {
-        presence::record_passage(context, event, credential);
-        record_visitor_passage(context, event, event.time.min(context.now));
+        let time = presence::PassageTime::new(event.time, site_offset_ms.unwrap_or(0), context.now);
+        presence::record_passage(context, event, credential, time);
+        record_visitor_passage(context, event, time.reported);
     }
     let action = match &*event.kind {
         ADMITTED_EVENT => "access.admitted",
@@ -102,7 +103,7 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     let reported = [("method", field("method")), ("reason", reason), ("direction", field("direction"))];
     let fields = [("person", person), ("reader", Value::from(reader.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
     let number = number_id(context.state, &reader, event).map(|id| ("numberId", Value::String(id)));
-    let origin = (is_repeated && context.state.semantics >= DOORS).then(|| GroupId::of_site(&reader.site()));
+    let origin = (site_offset_ms.is_some() && context.state.semantics >= DOORS).then(|| GroupId::of_site(&reader.site()));
     let fields = fields.into_iter().chain(number).chain(origin.map(|group| ("decidedBy", Value::from(group.as_str()))));
     let data = Value::object(fields.chain(reported.into_iter().filter(|(_, value)| value.as_str().is_some())));
     context.audit(Actor::device(&reader), action, door.as_str(), data);

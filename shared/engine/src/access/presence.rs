@@ -11,6 +11,10 @@
 //! Anti-passback: a person who is inside an area cannot enter it again, so that two people cannot use one card. Only entries are denied. A
 //! person can always leave, whatever the recorded state.
 
+mod passage_time;
+
+pub(crate) use passage_time::PassageTime;
+
 use super::badges::lookup::{self, Standing};
 use super::interlock;
 use crate::Rejection;
@@ -64,21 +68,20 @@ pub enum EntryCheck {
 
 /// Handles a `spalla.device.passed` or `spalla.device.admitted` event. Its data names the person, see [`person`], and the `direction`, see
 /// [`is_entry`]. `credential`: the credential that the event names, if another group sent it along.
-pub fn record_passage(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>) {
+pub(crate) fn record_passage(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, time: PassageTime) {
     context.changed(Topic::Areas);
     let Some(device) = event.source_device() else { return };
     let Some(person) = person(context, &event.data, credential) else { return };
     let inside = is_entry(context.state, event);
-    let at = event.time.min(context.now);
     // An unknown direction does not change anti-passback.
     if inside.is_some() {
-        record_in_areas(context.state, &device, &person, Passage { inside, at });
+        record_in_areas(context.state, &device, &person, inside, time);
     }
-    record_last_seen(context, &device, &person, inside, at);
+    record_last_seen(context, &device, &person, inside, time);
 }
 
 /// Records where a person was seen. If the direction is unknown, the person stays inside or outside, as before.
-pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, at: Timestamp) {
+pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
     let now = context.now;
     let Some(known) = context.state.devices.get(device) else { return };
     // Whoever leaves a room is in the building, in a zone that the door does not tell.
@@ -90,7 +93,7 @@ pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, pe
     let (inside, zone) = if leaves_room { (Some(true), None) } else { (inside, zone) };
     let all = &mut context.state.presence;
     let last = all.get(person);
-    if last.is_some_and(|newer| newer.at > at) {
+    if last.is_some_and(|last| !time.follows(last, &device.site(), now)) {
         return;
     }
     let Some(inside) = inside.or(last.map(|last| last.inside)) else { return };
@@ -98,7 +101,8 @@ pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, pe
         all.retain(|_, person| person.inside || now < person.at.plus(EXIT_RETENTION_MS));
     }
     if all.len() < PEOPLE_MAX || all.contains_key(person) {
-        all.insert(person.clone(), LastSeen { inside, site: device.site(), zone, device: device.clone(), at });
+        let (at, offset_ms) = (time.reported, time.offset_ms());
+        all.insert(person.clone(), LastSeen { inside, site: device.site(), zone, device: device.clone(), at, offset_ms });
     } else if inside {
         raise_list_full(context, device);
     }
@@ -142,7 +146,7 @@ pub(crate) fn record_opening(context: &mut ApplyContext, presentation: &Presenta
         context.state.admissions.badge_openings.insert(door.clone(), opening);
     }
     if counts_at_once(context.state, door, reader, badge.is_some(), *is_entry) {
-        record_last_seen(context, reader, person, *is_entry, context.now);
+        record_last_seen(context, reader, person, *is_entry, PassageTime::new(context.now, 0, context.now));
     }
 }
 
@@ -222,11 +226,12 @@ pub(crate) fn cancel_opening(context: &mut ApplyContext, door: &DeviceId, creden
 }
 
 /// Records the passage for the areas of the door that `device` is or opens.
-fn record_in_areas(state: &mut State, device: &DeviceId, person: &Arc<str>, passage: Passage) {
+fn record_in_areas(state: &mut State, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
+    let passage = Passage { inside, at: time.reported };
     let State { areas, devices, anti_passback, .. } = state;
     let door = devices.get(device).and_then(|known| known.device.opens.as_ref()).unwrap_or(device);
     for area in areas.values().filter(|area| area.anti_passback.is_some() && area.doors.contains(door)) {
-        if anti_passback.last_passage(&area.name, person).is_some_and(|newer| newer.at > passage.at) {
+        if anti_passback.last_passage(&area.name, person).is_some_and(|newer| newer.at > time.reported.max(time.converted)) {
             continue;
         }
         anti_passback.openings.retain(|opening| opening.area != area.name || opening.person != *person);

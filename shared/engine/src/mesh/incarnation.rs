@@ -17,6 +17,7 @@ use crate::context::ApplyContext;
 use crate::flows::restore;
 use crate::state::State;
 use crate::state::incarnation::{Incarnation, SwitchPoint};
+use crate::state::presence::LastSeen;
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -72,7 +73,7 @@ impl State {
         let site = self.group.site();
         for (person, seen) in mesh.presence.iter().filter(|(_, seen)| Some(&seen.site) == site.as_ref()) {
             if self.presence.get(person).map_or(seen.inside, |known| known.at < seen.at) {
-                self.presence.insert(person.clone(), seen.clone());
+                self.presence.insert(person.clone(), LastSeen { offset_ms: 0, ..seen.clone() });
             }
         }
     }
@@ -126,7 +127,6 @@ mod tests {
     use super::*;
     use crate::command::{InitialMember, MemberCommand};
     use crate::state::effect::Owner;
-    use crate::state::presence::LastSeen;
     use crate::state::relay::{ITEM_SEQ_GAP, RelayItem, RelayPayload};
     use crate::{Command, Entry, apply};
 
@@ -210,7 +210,7 @@ mod tests {
         mesh.semantics = GOVERNANCE;
         for (person, site, inside) in [("anna", "depot", true), ("ben", "depot", false), ("cleo", "hq", true)] {
             let device = format!("{site}/door").as_str().into();
-            mesh.presence.insert(person.into(), LastSeen { inside, site: site.into(), zone: None, device, at: Timestamp(5) });
+            mesh.presence.insert(person.into(), LastSeen { inside, site: site.into(), zone: None, device, at: Timestamp(5), offset_ms: 0 });
         }
         site.start_incarnation(1, &mesh);
         assert_eq!(Vec::from_iter(site.presence.keys().map(|person| &**person)), ["anna"]);
@@ -235,7 +235,7 @@ mod tests {
         let (mut mesh, mut replica) = (mesh(), State::new(GroupId::new("site:depot")));
         let what =
             RelayPayload::FlowResult { owner: Owner::Detached, result: Ok(Value::Null), reach: Default::default(), policy_history: None };
-        let item = |seq| RelayItem { seq, at: Timestamp(1), payload: what.clone() };
+        let item = |seq| RelayItem { seq, at: Timestamp(1), offset_ms: 0, payload: what.clone() };
         let outbox = replica.relay.outboxes.entry(GroupId::mesh()).or_default();
         (outbox.newest_seq, outbox.items) = (3, (1..=3).map(item).collect());
         replica.clock = Timestamp(1_000);

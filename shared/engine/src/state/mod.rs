@@ -323,8 +323,8 @@ pub struct State {
     pub remote_flows: Arc<Vec<RemoteFlow>>,
 }
 
-fn is_zero(number: &u64) -> bool {
-    *number == 0
+fn is_zero<N: Default + PartialEq>(number: &N) -> bool {
+    *number == N::default()
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -14,7 +14,18 @@ pub struct LastSeen {
     pub zone: Option<Arc<str>>,
     /// The device that was passed last.
     pub device: DeviceId,
+    /// By the log that has recorded the passage first.
     pub at: Timestamp,
+    /// What to add to `at` to get the time of this group's log. Since semantics version 3.
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub offset_ms: i64,
+}
+
+impl LastSeen {
+    /// The time of the passage in this group's log.
+    pub fn converted_at(&self) -> Timestamp {
+        Timestamp(self.at.millis().saturating_add(self.offset_ms))
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

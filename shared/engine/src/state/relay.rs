@@ -82,6 +82,9 @@ pub struct Loss {
 pub struct RelayItem {
     pub seq: u64,
     pub at: Timestamp,
+    /// Set at the delivery: what to add to a time in the payload to get that of the receiving log. Since semantics version 3.
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub offset_ms: i64,
     pub payload: RelayPayload,
 }
 
@@ -168,7 +171,7 @@ impl GroupOutbox {
         if accepted {
             self.newest_seq += 1;
             self.size += size;
-            self.items.push_back(RelayItem { seq: self.newest_seq, at, payload });
+            self.items.push_back(RelayItem { seq: self.newest_seq, at, offset_ms: 0, payload });
         }
         (accepted, dropped_count)
     }

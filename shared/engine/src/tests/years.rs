@@ -61,7 +61,10 @@ fn a_leaver_counts_as_inside_for_a_week_after_the_last_passage() {
     let at = harness.at;
     for (id, active) in [("anna", true), ("otto", false)] {
         harness.state.people.insert(id.into(), Person { id: id.into(), active: Some(active), ..Person::default() });
-        harness.state.presence.insert(id.into(), LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/door-1".into(), at });
+        harness
+            .state
+            .presence
+            .insert(id.into(), LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/door-1".into(), at, offset_ms: 0 });
     }
     for (days, inside) in [(6, &["anna", "otto"][..]), (8, &["anna"]), (400, &["anna"])] {
         harness.at = at.plus(days * DAY_MS);

@@ -8,6 +8,7 @@
 use super::evacuation::{Warning, left_since_alarm, released_since};
 use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
+use crate::ingress::log_offset::LogOffset;
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
 use spalla_api::access::muster::{
@@ -70,9 +71,9 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         let state = group.state().read();
         (state.roll_call.clone(), Known::of(&state, &site), released_since(&state))
     };
-    let now = group.now();
+    let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
     let mesh = app.group.state().read();
-    let (known, warning) = (Known::of(&mesh, &site).merge(local), Warning::of(&mesh, &roll_call, &site, released_since, now));
+    let (known, warning) = (Known::of(&mesh, &site).merge(local, offset), Warning::of(&mesh, &roll_call, &site, released_since, now));
     let missed = warning.missed(&mesh, &known, &site);
     let left = left_since_alarm(&mesh, &known, &site, released_since);
     let (mut people, totals) = list(&mesh, &site, &roll_call, known, &left);
@@ -142,8 +143,9 @@ pub(super) fn own_row(app: &App, site: &SiteId, person: &Arc<str>) -> Result<Opt
         let state = group.state().read();
         (state.roll_call.marks.get(person).cloned(), Known::of_person(&state, site, person))
     };
+    let offset = LogOffset::between(&group, &app.group);
     let mesh = app.group.state().read();
-    let known = Known::of_person(&mesh, site, person).merge(local);
+    let known = Known::of_person(&mesh, site, person).merge(local, offset);
     if mark.is_none() && known.seen.is_empty() && known.visits.is_empty() && !mesh.people.contains_key(person) {
         return Ok(None);
     }
@@ -159,9 +161,9 @@ async fn not_reached(app: App, _: Principal, ListNotReached { site, query }: Lis
         let state = group.state().read();
         (state.roll_call.clone(), Known::of(&state, &site), released_since(&state))
     };
-    let now = group.now();
+    let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
     let mesh = app.group.state().read();
-    let known = Known::of(&mesh, &site).merge(local);
+    let known = Known::of(&mesh, &site).merge(local, offset);
     let missed = Warning::of(&mesh, &roll_call, &site, released_since, now).missed(&mesh, &known, &site);
     let people: Vec<(String, NotReachedPerson)> = missed
         .iter()
@@ -360,7 +362,7 @@ mod tests {
     }
 
     fn seen(site: &str, inside: bool, minute: i64) -> LastSeen {
-        LastSeen { inside, site: site.into(), zone: None, device: DeviceId::new(format!("{site}/door")), at: at(minute) }
+        LastSeen { inside, site: site.into(), zone: None, device: DeviceId::new(format!("{site}/door")), at: at(minute), offset_ms: 0 }
     }
 
     fn names(known: Known, roll_call: &RollCall) -> Vec<String> {
@@ -382,7 +384,24 @@ mod tests {
     fn the_newest_passage_of_both_groups_decides_who_is_inside() {
         let mesh = known(&[("anna", seen("hq", true, 1)), ("ben", seen("hq", true, 5)), ("cem", seen("plant", true, 1))]);
         let site = known(&[("anna", seen("hq", false, 2)), ("ben", seen("hq", false, 4)), ("dora", seen("hq", true, 3))]);
-        assert_eq!(names(mesh.merge(site), &RollCall::default()), ["ben open", "dora open"]);
+        assert_eq!(names(mesh.merge(site, LogOffset::default()), &RollCall::default()), ["ben open", "dora open"]);
+    }
+
+    #[test]
+    fn whoever_has_entered_last_is_on_the_list_whichever_log_is_ahead() {
+        for (mesh_ahead, site_ahead) in [(0, 0), (60, 0), (0, 60), (60, 60)] {
+            let of_mesh = |site, inside, minute| seen(site, inside, minute + mesh_ahead);
+            let of_site = |inside, minute| seen(SITE, inside, minute + site_ahead);
+            let mesh = known(&[("anna", of_mesh("hq", false, 1)), ("ben", of_mesh("plant", true, 1)), ("cem", of_mesh("hq", true, 3))]);
+            let site =
+                known(&[("anna", of_site(true, 2)), ("ben", of_site(true, 2)), ("cem", of_site(false, 2)), ("dora", of_site(false, 2))]);
+            let all = mesh.merge(site, LogOffset::of_times(at(site_ahead), at(mesh_ahead)));
+            assert_eq!(
+                names(all, &RollCall::default()),
+                ["anna open", "ben open", "cem open"],
+                "{mesh_ahead} and {site_ahead} minutes ahead"
+            );
+        }
     }
 
     #[test]

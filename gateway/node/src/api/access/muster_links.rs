@@ -12,6 +12,7 @@ use crate::api::systems::mail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::safe_link::{SafeLink, address_hash};
+use crate::ingress::log_offset::LogOffset;
 use crate::visits::people_inside::Known;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -145,10 +146,12 @@ impl Mailing {
 }
 
 fn addresses<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>) -> Result<Vec<Result<Address, NotReached>>, ApiError> {
+    let group = app.local_group(&GroupId::of_site(site))?;
     // One lock at a time.
-    let local = Known::of(&app.local_group(&GroupId::of_site(site))?.state().read(), site);
+    let local = Known::of(&group.state().read(), site);
+    let offset = LogOffset::between(&group, &app.group);
     let mesh = app.group.state().read();
-    let known = Known::of(&mesh, site).merge(local);
+    let known = Known::of(&mesh, site).merge(local, offset);
     let address = |person: &str| {
         if mesh.people.get(person).is_some_and(|known| !known.is_active()) {
             return Err(NotReached::Inactive);
@@ -280,8 +283,9 @@ fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
     // One lock at a time.
     let local = Known::of_person(&group.state().read(), &link.site, &link.person);
+    let offset = LogOffset::between(&group, &app.group);
     let mesh = app.group.state().read();
-    let address = current_address(&mesh, &Known::of_person(&mesh, &link.site, &link.person).merge(local), &link.person);
+    let address = current_address(&mesh, &Known::of_person(&mesh, &link.site, &link.person).merge(local, offset), &link.person);
     let is_readdressed = link.sent_to.is_some() && link.sent_to != address.as_ref().map(address_hash);
     if is_over || is_readdressed { Err(invalid()) } else { Ok(link) }
 }

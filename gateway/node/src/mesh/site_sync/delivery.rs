@@ -86,7 +86,8 @@ fn is_relevant(to: &State, item: &RelayItem) -> bool {
 /// while; without the conversion, all passages would be late in the other group, and start no flow there.
 fn convert_time(item: &mut RelayItem, from_now: Timestamp, to_now: Timestamp) {
     if matches!(item.payload, RelayPayload::DeviceEvent { .. } | RelayPayload::FlowEvent { .. } | RelayPayload::AreaQuestion(_)) {
-        item.at = LogOffset::of_times(from_now, to_now).convert(item.at).min(to_now);
+        let offset = LogOffset::of_times(from_now, to_now);
+        (item.at, item.offset_ms) = (offset.convert(item.at).min(to_now), offset.significant().millis());
     }
 }
 
@@ -107,7 +108,7 @@ mod tests {
             let (from, to): (GroupRef, GroupRef) = (sender.clone(), to);
             let part = (BATCHES_MAX * delivery_len_max(&to.state().read())) as u64;
             let newest_seq = 2 * part + 1;
-            let items = (1..=newest_seq).map(|seq| RelayItem { seq, at: Timestamp(0), payload: payload.clone() }).collect();
+            let items = (1..=newest_seq).map(|seq| RelayItem { seq, at: Timestamp(0), offset_ms: 0, payload: payload.clone() }).collect();
             sender.change(|state| state.relay.outboxes.insert(to.id().clone(), GroupOutbox { newest_seq, items, ..Default::default() }));
             for upto in [part, 2 * part, newest_seq, newest_seq] {
                 deliver_pending_items(&from, &to).await.unwrap();

@@ -285,7 +285,14 @@ fn a_controller_that_reports_the_card_of_a_leaver_means_them_unless_it_has_anoth
     };
     let names = ["MUELLER, Lea", "L. Müller", "Lea Müller (old)", "Lea Brandt", ""];
     assert_eq!(names.map(|name| is_hers(&mesh, name)), [true, true, true, false, false]);
-    let seen = crate::state::presence::LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/door-1".into(), at: mesh.at };
+    let seen = crate::state::presence::LastSeen {
+        inside: true,
+        site: "hq".into(),
+        zone: None,
+        device: "hq/door-1".into(),
+        at: mesh.at,
+        offset_ms: 0,
+    };
     mesh.state.presence.insert("lea".into(), seen);
     assert_eq!(names.map(|name| is_hers(&mesh, name)), [true, true, true, false, true]);
 }

@@ -220,6 +220,7 @@ fn passages_of_a_reconnected_site_count_before_the_hard_rule_applies_again() {
     let item = |seq, event: &Event| RelayItem {
         seq,
         at: event.time,
+        offset_ms: 0,
         payload: RelayPayload::DeviceEvent { event: event.clone(), historical: false },
     };
     let items = vec![item(1, &first_entry), item(2, &second_entry)];
@@ -359,6 +360,75 @@ fn isolated_site_knows_which_door_the_mesh_has_just_opened() {
     let mut site = Log::of(GroupId::of_site(&"hq".into()), PassbackRule::Hard, WhenUnreachable::Warn);
     let applied = site.apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access: Some(Box::new(known)) }));
     assert_eq!(site.decision(&applied), "anti-passback");
+}
+
+/// Each of the logs of the mesh, `hq` and `plant` is right or an hour ahead.
+fn all_leads() -> impl Iterator<Item = [i64; 3]> {
+    (0..8).map(|bits| [1, 2, 4].map(|bit| if bits & bit == 0 { 0 } else { HOUR }))
+}
+
+/// The site delivers a passage of the minute `passed` in the minute `delivered`, both in real time.
+fn deliver_passage(mesh: &mut Log, leads: [i64; 3], (site, direction): (&str, &str), passed: i64, delivered: i64) {
+    let (mesh_lead, site_lead) = (leads[0], leads[if site == "hq" { 1 } else { 2 }]);
+    let time = |minute: i64, lead: i64| Timestamp(NOW.millis() + minute * 60_000 + lead);
+    mesh.at = time(delivered, mesh_lead);
+    let event = Event { time: time(passed, site_lead), ..mesh.event(PASSED_EVENT, site, direction) };
+    let (seq, payload) = (mesh.serial, RelayPayload::DeviceEvent { event, historical: false });
+    let items = vec![RelayItem { seq, at: time(passed, mesh_lead), offset_ms: mesh_lead - site_lead, payload }];
+    mesh.apply(Command::Relay(RelayCommand::Deliver { from: GroupId::of_site(&site.into()), items, upto_seq: seq }))
+        .reply
+        .expect("accepted");
+}
+
+#[test]
+fn the_mesh_follows_a_person_between_buildings_whichever_logs_are_ahead() {
+    for leads in all_leads() {
+        let mut mesh = Log::mesh(PassbackRule::Hard, WhenUnreachable::Deny);
+        // As before the upgrade, when the mesh group got the passages itself.
+        mesh.at = Timestamp(NOW.millis() + leads[0]);
+        mesh.pass("hq", "out");
+        let walk = [("hq", "in"), ("hq", "out"), ("plant", "in"), ("hq", "in"), ("plant", "out"), ("hq", "in")];
+        for (minute, passage) in (1..).zip(walk) {
+            deliver_passage(&mut mesh, leads, passage, minute, minute);
+            assert_eq!(inside(&mut mesh).len(), usize::from(passage == ("hq", "in")), "{leads:?}, minute {minute}");
+            assert_eq!(
+                mesh.state.anti_passback.inside(&"floor".into()).count(),
+                usize::from(passage.1 == "in"),
+                "{leads:?}, minute {minute}"
+            );
+        }
+    }
+}
+
+#[test]
+fn late_passages_of_one_building_take_no_one_off_the_roll_call_of_another() {
+    let mesh_jumps_meanwhile = ([0, 0, 0], [HOUR, 0, 0]);
+    for (leads, later_leads) in all_leads().map(|leads| (leads, leads)).chain([mesh_jumps_meanwhile]) {
+        let mut mesh = Log::mesh(PassbackRule::Hard, WhenUnreachable::Deny);
+        deliver_passage(&mut mesh, leads, ("hq", "in"), 10, 10);
+        deliver_passage(&mut mesh, later_leads, ("plant", "in"), 1, 20);
+        deliver_passage(&mut mesh, later_leads, ("plant", "out"), 2, 20);
+        assert_eq!(inside(&mut mesh), ["vera"], "{leads:?}, then {later_leads:?}");
+    }
+}
+
+#[test]
+fn a_new_incarnation_records_an_entry_after_an_exit_from_a_log_that_is_ahead() {
+    let mut mesh = Log::mesh(PassbackRule::Soft, WhenUnreachable::Warn);
+    let mut site = Log::of(GroupId::of_site(&"hq".into()), PassbackRule::Soft, WhenUnreachable::Warn);
+    let enter = |site: &mut Log| {
+        site.at = site.at.plus(60_000);
+        let event = event(PASSED_EVENT, "/sites/hq/devices/reader", site.at, r#"{"holder":"vera","direction":"in"}"#);
+        let event = Event { id: site.at.to_rfc3339().into(), ..event };
+        site.apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access: None })).reply.expect("accepted");
+    };
+    enter(&mut site);
+    mesh.at = NOW.plus(HOUR as u64);
+    mesh.pass("hq", "out");
+    site.state.start_incarnation(1, &mesh.state);
+    assert!(inside(&mut site).is_empty());
+    enter(&mut site);
+    assert_eq!(inside(&mut site), ["vera"]);
 }
 
 /// The people inside, as an evacuation sees them.

@@ -454,9 +454,10 @@ fn a_late_exit_does_not_undo_a_later_entry() {
         let journey = vera.journey.as_deref_mut().unwrap();
         journey.pass.as_mut().unwrap().entrances.push(door.clone());
         let person = journey.visitor_id.clone();
-        state
-            .presence
-            .insert(person, LastSeen { inside: true, site: door.site(), zone: None, device: door.clone(), at: start.plus(2_000) });
+        state.presence.insert(
+            person,
+            LastSeen { inside: true, site: door.site(), zone: None, device: door.clone(), at: start.plus(2_000), offset_ms: 0 },
+        );
         let index = state.applied + 1;
         super::doors::record_passage(&mut ApplyContext::new(state, index, start.plus(60_000)), &pass, &door, false, start.plus(exit_ms));
         assert_eq!(visit(&groups.site, "v").0.state, expected);

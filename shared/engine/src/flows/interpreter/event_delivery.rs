@@ -53,7 +53,7 @@ impl Interpreter<'_, '_> {
         self.context.audit(Actor::system(), action, &*event.source, Value::object(attributes));
         match doors {
             DoorHandling::Decide(snapshot) => control::handle_device_event(self.context, event, historical, snapshot),
-            DoorHandling::RecordReport => control::record_report(self.context, event, None, true),
+            DoorHandling::RecordReport { offset_ms } => control::record_report(self.context, event, None, Some(offset_ms)),
             DoorHandling::Watch => door_control::handle_device_event(self.context, event, historical),
             DoorHandling::Ignore => {}
         }

@@ -109,6 +109,7 @@ fn is_late(context: &ApplyContext, item: &RelayItem) -> bool {
 
 fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem) {
     let late = is_late(interpreter.context, item);
+    let offset_ms = if interpreter.context.state.semantics >= DOORS { item.offset_ms } else { 0 };
     match &item.payload {
         RelayPayload::FlowEvent { event } if relay::is_opening_of_mesh(interpreter.context.state, event) => {
             openings::receive_opening(interpreter.context, event);
@@ -120,7 +121,7 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
                 interpreter.context.audit(Actor::system(), relay::OVERFLOW_ACTION, site.as_str(), event.data.clone());
             }
             if relay::is_decision_of_site(interpreter.context.state, event) {
-                control::record_decision_of_site(interpreter.context, from, event);
+                control::record_decision_of_site(interpreter.context, from, event, offset_ms);
                 if !relay::has_listener(interpreter.context.state, event) {
                     return;
                 }
@@ -134,7 +135,7 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
             }
         }
         RelayPayload::DeviceEvent { event, historical } => {
-            drop(interpreter.handle_event(&mark_late(event, late), late || *historical, DoorHandling::RecordReport));
+            drop(interpreter.handle_event(&mark_late(event, late), late || *historical, DoorHandling::RecordReport { offset_ms }));
         }
         RelayPayload::StartFlow(request) => start_flow(interpreter, from, request, item.at, late),
         RelayPayload::FlowResult { owner, result, reach, policy_history } => {

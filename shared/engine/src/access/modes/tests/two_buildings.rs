@@ -150,7 +150,7 @@ fn no_end_that_is_from_or_for_another_building_counts() {
             company.emit(None, Event { subject: Some("boston".into()), ..event(kind, "/flows", at, "{}") });
             // As the mesh group has queued it before an upgrade.
             let seq = company.sites[LEEDS].state.relay.received.get(&GroupId::mesh()).map_or(1, |seq| seq + 1);
-            let items = vec![RelayItem { seq, at, payload: RelayPayload::FlowEvent { event: for_boston } }];
+            let items = vec![RelayItem { seq, at, offset_ms: 0, payload: RelayPayload::FlowEvent { event: for_boston } }];
             company.sites[LEEDS]
                 .apply(Command::Relay(RelayCommand::Deliver { from: GroupId::mesh(), items, upto_seq: seq }))
                 .reply
