@@ -371,7 +371,7 @@ fn all_leads() -> impl Iterator<Item = [i64; 3]> {
 fn deliver_passage(mesh: &mut Log, leads: [i64; 3], (site, direction): (&str, &str), passed: i64, delivered: i64) {
     let (mesh_lead, site_lead) = (leads[0], leads[if site == "hq" { 1 } else { 2 }]);
     let time = |minute: i64, lead: i64| Timestamp(NOW.millis() + minute * 60_000 + lead);
-    mesh.at = time(delivered, mesh_lead);
+    (mesh.at, mesh.state.semantics) = (time(delivered, mesh_lead), DOORS);
     let event = Event { time: time(passed, site_lead), ..mesh.event(PASSED_EVENT, site, direction) };
     let (seq, payload) = (mesh.serial, RelayPayload::DeviceEvent { event, historical: false });
     let items = vec![RelayItem { seq, at: time(passed, mesh_lead), offset_ms: mesh_lead - site_lead, payload }];
@@ -425,6 +425,7 @@ fn a_new_incarnation_records_an_entry_after_an_exit_from_a_log_that_is_ahead() {
     enter(&mut site);
     mesh.at = NOW.plus(HOUR as u64);
     mesh.pass("hq", "out");
+    mesh.state.semantics = DOORS;
     site.state.start_incarnation(1, &mesh.state);
     assert!(inside(&mut site).is_empty());
     enter(&mut site);
