@@ -137,7 +137,9 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     for site in sites {
         // One lock at a time.
         let mut known = Known::of(&context.mesh().state().read(), site);
-        if let Some(own) = std::iter::once(&context.group).chain(&context.other_group).find(|group| group.id().site().is_some()) {
+        // In doubt, the group of another site would claim a person for its own building.
+        let mut groups = std::iter::once(&context.group).chain(&context.other_group);
+        if let Some(own) = groups.find(|group| group.id().site().as_ref() == Some(site)) {
             let local = Known::of(&own.state().read(), site);
             known = known.merge(local, LogOffset::between(own, context.mesh()));
         }
