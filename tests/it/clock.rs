@@ -7,6 +7,7 @@ use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
 use spalla_broker::clock::wall_now;
+use spalla_shared::time::Timestamp;
 use spalla_tests::chaos::machine::Machine;
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::config_folder;
@@ -104,6 +105,32 @@ async fn a_building_that_was_off_during_a_jump_has_its_people_on_the_roll_call()
     assert_eq!(roll_call.data()["people"][0]["id"], "anna", "{}", roll_call.text);
     let seen = until("the mesh knows where anna is", async || last_seen(&mesh).await.filter(|seen| seen["site"] == "plant")).await;
     assert!(seen["inside"] == true && seen["at"].as_i64() < Some(hour_ahead), "the log of the plant must not be ahead: {seen}");
+}
+
+#[tokio::test]
+async fn the_marks_of_a_warden_count_while_the_log_is_ahead_of_the_clocks() {
+    let (mesh, machines) = start_on_simulated_machines().await;
+    let api = &mesh.nodes[0].api;
+    let hq = Entrance::connect(api, &declare_entrances(&mesh, &[0]).await[0]).await;
+    let row = async || api.get("/muster/hq").await.data()["people"][0].clone();
+    let hour_ahead = Timestamp(wall_now().millis() + HOURS_2_MS / 2);
+    machines.iter().for_each(|machine| machine.set_clock_offset_ms(HOURS_2_MS));
+    until("anna enters at a time that is ahead", async || {
+        hq.door.publish_event("passed", &json!({ "holder": "anna", "direction": "in" })).await.ok()?;
+        Timestamp::parse_rfc3339(row().await["since"].as_str()?).filter(|since| *since > hour_ahead)
+    })
+    .await;
+    machines.iter().for_each(|machine| machine.set_clock_offset_ms(0));
+
+    // A phone sends the time of the clocks. A reader and a link have that of the log.
+    for (state, has_time) in [("safe", false), ("needs-help", true), ("safe", true), ("missing", false)] {
+        until(&format!("the mark {state} counts"), async || {
+            let mark = json!({ "person": "anna", "state": state, "at": has_time.then(|| wall_now().to_rfc3339()) });
+            api.post("/muster/hq/marks", &json!({ "marks": [mark] })).await;
+            (row().await["mark"]["state"] == state).then_some(())
+        })
+        .await;
+    }
 }
 
 /// The device reconnects; the flow completes with a problem and the device receives no command.

@@ -26,7 +26,7 @@ use tokio::sync::watch;
 
 /// While the leaders' clocks are behind the log, the log time advances at nine tenths of the normal rate until the clocks have caught up:
 /// one hour takes ten. During that time, deadlines are at most one ninth longer.
-const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
+pub const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
 /// After this time, the results of a batch so far are announced before its next entry is applied.
 const WAKE_INTERVAL: Duration = Duration::from_millis(2);
 /// Entries whose span is remembered. An effect that starts even later is not traced.

@@ -50,7 +50,7 @@ mod types;
 mod wiped_disk_check;
 mod wire;
 
-pub use applier::{Engine, NullSink, RecordSink};
+pub use applier::{Engine, NullSink, RecordSink, SLOW_CLOCK_RATE_TENTHS};
 pub use bulk_changes::BULK_RECORDS_MIN;
 pub use error::{GroupError, StartError};
 pub use group::{Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};

@@ -1,5 +1,6 @@
 //! Tells the group of a site whether the mesh group evacuates its building. Runs at the leader of the site group.
 
+use crate::ingress::log_offset::LogOffset;
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::access::modes::evacuation;
@@ -27,7 +28,8 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
             continue;
         }
         // One lock at a time.
-        let report = evacuation::report(&mesh.state().read(), &site, is_cut_off);
+        let mut report = evacuation::report(&mesh.state().read(), &site, is_cut_off);
+        report.offset_ms = LogOffset::between(&mesh, &group).significant().millis();
         let is_news = evacuation::is_news(&group.state().read(), &report);
         if !is_news {
             compared = current;

@@ -1,11 +1,22 @@
 //! Converts times from the log of one group to that of another. After a leader's clock was ahead, its log stays ahead for a while.
 
-use spalla_consensus::GroupRef;
+use spalla_consensus::{GroupRef, SLOW_CLOCK_RATE_TENTHS};
 use spalla_engine::state::access_snapshot::AccessSnapshot;
 use spalla_shared::time::Timestamp;
 
 /// The times of two groups are read one after the other. So small a difference must not change the order of reports.
 const TOLERANCE_MS: u64 = 100;
+/// The clocks of two gateways can differ by this much without a fault.
+pub const SKEW_MAX_MS: u64 = 10_000;
+
+/// The time that a log had when the wall clock showed `at`. A log that is ahead runs slower, so the result does not depend on how much later
+/// it is asked for.
+pub fn log_time_at(at: Timestamp, wall_now: Timestamp, log_now: Timestamp) -> Timestamp {
+    if log_now.since(wall_now) <= SKEW_MAX_MS {
+        return at;
+    }
+    Timestamp(log_now.millis().saturating_sub_unsigned(wall_now.since(at).saturating_mul(SLOW_CLOCK_RATE_TENTHS.into()) / 10))
+}
 
 /// By how many milliseconds the target's log is ahead now.
 #[derive(Clone, Copy, Default)]
@@ -32,6 +43,11 @@ impl LogOffset {
 
     pub fn convert(self, at: Timestamp) -> Timestamp {
         Timestamp(at.millis().saturating_add(self.0))
+    }
+
+    /// From the target's log to the other one.
+    pub fn convert_back(self, at: Timestamp) -> Timestamp {
+        Timestamp(at.millis().saturating_sub(self.0))
     }
 
     /// For the time at which a door became open or closed. It may be in the target's time already: it was relayed from there, or is older

@@ -169,6 +169,21 @@ pub(crate) fn announce_sought(context: &mut ApplyContext, since: Timestamp) {
     }
 }
 
+/// Converts `atMs` of a relayed event of a roll call to the time of this log, with which flows compare it. In doubt they search: marks that
+/// make no one safe get the later of both times.
+pub(crate) fn convert_event(mut event: Event, offset_ms: i64, now: Timestamp) -> Event {
+    if offset_ms != 0
+        && matches!(&*event.kind, MARKED_EVENT | FINISHED_EVENT)
+        && let (Some(fields), Some(reported)) = (event.data.as_object(), event.data.get("atMs").and_then(Value::as_i64))
+    {
+        let converted = reported.saturating_add(offset_ms);
+        let has_safe = event.data.get("safe").and_then(Value::as_array).is_some_and(|safe| !safe.is_empty());
+        let at = Value::Int(now.millis().min(if has_safe { converted } else { converted.max(reported) }));
+        event.data = Value::object(fields.iter().map(|(key, value)| (key, if &**key == "atMs" { &at } else { value }.clone())));
+    }
+    event
+}
+
 fn is_sought(state: Option<MarkState>) -> bool {
     matches!(state, Some(MarkState::Missing | MarkState::NeedsHelp))
 }

@@ -72,6 +72,9 @@ pub struct EvacuationReport {
     pub as_of: (Timestamp, u64),
     pub evacuation: Option<Evacuation>,
     pub is_cut_off: bool,
+    /// What to add to a time of the mesh group to get that of the site's log.
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub offset_ms: i64,
 }
 
 /// The lockdowns of one building, as the mesh group knows them.

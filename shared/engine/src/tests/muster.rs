@@ -1,12 +1,13 @@
 use super::harness::{Harness, START};
 use crate::State;
 use crate::access::muster::{CHECKED_IN, MARKS_PER_COMMAND_MAX};
-use crate::command::{Accepted, Command, MusterCommand, NewMark, Reply};
+use crate::command::{Accepted, Command, MusterCommand, NewMark, RelayCommand, Reply};
 use crate::fixture::{event, test_state};
 use crate::record::RecordBody;
 use crate::state::changes::Topic;
 use crate::state::muster::MarkState::{self, Missing, NeedsHelp, Safe};
 use crate::state::muster::NotSeen;
+use crate::state::relay::RelayItem;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
 
@@ -194,4 +195,29 @@ fn the_outcome_of_an_evacuation_message_arrives_in_parts_and_is_forgotten_after_
     assert_eq!(record(1, "dora"), ["ben", "cem"]);
     harness.advance(12 * 60 * 60 * 1000);
     assert!(harness.state.roll_call.is_unused());
+}
+
+#[test]
+fn a_flow_of_the_mesh_gets_the_times_of_a_roll_call_in_its_own_log() {
+    // The minutes by which the logs of the site and the mesh are ahead. The mark is made in minute 1, and delivered in minute 3.
+    for (site_lead, mesh_lead) in [(0, 0), (0, 60), (60, 0)] {
+        let missing_at = if site_lead > mesh_lead { 3 } else { 1 };
+        for (kind, state, expected) in [("marked", Safe, 1), ("finished", Safe, 1), ("marked", Missing, missing_at)] {
+            let listen = format!("listen: {{ to: {{ one: {{ with: {{ type: spalla.site.roll-call-{kind} }} }} }} }}");
+            let (mut site, mut mesh) =
+                (site(), Harness::flow(&format!("do: [ {{ hear: {{ {listen}, output: {{ as: '.[0].atMs' }} }} }} ]")));
+            let (instance, marked_at) = (mesh.start("{}"), Timestamp(START + (site_lead + 1) * MINUTE));
+            (site.at, mesh.at) = (marked_at, Timestamp(START + (mesh_lead + 3) * MINUTE));
+            mark(&mut site, &[new_mark("1", "anna", Some(state), site_lead + 1)]).unwrap();
+            finish(&mut site, marked_at).unwrap();
+
+            let (outbox, offset_ms) = (&site.state.relay.outboxes[&GroupId::mesh()], (mesh_lead - site_lead) * MINUTE);
+            let items =
+                outbox.items.iter().map(|item| RelayItem { at: Timestamp(item.at.millis() + offset_ms), offset_ms, ..item.clone() });
+            let deliver = RelayCommand::Deliver { from: site.state.group.clone(), items: items.collect(), upto_seq: outbox.newest_seq };
+            mesh.apply(Command::Relay(deliver)).reply.unwrap();
+            let expected = START + (mesh_lead + expected) * MINUTE;
+            assert_eq!(mesh.completed(&instance), expected.to_string(), "{kind} {state:?} {site_lead} {mesh_lead}");
+        }
+    }
 }

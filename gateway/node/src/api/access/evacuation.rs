@@ -1,5 +1,8 @@
 //! What an evacuation adds to the roll call: who has left since the alarm, and whom the message has missed.
+//!
+//! Times are compared in the log of the site. `offset` is from that log to the one of the mesh group.
 
+use crate::ingress::log_offset::{LogOffset, SKEW_MAX_MS};
 use crate::visits::people_inside::Known;
 use spalla_engine::State;
 use spalla_engine::access::evacuation::{evacuations, inside_at_alarm};
@@ -12,8 +15,6 @@ use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The clocks of two groups can differ by this much.
-const SKEW_MAX_MS: u64 = 10_000;
 /// The reason for somebody on the roll call who was no recipient.
 const NOT_KNOWN: &str = "not-known";
 
@@ -22,13 +23,19 @@ pub(super) fn released_since(site: &State) -> Option<Timestamp> {
     site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::Released).map(|order| order.since).min()
 }
 
-fn alarm_at(mesh: &State, site: &SiteId, released_since: Option<Timestamp>) -> Option<Timestamp> {
-    released_since.into_iter().chain(evacuations(mesh).remove(site)).min()
+fn alarm_at(mesh: &State, site: &SiteId, released_since: Option<Timestamp>, offset: LogOffset) -> Option<Timestamp> {
+    released_since.into_iter().chain(evacuations(mesh).remove(site).map(|since| offset.significant().convert_back(since))).min()
 }
 
 /// People who were in the building at the alarm or since, and are no longer. The evacuation waits for them, so the roll call keeps them.
-pub(super) fn left_since_alarm(mesh: &State, known: &Known, site: &SiteId, released_since: Option<Timestamp>) -> BTreeSet<Arc<str>> {
-    let Some(alarm_at) = alarm_at(mesh, site, released_since) else { return BTreeSet::new() };
+pub(super) fn left_since_alarm(
+    mesh: &State,
+    known: &Known,
+    site: &SiteId,
+    released_since: Option<Timestamp>,
+    offset: LogOffset,
+) -> BTreeSet<Arc<str>> {
+    let Some(alarm_at) = alarm_at(mesh, site, released_since, offset) else { return BTreeSet::new() };
     let mut people = inside_at_alarm(mesh, site);
     let exits = known.seen.iter().filter(|(_, seen)| !seen.inside && seen.site == *site && alarm_at <= seen.at);
     people.extend(exits.map(|(person, _)| person.clone()));
@@ -48,13 +55,21 @@ pub(super) struct Warning<'a> {
 
 impl<'a> Warning<'a> {
     /// `of_site`: the roll call in the group of the site.
-    pub fn of(mesh: &'a State, of_site: &'a RollCall, site: &SiteId, released_since: Option<Timestamp>, now: Timestamp) -> Self {
-        let began = alarm_at(mesh, site, released_since);
-        let newest = [&mesh.roll_call, of_site].into_iter().filter_map(|group| group.messages.get(site)).max_by_key(|message| message.at);
+    pub fn of(
+        mesh: &'a State,
+        of_site: &'a RollCall,
+        site: &SiteId,
+        released_since: Option<Timestamp>,
+        now: Timestamp,
+        offset: LogOffset,
+    ) -> Self {
+        let began = alarm_at(mesh, site, released_since, offset);
+        let of_mesh = mesh.roll_call.messages.get(site).map(|sent| (offset.significant().convert_back(sent.at), sent));
+        let newest = of_mesh.into_iter().chain(of_site.messages.get(site).map(|sent| (sent.at, sent))).max_by_key(|(at, _)| *at);
         // A lockdown sends no message, and must not show that of the fire before it.
         let from = began.or(of_site.safe_from);
-        let sent = newest.filter(|sent| now.since(sent.at) <= IDLE_MAX_MS && from.is_none_or(|from| from <= sent.at.plus(SKEW_MAX_MS)));
-        let message = sent.filter(|sent| of_site.last_finished_at.is_none_or(|finished| finished < sent.at));
+        let sent = newest.filter(|(at, _)| now.since(*at) <= IDLE_MAX_MS && from.is_none_or(|from| from <= at.plus(SKEW_MAX_MS)));
+        let message = sent.filter(|(at, _)| of_site.last_finished_at.is_none_or(|finished| finished < *at)).map(|(_, sent)| sent);
         Self { message, is_missing: began.is_some() && sent.is_none() }
     }
 
@@ -100,9 +115,13 @@ mod tests {
             ("plant", Some(99_000), None, (false, true)),
             ("plant", None, None, (false, false)),
         ] {
-            let roll_call = RollCall { last_finished_at: finished_at.map(Timestamp), ..RollCall::default() };
-            let warning = Warning::of(&mesh, &roll_call, &site.into(), released_since.map(Timestamp), Timestamp(300_000));
-            assert_eq!((warning.message.is_some(), warning.is_missing), expected, "{site} {released_since:?} {finished_at:?}");
+            for lead in [0, 3_600_000, -3_600_000] {
+                let at = |millis: i64| Timestamp(millis + lead);
+                let offset = LogOffset::of_times(at(0), Timestamp(0));
+                let roll_call = RollCall { last_finished_at: finished_at.map(at), ..RollCall::default() };
+                let warning = Warning::of(&mesh, &roll_call, &site.into(), released_since.map(at), at(300_000), offset);
+                assert_eq!((warning.message.is_some(), warning.is_missing), expected, "{site} {released_since:?} {finished_at:?} {lead}");
+            }
         }
     }
 
@@ -111,7 +130,7 @@ mod tests {
         let mesh = mesh_with_message();
         for (emergency_since, is_shown) in [(99_000, true), (200_000, false)] {
             let roll_call = RollCall { safe_from: Some(Timestamp(emergency_since)), ..RollCall::default() };
-            let warning = Warning::of(&mesh, &roll_call, &"hq".into(), None, Timestamp(300_000));
+            let warning = Warning::of(&mesh, &roll_call, &"hq".into(), None, Timestamp(300_000), LogOffset::default());
             assert_eq!((warning.message.is_some(), warning.is_missing), (is_shown, false), "{emergency_since}");
         }
     }
@@ -121,7 +140,7 @@ mod tests {
         let (mesh, roll_call, site) = (mesh_with_message(), RollCall::default(), SiteId::new("hq"));
         let inside = |name: &str| (Arc::from(name), Visit { state: VisitState::Inside, ..Visit::new(Timestamp(0)) }.into());
         let known = Known { seen: BTreeMap::new(), visits: ["anna", "ben", "cem"].map(inside).into(), ..Known::default() };
-        let missed = Warning::of(&mesh, &roll_call, &site, None, SENT_AT).missed(&mesh, &known, &site);
+        let missed = Warning::of(&mesh, &roll_call, &site, None, SENT_AT, LogOffset::default()).missed(&mesh, &known, &site);
         assert_eq!(missed, BTreeMap::from([(Arc::from("ben"), NOT_KNOWN), (Arc::from("cem"), "no-address")]));
     }
 }

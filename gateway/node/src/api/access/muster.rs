@@ -8,7 +8,7 @@
 use super::evacuation::{Warning, left_since_alarm, released_since};
 use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::{LogOffset, log_time_at};
 use crate::visits::people_inside::Known;
 use crate::visits::person_name;
 use spalla_api::access::muster::{
@@ -17,6 +17,7 @@ use spalla_api::access::muster::{
 };
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page, Read, Time};
+use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::access::muster;
 use spalla_engine::command::{MusterCommand, NewMark};
@@ -73,9 +74,10 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     };
     let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
     let mesh = app.group.state().read();
-    let (known, warning) = (Known::of(&mesh, &site).merge(local, offset), Warning::of(&mesh, &roll_call, &site, released_since, now));
+    let (known, warning) =
+        (Known::of(&mesh, &site).merge(local, offset), Warning::of(&mesh, &roll_call, &site, released_since, now, offset));
     let missed = warning.missed(&mesh, &known, &site);
-    let left = left_since_alarm(&mesh, &known, &site, released_since);
+    let left = left_since_alarm(&mesh, &known, &site, released_since, offset);
     let (mut people, totals) = list(&mesh, &site, &roll_call, known, &left);
     for person in &mut people {
         person.not_reached = missed.get(person.id.as_str()).map(|reason| (*reason).into());
@@ -164,7 +166,7 @@ async fn not_reached(app: App, _: Principal, ListNotReached { site, query }: Lis
     let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
     let mesh = app.group.state().read();
     let known = Known::of(&mesh, &site).merge(local, offset);
-    let missed = Warning::of(&mesh, &roll_call, &site, released_since, now).missed(&mesh, &known, &site);
+    let missed = Warning::of(&mesh, &roll_call, &site, released_since, now, offset).missed(&mesh, &known, &site);
     let people: Vec<(String, NotReachedPerson)> = missed
         .iter()
         .map(|(person, reason)| {
@@ -295,12 +297,13 @@ fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
 }
 
 async fn mark(app: App, principal: Principal, MarkInRollCall { site, body }: MarkInRollCall) -> Result<Data<RollCallChanged>, ApiError> {
-    let now = app.group.now();
-    let marks = body.marks.into_iter().map(|mark| new_mark(mark, now)).collect::<Result<_, _>>()?;
+    let (now, wall_now) = (app.local_group(&GroupId::of_site(&SiteId::new(&*site)))?.now(), wall_now());
+    let marks = body.marks.into_iter().map(|mark| new_mark(mark, wall_now, now)).collect::<Result<_, _>>()?;
     commit(&app, &site, MusterCommand::Mark { marks, by: principal.actor }).await
 }
 
-fn new_mark(request: MarkRequest, now: Timestamp) -> Result<NewMark, ApiError> {
+/// `now`: in the log of the site, which also has the passages and the other marks.
+fn new_mark(request: MarkRequest, wall_now: Timestamp, now: Timestamp) -> Result<NewMark, ApiError> {
     let MarkRequest { id, person, name, state, at } = request;
     let id = id.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let given = |text: Option<String>| text.map(|text| text.trim().to_owned()).filter(|text| !text.is_empty());
@@ -319,7 +322,7 @@ fn new_mark(request: MarkRequest, now: Timestamp) -> Result<NewMark, ApiError> {
     };
     let at = at.map_or(Ok(now), |at| {
         let message = format!("invalid `at` `{at}` in mark `{id}`; use an RFC 3339 timestamp, e.g. 2026-11-23T09:00:00Z");
-        Timestamp::parse_rfc3339(&at).ok_or_else(|| ApiError::invalid(message))
+        Timestamp::parse_rfc3339(&at).map(|at| log_time_at(at, wall_now, now)).ok_or_else(|| ApiError::invalid(message))
     })?;
     let person = person.unwrap_or_else(|| format!("added:{id}"));
     Ok(NewMark { id: id.into(), person: person.into(), name: name.map(Into::into), state, at })
@@ -473,8 +476,17 @@ mod tests {
     }
 
     #[test]
+    fn a_mark_gets_the_same_time_in_a_log_that_is_ahead_however_late_it_arrives() {
+        // The minute of its arrival by the clock and in the log, and that of the mark in the log.
+        for (wall, log, expected) in [(1, 1, 1), (11, 11, 1), (1, 61, 61), (11, 70, 61), (0, 61, 61)] {
+            let request = serde_json::from_value(json!({ "person": "anna", "state": "missing", "at": at(1).to_rfc3339() })).unwrap();
+            assert_eq!(new_mark(request, at(wall), at(log)).unwrap().at, at(expected), "{wall} {log}");
+        }
+    }
+
+    #[test]
     fn a_mark_names_somebody_and_a_state() {
-        let read = |text: &str| new_mark(serde_json::from_str(text).unwrap(), at(1));
+        let read = |text: &str| new_mark(serde_json::from_str(text).unwrap(), at(1), at(1));
         let added = read(r#"{ "id": "7", "name": " Bob ", "state": "safe" }"#).unwrap();
         assert_eq!((&*added.person, added.name.as_deref(), added.at), ("added:7", Some("Bob"), at(1)));
         assert_eq!(read(r#"{ "person": "anna", "state": "none" }"#).unwrap().state, None);

@@ -19,6 +19,7 @@ use crate::state::effect::Owner;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -28,7 +29,7 @@ const ALL_CLEAR_EVENT: &str = "spalla.site.all-clear";
 
 /// What a replica of the mesh group says about the evacuation of `site`.
 pub fn report(mesh: &State, site: &SiteId, is_cut_off: bool) -> EvacuationReport {
-    EvacuationReport { as_of: (mesh.clock, mesh.applied), evacuation: evacuation_of(mesh, site), is_cut_off }
+    EvacuationReport { as_of: (mesh.clock, mesh.applied), evacuation: evacuation_of(mesh, site), is_cut_off, offset_ms: 0 }
 }
 
 /// Whether the report changes anything in the group of the site.
@@ -67,7 +68,7 @@ pub(crate) fn handle(context: &mut ApplyContext, report: &EvacuationReport) -> R
     context.changed(Topic::Instances);
     match evacuation {
         Some(evacuation) => {
-            release(context, &site, &evacuation);
+            release(context, &site, Timestamp(evacuation.since.millis().saturating_add(report.offset_ms)));
             crate::access::muster::announce_sought(context, evacuation.since);
             if report.is_cut_off {
                 ask(context, &site, evacuation);
@@ -96,13 +97,13 @@ fn announce(context: &mut ApplyContext, kind: &str) {
     context.events.push_back(event);
 }
 
-fn release(context: &mut ApplyContext, site: &SiteId, evacuation: &Evacuation) {
+fn release(context: &mut ApplyContext, site: &SiteId, since: Timestamp) {
     if let Some(order) = context.state.door_modes.orders.iter_mut().find(|order| order.is_evacuation()) {
-        order.since = evacuation.since;
+        order.since = since;
         return;
     }
     let target = orders::Target { mode: DoorMode::Released, site: site.clone(), area: None };
-    orders::begin(context, ModeOrder { is_implied: true, ..target.order(evacuation.since, Actor::system()) });
+    orders::begin(context, ModeOrder { is_implied: true, ..target.order(since, Actor::system()) });
 }
 
 /// Pages build the question from the data, in the language of the reader.

@@ -1,10 +1,10 @@
 //! `Command::Relay`: receives the items of another group, and removes items that the other group has committed.
 
 use crate::Rejection;
-use crate::access::control;
 use crate::access::control::DoorHandling;
 use crate::access::door_control::openings;
 use crate::access::visit::{copies, lost_visits};
+use crate::access::{control, muster};
 use crate::command::{Accepted, RelayCommand, Reply};
 use crate::context::ApplyContext;
 use crate::flows::interpreter::{Interpreter, NewInstance, start_problem};
@@ -126,8 +126,9 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
                     return;
                 }
             }
+            let received = muster::convert_event(mark_late(event, late), offset_ms, interpreter.context.now);
             // A rejected event (too large) or a duplicate is not relayed further, and is not retried.
-            if !matches!(interpreter.handle_event(&mark_late(event, late), late, DoorHandling::Ignore), Ok(Accepted::Duplicate) | Err(_)) {
+            if !matches!(interpreter.handle_event(&received, late, DoorHandling::Ignore), Ok(Accepted::Duplicate) | Err(_)) {
                 // The mesh group relays the events of one site to the others.
                 if interpreter.context.state.group.site().is_none() {
                     relay::enqueue_event(interpreter.context, event, Some(from));

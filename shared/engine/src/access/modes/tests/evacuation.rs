@@ -9,6 +9,7 @@ use crate::state::muster::MarkState;
 use crate::state::precedence::{Hold, Holds, Mode, Priority};
 use crate::tests::harness::Harness;
 use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
 const FLOW: &str = "
@@ -241,6 +242,25 @@ fn whoever_was_safe_in_one_emergency_is_not_in_the_next() {
         let recorded: Vec<_> = of_system.filter_map(|data| data.get("safe").or(data.get("state"))).cloned().collect();
         let expected = if counts { Vec::new() } else { vec![Value::Int(2), "missing".into(), "needs-help".into()] };
         assert_eq!(recorded, expected, "case {case}");
+    }
+}
+
+#[test]
+fn an_evacuation_ends_the_same_safe_marks_whichever_log_is_ahead() {
+    for offset_ms in [0, 3_600_000, -3_600_000] {
+        let mut building = Building::new("shelly-strike");
+        for (person, minutes) in [("ben", 20), ("cleo", 5)] {
+            let mark =
+                NewMark { id: person.into(), person: person.into(), name: None, state: Some(MarkState::Safe), at: building.group.at };
+            building.apply(Command::Muster(MusterCommand::Mark { marks: vec![mark], by: Actor::user("anna") }));
+            building.group.advance(minutes * 60_000);
+        }
+        let (now, mut report) = (building.group.at, evacuation::report(&evacuating().0.state, &"hq".into(), false));
+        report.offset_ms = offset_ms;
+        report.evacuation.as_mut().unwrap().since = Timestamp(now.millis() - offset_ms);
+        building.apply(Command::EvacuationReport(report));
+        let state = &building.group.state;
+        assert_eq!((state.roll_call.count(MarkState::Safe), state.door_modes.orders[0].since), (1, now), "{offset_ms}");
     }
 }
 
