@@ -120,7 +120,6 @@ async fn the_marks_of_a_warden_count_while_the_log_is_ahead_of_the_clocks() {
         Timestamp::parse_rfc3339(row().await["since"].as_str()?).filter(|since| *since > hour_ahead)
     })
     .await;
-    machines.iter().for_each(|machine| machine.set_clock_offset_ms(0));
 
     // A phone sends the time of the clocks. A reader and a link have that of the log.
     for (state, has_time) in [("safe", false), ("needs-help", true), ("safe", true), ("missing", false)] {
@@ -130,6 +129,8 @@ async fn the_marks_of_a_warden_count_while_the_log_is_ahead_of_the_clocks() {
             (row().await["mark"]["state"] == state).then_some(())
         })
         .await;
+        // The first mark has moved the log of the site ahead, whichever group has recorded the passage.
+        machines.iter().for_each(|machine| machine.set_clock_offset_ms(0));
     }
 }
 
