@@ -8,8 +8,9 @@
 
 use super::actions::{self, submit};
 use super::{namesakes, recognition, register};
+use crate::Rejection;
 use crate::context::ApplyContext;
-use crate::state::journey::{Step, StepKind, VisitKind, VisitRequest};
+use crate::state::journey::{Step, StepKind, VisitAction, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
 use crate::state::visit::{Booking, Visit, VisitState};
 use spalla_shared::id::{Actor, GroupId, InstanceId};
@@ -24,11 +25,24 @@ pub(crate) fn receive_request(context: &mut ApplyContext, id: &InstanceId, reque
     journey.confirmed = journey.confirmed.max(number);
     journey.requested = journey.confirmed;
     let steps = request.map_or_else(Vec::new, |request| {
-        actions::perform(context.state, context.now, &mut visit, request).unwrap_or_else(|rejection| {
+        let checked = check_last_entry(&visit, request, copy);
+        checked.and_then(|()| actions::perform(context.state, context.now, &mut visit, request)).unwrap_or_else(|rejection| {
             vec![Step::new(StepKind::RequestRefused, context.now, request.by.clone()).with_text(Some(rejection.message))]
         })
     });
     submit(context, id, visit, None, steps);
+}
+
+/// Refuses a check-out whose author could not see the last entry: it would take somebody who is inside off the roll call. Compares steps,
+/// because the times of the two logs can differ.
+fn check_last_entry(visit: &Visit, request: &VisitRequest, copy: &Visit) -> Result<(), Rejection> {
+    let (Some(own), Some(copied)) = (&visit.journey, &copy.journey) else { return Ok(()) };
+    let entry = own.steps.iter().rfind(|step| matches!(step.kind, StepKind::Arrived | StepKind::Returned));
+    let is_unseen = entry.is_some_and(|entry| !copied.steps.iter().any(|step| step.kind == entry.kind && step.at == entry.at));
+    if matches!(request.action, VisitAction::CheckOut { .. }) && is_unseen && (visit.state.is_present() || visit.is_back()) {
+        return Err(Rejection::new("conflict", "the visitor has come in again; repeat the check-out if the visitor has left"));
+    }
+    Ok(())
 }
 
 fn has_steps_of(steps: &[Step], request: Option<&VisitRequest>) -> bool {

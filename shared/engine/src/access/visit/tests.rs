@@ -2,6 +2,7 @@
 
 mod lost_data;
 mod namesakes;
+mod remote_check_out;
 
 use super::hours::Hours;
 use super::recognition::{known_visitor, name_key};
