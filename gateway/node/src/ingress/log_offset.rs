@@ -1,7 +1,9 @@
 //! Converts times from the log of one group to that of another. After a leader's clock was ahead, its log stays ahead for a while.
 
+use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, SLOW_CLOCK_RATE_TENTHS};
 use spalla_engine::state::access_snapshot::AccessSnapshot;
+use spalla_engine::state::presence::LastSeen;
 use spalla_shared::time::Timestamp;
 
 /// The times of two groups are read one after the other. So small a difference must not change the order of reports.
@@ -18,36 +20,61 @@ pub fn log_time_at(at: Timestamp, wall_now: Timestamp, log_now: Timestamp) -> Ti
     Timestamp(log_now.millis().saturating_sub_unsigned(wall_now.since(at).saturating_mul(SLOW_CLOCK_RATE_TENTHS.into()) / 10))
 }
 
-/// By how many milliseconds the target's log is ahead now.
+/// The inverse of [`log_time_at`].
+fn wall_time_at(at: Timestamp, wall_now: Timestamp, log_now: Timestamp) -> Timestamp {
+    if log_now.since(wall_now) <= SKEW_MAX_MS {
+        return at;
+    }
+    Timestamp(wall_now.millis().saturating_sub_unsigned(log_now.since(at).saturating_mul(10) / u64::from(SLOW_CLOCK_RATE_TENTHS)))
+}
+
+/// The times of two logs and of the wall clock at one moment.
 #[derive(Clone, Copy, Default)]
-pub struct LogOffset(i64);
+pub struct LogOffset {
+    from_now: Timestamp,
+    to_now: Timestamp,
+    wall_now: Timestamp,
+}
 
 impl LogOffset {
     /// Do not hold the state of either group.
     pub fn between(from: &GroupRef, to: &GroupRef) -> Self {
-        Self::of_times(from.now(), to.now())
+        let logs = Self::of_times(from.now(), to.now());
+        Self { wall_now: logs.wall_now.min(wall_now()), ..logs }
     }
 
+    /// The earlier log counts as being on time.
     pub fn of_times(from_now: Timestamp, to_now: Timestamp) -> Self {
-        Self(to_now.millis().saturating_sub(from_now.millis()))
+        Self { from_now, to_now, wall_now: from_now.min(to_now) }
     }
 
     /// Zero if the logs agree within the tolerance.
     pub fn significant(self) -> Self {
-        if self.0.unsigned_abs() < TOLERANCE_MS { Self(0) } else { self }
+        if self.millis().unsigned_abs() < TOLERANCE_MS { Self { to_now: self.from_now, ..self } } else { self }
     }
 
+    /// By how much the target's log is ahead.
     pub fn millis(self) -> i64 {
-        self.0
+        self.to_now.millis().saturating_sub(self.from_now.millis())
     }
 
     pub fn convert(self, at: Timestamp) -> Timestamp {
-        Timestamp(at.millis().saturating_add(self.0))
+        Timestamp(at.millis().saturating_add(self.millis()))
     }
 
     /// From the target's log to the other one.
     pub fn convert_back(self, at: Timestamp) -> Timestamp {
-        Timestamp(at.millis().saturating_sub(self.0))
+        Timestamp(at.millis().saturating_sub(self.millis()))
+    }
+
+    /// The time of a passage of the target's log in the other one. Unlike [`Self::convert_back`], it stays the same while a log that is ahead
+    /// runs slower. A passage from before the logs differed needs no conversion, so the later of both times counts, unless it is in the future.
+    pub fn convert_passage_back(self, seen: &LastSeen) -> Timestamp {
+        if self.significant().millis() == 0 {
+            return seen.at;
+        }
+        let converted = log_time_at(wall_time_at(seen.converted_at(), self.wall_now, self.to_now), self.wall_now, self.from_now);
+        if seen.at <= self.from_now { converted.max(seen.at) } else { converted }
     }
 
     /// For the time at which a door became open or closed. It may be in the target's time already: it was relayed from there, or is older

@@ -60,18 +60,13 @@ impl Known {
         visits.into_iter().map(|(person, visit)| (person, visit.clone())).collect()
     }
 
-    /// Adds what the site group knows to what the mesh group knows. `offset`: from the log of the site to that of the mesh. If it leaves the
-    /// order of two passages in doubt, the person counts as inside.
-    pub fn merge(mut self, other: Self, offset: LogOffset) -> Self {
-        for (person, seen) in other.seen {
-            let is_later = |known: &LastSeen| {
-                let (as_reported, as_converted) = (known.at < seen.at, known.converted_at() < offset.significant().convert(seen.at));
-                if seen.inside { as_reported || as_converted } else { as_reported && as_converted }
-            };
-            if self.seen.get(&person).is_none_or(is_later) {
-                self.seen.insert(person, seen);
-            }
+    /// Adds what the site group knows to what the mesh group knows. Passages then have the time of the site's log. `offset`: from that log to
+    /// the one of the mesh.
+    pub fn merge(mut self, mut other: Self, offset: LogOffset) -> Self {
+        for (person, seen) in &mut self.seen {
+            *seen = last_passage(seen, other.seen.remove(person), offset);
         }
+        self.seen.extend(other.seen);
         self.visits.extend(other.visits);
         self.system_doors.extend(other.system_doors);
         self
@@ -102,4 +97,18 @@ impl Known {
         let visitors = self.visits.iter().filter(move |(person, visit)| is_only_visitor(person, visit)).map(|(person, _)| person);
         inside.chain(visitors)
     }
+}
+
+/// If the order of the two is in doubt, the person counts as inside, and as having entered at the later time.
+fn last_passage(of_mesh: &LastSeen, of_site: Option<LastSeen>, offset: LogOffset) -> LastSeen {
+    let converted = LastSeen { at: offset.convert_passage_back(of_mesh), offset_ms: 0, ..of_mesh.clone() };
+    let Some(of_site) = of_site else { return converted };
+    let is_site_later = if of_site.inside == of_mesh.inside && of_site.site == of_mesh.site {
+        // With equal times, the mesh group has a copy.
+        of_mesh.at == of_site.at || converted.at < of_site.at
+    } else {
+        let (as_reported, as_converted) = (of_mesh.at < of_site.at, of_mesh.converted_at() < offset.significant().convert(of_site.at));
+        if of_site.inside { as_reported || as_converted } else { as_reported && as_converted }
+    };
+    if is_site_later { of_site } else { converted }
 }

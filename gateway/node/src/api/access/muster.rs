@@ -416,6 +416,23 @@ mod tests {
     }
 
     #[test]
+    fn an_entry_that_the_mesh_has_recorded_ends_only_earlier_marks_whichever_log_is_ahead() {
+        let log = |lead: i64, minute: i64| if lead == 0 { minute } else { lead + minute * 9 / 10 };
+        for (mesh_lead, site_lead) in [(0, 0), (600, 0), (0, 600)] {
+            for (now, before) in [40, 300].into_iter().flat_map(|now| [None, Some(false), Some(true)].map(|before| (now, before))) {
+                for (marked_at, expected) in [(10, "anna open"), (30, "anna safe")] {
+                    let mesh = known(&[("anna", seen(SITE, true, log(mesh_lead, 20)))]);
+                    let site = known(before.map(|inside| ("anna", seen(SITE, inside, log(site_lead, 0)))).as_slice());
+                    let all = mesh.merge(site, LogOffset::of_times(at(log(site_lead, now)), at(log(mesh_lead, now))));
+                    let marks = [marked("anna", Some(MarkState::Safe), log(site_lead, marked_at))].into();
+                    let shown = names(all, &RollCall { marks, ..RollCall::default() });
+                    assert_eq!(shown, [expected], "{mesh_lead} {site_lead} {now} {before:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
     fn a_call_for_help_outlasts_an_entry() {
         let roll_call = RollCall { marks: [marked("ben", Some(MarkState::NeedsHelp), 3)].into(), ..RollCall::default() };
         assert_eq!(names(known(&[("ben", seen("hq", true, 4))]), &roll_call), ["ben needs-help"]);
