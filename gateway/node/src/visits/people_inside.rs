@@ -107,8 +107,9 @@ fn last_passage(of_mesh: &LastSeen, of_site: Option<LastSeen>, offset: LogOffset
         // With equal times, the mesh group has a copy.
         of_mesh.at == of_site.at || converted.at < of_site.at
     } else {
-        let (as_reported, as_converted) = (of_mesh.at < of_site.at, of_mesh.converted_at() < offset.significant().convert(of_site.at));
-        if of_site.inside { as_reported || as_converted } else { as_reported && as_converted }
+        let times_of_mesh = [of_mesh.at, converted.at, offset.significant().convert_back(of_mesh.converted_at())];
+        let is_earlier = |at: &Timestamp| *at < of_site.at;
+        if of_site.inside { times_of_mesh.iter().any(is_earlier) } else { times_of_mesh.iter().all(is_earlier) }
     };
     if is_site_later { of_site } else { converted }
 }
