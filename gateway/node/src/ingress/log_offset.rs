@@ -67,13 +67,17 @@ impl LogOffset {
         Timestamp(at.millis().saturating_sub(self.millis()))
     }
 
-    /// The time of a passage of the target's log in the other one. Unlike [`Self::convert_back`], it stays the same while a log that is ahead
-    /// runs slower. A passage from before the logs differed needs no conversion, so the later of both times counts, unless it is in the future.
+    /// Unlike [`Self::convert_back`], the result stays the same while a log that is ahead runs slower.
+    pub fn convert_back_with_drift(self, at: Timestamp) -> Timestamp {
+        log_time_at(wall_time_at(at, self.wall_now, self.to_now), self.wall_now, self.from_now)
+    }
+
+    /// A passage from before the logs differed needs no conversion, so the later of both times counts, unless it is in the future.
     pub fn convert_passage_back(self, seen: &LastSeen) -> Timestamp {
         if self.significant().millis() == 0 {
             return seen.at;
         }
-        let converted = log_time_at(wall_time_at(seen.converted_at(), self.wall_now, self.to_now), self.wall_now, self.from_now);
+        let converted = self.convert_back_with_drift(seen.converted_at());
         if seen.at <= self.from_now { converted.max(seen.at) } else { converted }
     }
 

@@ -67,6 +67,10 @@ impl Known {
             *seen = last_passage(seen, other.seen.remove(person), offset);
         }
         self.seen.extend(other.seen);
+        // The arrivals that flows record are compared with exits. The later time keeps the visitor on the list.
+        for visit in self.visits.values_mut().filter(|visit| visit.journey.is_none() && visit.state.is_present()) {
+            Arc::make_mut(visit).arrived_at = visit.arrived_at.map(|at| at.max(offset.convert_back_with_drift(at)));
+        }
         self.visits.extend(other.visits);
         self.system_doors.extend(other.system_doors);
         self

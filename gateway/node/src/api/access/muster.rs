@@ -433,6 +433,16 @@ mod tests {
     }
 
     #[test]
+    fn an_arrival_and_an_exit_in_the_mesh_keep_their_order_while_the_log_of_the_site_is_ahead() {
+        for (exit, expected) in [(10, 1), (30, 0)] {
+            let visit = Visit { state: VisitState::Inside, arrived_at: Some(at(20)), ..Visit::new(at(0)) };
+            let mesh = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen(SITE, false, exit))]) };
+            let all = mesh.merge(Known::default(), LogOffset::of_times(at(640), at(40)));
+            assert_eq!(names(all, &RollCall::default()).len(), expected, "{exit}");
+        }
+    }
+
+    #[test]
     fn a_call_for_help_outlasts_an_entry() {
         let roll_call = RollCall { marks: [marked("ben", Some(MarkState::NeedsHelp), 3)].into(), ..RollCall::default() };
         assert_eq!(names(known(&[("ben", seen("hq", true, 4))]), &roll_call), ["ben needs-help"]);
