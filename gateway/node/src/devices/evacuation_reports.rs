@@ -10,13 +10,15 @@ use std::time::{Duration, Instant};
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// A building counts as cut off after this time without contact to the mesh group. An election takes less.
 const CUT_OFF_AFTER: Duration = Duration::from_secs(5);
+/// A replica that lags by less is only busy, and a release must not wait for it.
+const LAG_MAX_MS: u64 = 60_000;
 
 /// `group`: the group of `site`. Runs until dropped.
 pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
     let (mut contact_at, mut compared) = (Instant::now(), None);
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let is_cut_off = mesh.freshness().stale;
+        let is_cut_off = mesh.freshness().stale || is_far_behind(&mesh);
         if !is_cut_off {
             contact_at = Instant::now();
         }
@@ -35,6 +37,37 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
             compared = current;
         } else if let Err(error) = group.propose(Command::EvacuationReport(report)).await {
             tracing::debug!(%site, %error, "cannot report yet whether the building is evacuated");
+        }
+    }
+}
+
+/// Whether the replica is catching up with old entries, among which can be an evacuation that is over.
+fn is_far_behind(mesh: &GroupRef) -> bool {
+    let now = mesh.now();
+    mesh.is_behind() && now.since(mesh.state().read().clock) > LAG_MAX_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+    use spalla_broker::clock::wall_now;
+    use spalla_engine::state::door_mode::Evacuation;
+    use spalla_shared::id::GroupId;
+    use spalla_shared::semantics::DOORS;
+    use spalla_shared::time::Timestamp;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_replica_that_is_far_behind_counts_as_cut_off() {
+        for (is_behind, age_ms, is_connected) in [(false, 3_600_000, true), (true, 5_000, true), (true, 3_600_000, false)] {
+            let (mesh, site) = (LocalGroup::new(1, &[]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 1, &[]));
+            *mesh.is_behind.lock() = is_behind;
+            mesh.change(|state| state.clock = Timestamp(wall_now().millis() - age_ms));
+            let evacuation = Evacuation { since: Timestamp(0), to: "role:guard".into(), quorum: 1 };
+            site.change(|state| (state.semantics, state.door_modes.evacuation.in_force) = (DOORS, Some(evacuation)));
+            tokio::time::timeout(CHECK_INTERVAL * 4, report_evacuations(site.clone(), "hq".into(), mesh)).await.unwrap_err();
+            let reports = site.count(|command| matches!(command, Command::EvacuationReport(report) if !report.is_cut_off));
+            assert_eq!(reports > 0, is_connected, "behind: {is_behind}, by {age_ms} ms");
         }
     }
 }

@@ -41,6 +41,10 @@ pub struct LocalGroup {
     pub replies_to_lose: Mutex<u32>,
     /// If set, committed right before the next proposal, as if another client had sent it.
     pub competing: Mutex<Option<Command>>,
+    /// The replica has contact with the leader, but is still catching up.
+    pub is_behind: Mutex<bool>,
+    /// By how much the leader's time is ahead of the wall clock.
+    pub lead_ms: Mutex<u64>,
     pub log: Mutex<Vec<Command>>,
     /// The records that history would store.
     pub records: Mutex<Vec<spalla_engine::Record>>,
@@ -70,6 +74,8 @@ impl LocalGroup {
             failing: Mutex::default(),
             replies_to_lose: Mutex::default(),
             competing: Mutex::default(),
+            is_behind: Mutex::default(),
+            lead_ms: Mutex::default(),
             log: Mutex::default(),
             records: Mutex::default(),
         })
@@ -89,7 +95,7 @@ impl LocalGroup {
     fn commit(&self, command: Command) -> Receipt {
         let mut state = self.state.write();
         state.applied += 1;
-        let entry = Entry { index: state.applied, at: wall_now(), command };
+        let entry = Entry { index: state.applied, at: wall_now().plus(*self.lead_ms.lock()), command };
         let spalla_engine::ApplyOutput { reply, records, .. } = spalla_engine::apply(&mut state, &entry);
         drop(state);
         self.records.lock().extend(records);
@@ -143,6 +149,10 @@ impl LocalGroup {
 impl Group for LocalGroup {
     fn is_loaded(&self) -> bool {
         !self.state.read().nodes.is_empty()
+    }
+
+    fn is_behind(&self) -> bool {
+        *self.is_behind.lock()
     }
 
     fn id(&self) -> &GroupId {

@@ -97,7 +97,7 @@ impl Files {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
             let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) else { continue };
-            let is_current = groups.iter().any(|group| group.id().site().is_none() && !group.freshness().stale);
+            let is_current = groups.iter().any(|group| group.id().site().is_none() && !group.state_freshness().stale);
             let used: BTreeSet<FileId> = groups.into_iter().flat_map(|group| in_use(&group.state().read())).collect();
             // An outdated state may not name a file that is in use by now.
             if is_current {

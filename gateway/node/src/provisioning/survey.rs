@@ -30,10 +30,9 @@ pub struct Survey<'a> {
 impl<'a> Survey<'a> {
     /// `None`: the building does not know the connection.
     pub fn new(groups: &'a Groups, connection: &str) -> Option<Self> {
-        let (now, mesh) = (groups.site.now(), groups.mesh.freshness());
+        let (now, mesh) = (groups.site.now(), groups.mesh.state_freshness());
         let state = groups.site.state().read();
-        let has_lease =
-            state.mesh_mirror.as_ref().is_some_and(|mirror| mirror.last_contact_at.is_some_and(|at| now.since(at) <= mirror.lease_ms));
+        let has_lease = state.mesh_mirror.as_ref().is_some_and(|mirror| mirror.has_lease(now));
         Some(Self {
             groups,
             planner: Planner::new(&state, connection, now)?,

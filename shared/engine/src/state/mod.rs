@@ -376,6 +376,13 @@ pub struct MeshMirror {
     pub lease_ms: u64,
 }
 
+impl MeshMirror {
+    /// Whether the offline lease has not expired.
+    pub fn has_lease(&self, now: Timestamp) -> bool {
+        self.last_contact_at.is_some_and(|at| now.since(at) <= self.lease_ms)
+    }
+}
+
 /// Totals since the group was created; equal on all replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counters {

@@ -66,7 +66,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     let group = app.local_group(&GroupId::of_site(&site))?;
     let is_updated = group.state().read().semantics >= DOORS;
     let can_send_links = app.members.mail.in_force().is_some() && is_updated;
-    let isolated = app.group.freshness().stale;
+    let isolated = app.group.state_freshness().stale;
     // One lock at a time.
     let (roll_call, local, released_since) = {
         let state = group.state().read();
@@ -114,7 +114,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
 
 /// For a gateway without a replica of the building, whose own gateway may have burnt. `None`: there is no such building.
 fn list_of_mesh(app: &App, site: &SiteId) -> Option<Read<MusterList>> {
-    let freshness = app.group.freshness();
+    let freshness = app.group.state_freshness();
     let mesh = app.group.state().read();
     mesh.roster.incarnations.get(site)?;
     let (people, totals) = list(&mesh, site, &RollCall::default(), Known::of(&mesh, site), &BTreeSet::new());

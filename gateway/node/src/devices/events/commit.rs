@@ -167,7 +167,7 @@ impl EventCommitter {
     /// Commits an event for the mesh group to the site group, which relays it later and also delivers it to the flows of the site.
     async fn commit_at_site(&self, site: &GroupRef, device: &DeviceId, normalized: &NormalizedEvent, reception: &Reception<'_>) -> Answer {
         let event = &normalized.event;
-        let is_connected = self.is_mesh_connected();
+        let is_connected = self.is_mesh_connected() && !freshness::is_behind_past_lease(&self.ingress.mesh, site);
         let access = is_access_event(event).then(|| {
             // One lock at a time.
             let holder = site_group::presenter(&site.state().read(), event);
@@ -230,7 +230,7 @@ impl EventCommitter {
         freshness.stale && since_contact > self.isolation_timeout
     }
 
-    /// Whether this gateway's replica of the mesh group is current, apart from an election. After a start it is not until a leader is found.
+    /// Whether this gateway has contact with the mesh group, apart from an election. After a start it has none until a leader is found.
     fn is_mesh_connected(&self) -> bool {
         let freshness = self.ingress.mesh.freshness();
         !freshness.stale || freshness.leader_seen_ms.is_some_and(|millis| Duration::from_millis(millis) <= self.isolation_timeout)

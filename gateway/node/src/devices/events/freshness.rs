@@ -26,6 +26,12 @@ pub(super) fn is_loaded(site: &GroupRef) -> bool {
     site.is_loaded() && site.state().read().has_mirrored()
 }
 
+/// Whether the offline lease has expired and the replica of the mesh group is still catching up. It may lack the revocations of days.
+pub(super) fn is_behind_past_lease(mesh: &GroupRef, site: &GroupRef) -> bool {
+    let now = site.now();
+    mesh.is_behind() && !site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| mirror.has_lease(now))
+}
+
 pub(super) async fn await_loaded(site: &GroupRef) {
     let mut applied = site.applied();
     let loaded = async { while !is_loaded(site) && applied.changed().await.is_ok() {} };

@@ -139,3 +139,20 @@ fn declare_airlock(state: &mut State) {
     let area = json!({ "name": "airlock", "doors": [DOOR, "hq/inner"], "interlock": true });
     state.areas.insert("airlock".into(), serde_json::from_value(area).unwrap());
 }
+
+#[tokio::test]
+async fn after_the_offline_lease_a_pass_opens_only_once_the_replica_has_caught_up() {
+    for (hours_offline, is_behind, opens) in [(0, true, true), (2, true, false), (2, false, true)] {
+        let building = Building::new([1, 1]);
+        for group in &building.groups {
+            group.change(|state| {
+                (state.semantics, state.clock) = (spalla_shared::semantics::DOORS, state.clock.plus(hours_offline * HOUR_MS));
+            });
+        }
+        let [mesh, site] = &building.groups;
+        site.change(|state| state.mesh_mirror.as_mut().unwrap().mirrored_index = 1);
+        *mesh.is_behind.lock() = is_behind;
+        building.present("e1", &mesh.change(issue_pass)).await;
+        assert_eq!(site.state().read().effects.len(), usize::from(opens), "{hours_offline} h, behind: {is_behind}");
+    }
+}

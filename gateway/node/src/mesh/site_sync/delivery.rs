@@ -27,10 +27,12 @@ pub(super) async fn deliver_pending_items(from: &GroupRef, to: &GroupRef) -> Res
         };
         let batch = from.state().read().relay.outboxes.get(to.id()).and_then(|outbox| next_batch(outbox, received.max(delivered), len_max));
         let Some(Batch { mut items, upto_seq }) = batch else { return Ok(()) };
-        let (from_now, to_now) = (from.now(), to.now());
-        {
+        if !items.is_empty() {
+            let (from_stamp, to_stamp) = (leader_time_if_behind(from).await?, leader_time_if_behind(to).await?);
+            let (from_now, to_now) = (from.now().max(from_stamp.unwrap_or_default()), to.now().max(to_stamp.unwrap_or_default()));
             let target = to.state().read();
-            items.retain(|item| is_relevant(&target, item));
+            // A replica that is behind does not know all flows that listen.
+            items.retain(|item| to_stamp.is_some() || is_relevant(&target, item));
             if target.semantics >= DOORS {
                 items.iter_mut().for_each(|item| convert_time(item, from_now, to_now));
             }
@@ -49,6 +51,15 @@ pub(super) async fn deliver_pending_items(from: &GroupRef, to: &GroupRef) -> Res
         delivered = upto_seq;
     }
     Ok(())
+}
+
+/// A replica that is catching up does not know the time of its log. Alarms must not wait for it, so this asks the leader.
+async fn leader_time_if_behind(group: &GroupRef) -> Result<Option<Timestamp>, ProposeError> {
+    if !group.is_behind() {
+        return Ok(None);
+    }
+    // Any command is stamped. This one does only what the leader would do anyway.
+    Ok(Some(group.propose(Command::TimersDue).await?.at))
 }
 
 struct Batch {

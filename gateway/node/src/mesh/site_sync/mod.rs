@@ -10,7 +10,7 @@
 //! mesh: visits that the site has lost -------> site: Recover
 //! the site has new revocations --------------> mesh: Confirm
 //! mesh: items queued for the site --deliver--> site: Deliver, then mesh: Acknowledge
-//! the mesh is reachable ---------------------> site: RenewOfflineLease  (every few minutes)
+//! the replica of the mesh is current --------> site: RenewOfflineLease  (every few minutes)
 //!
 //! site: items queued for the mesh --deliver--> mesh: Deliver, then site: Acknowledge
 //! its lockdowns have changed ----------------> mesh: ReportLockdowns
@@ -23,6 +23,8 @@ mod mirror;
 mod pace;
 mod revocations;
 mod staged_mirror;
+#[cfg(test)]
+mod tests;
 
 use crate::declare::deploy::{copy_of_state, in_background};
 use delivery::deliver_pending_items;
@@ -118,6 +120,8 @@ impl SiteSync {
         let is_mesh_reachable = !self.mesh.freshness().stale;
         match half {
             Half::FromMesh => {
+                // Before the mirroring: the lease says that the site has all revocations until now.
+                let is_mesh_current = !self.mesh.state_freshness().stale;
                 self.mirror_resources(progress).await?;
                 progress.revocations.copy_to_site(&self.mesh, &self.site).await?;
                 let is_mirrored = progress.mirrored_at.is_some();
@@ -125,8 +129,10 @@ impl SiteSync {
                 if is_mirrored {
                     self.recover_visits().await?;
                 }
-                if is_mesh_reachable {
+                if is_mesh_current {
                     self.renew_offline_lease().await?;
+                }
+                if is_mesh_reachable {
                     // An empty group has no flow for a visit or an event yet.
                     if is_mirrored || self.site.state().read().has_mirrored() {
                         deliver_pending_items(&self.mesh, &self.site).await?;

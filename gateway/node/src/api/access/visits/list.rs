@@ -193,7 +193,7 @@ async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Re
     }
     let mut others = visit.journey.as_ref().map(|journey| register.of_visitor(&journey.visitor_id)).unwrap_or_default();
     others.retain(|(other, of)| *other != id && rights.sees(of));
-    let (is_cut_off, freshness) = (register.is_cut_off(visit.site.as_ref()), app.group.freshness());
+    let (is_cut_off, freshness) = (register.is_cut_off(visit.site.as_ref()), app.group.state_freshness());
     let (data, is_pass_revoked) = (rows::row(&app, &rights, &id, &visit), register.is_pass_revoked(&visit));
     let systems = crate::api::access::systems::of_visit(&app, &visit);
     let printers = super::printing::choices(&app, &principal, &visit);
