@@ -69,3 +69,19 @@ fn it_ends_the_visit_of_somebody_who_has_left_again() {
         assert_eq!(relayed_states(&mut groups), [VisitState::Gone; 2]);
     }
 }
+
+#[test]
+fn it_is_refused_after_another_system_has_let_the_visitor_in_again() {
+    for mut groups in with_visitor_inside() {
+        let device = spalla_shared::resource::Device::new(DeviceId::new("hq/lobby"));
+        let mut door = crate::state::DeviceState { device, attached: None, changed_at: groups.site.at, outage: None };
+        door.device.connection = Some("other".into());
+        groups.site.state.devices.insert(door.device.id.clone(), door);
+        act(&mut groups.mesh, "v", CHECK_OUT).unwrap();
+        act(&mut groups.site, "v", CHECK_OUT).unwrap();
+        pass(&mut groups, true);
+        groups.relay();
+        assert!(visit(&groups.site, "v").0.is_back());
+        assert!(visit(&groups.mesh, "v").1.has_step(StepKind::RequestRefused));
+    }
+}
