@@ -50,6 +50,7 @@ pub struct Log {
     state: RwLock<State>,
     applied: watch::Sender<u64>,
     pub leadership: watch::Sender<Leadership>,
+    pub is_behind: Mutex<bool>,
     started: Instant,
     /// The time of the group at `started`.
     origin: Mutex<Timestamp>,
@@ -156,6 +157,7 @@ impl Log {
             state: state.into(),
             applied: watch::Sender::new(0),
             leadership,
+            is_behind: Mutex::default(),
             started: Instant::now(),
             origin: time(START).into(),
         })
@@ -237,6 +239,9 @@ impl Group for Log {
     }
     fn freshness(&self) -> Freshness {
         Freshness { applied: self.applied_index(), leader: Some(NodeId(1)), stale: false, leader_seen_ms: Some(0) }
+    }
+    fn is_behind(&self) -> bool {
+        *self.is_behind.lock()
     }
     fn members(&self) -> Vec<Member> {
         Vec::new()

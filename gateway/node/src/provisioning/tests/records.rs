@@ -71,6 +71,16 @@ async fn two_grants_open_each_door_only_in_its_own_interval() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn without_an_offline_lease_the_passes_of_a_replica_that_is_catching_up_do_not_count() {
+    let building = Building::with(ANNA).await;
+    building.mesh.issue("holder: anna, kind: card", &[("hq/lab", "09:00", "13:00")]);
+    for is_behind in [false, true] {
+        *building.mesh.is_behind.lock() = is_behind;
+        assert_eq!(building.standing("anna").has_grant, !is_behind);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_grant_is_refused_if_the_system_cannot_read_its_credential() {
     let building = Building::with(ANNA).await;
     building.mesh.issue("holder: vera", &[("hq/front", "11:00", "13:00")]);
