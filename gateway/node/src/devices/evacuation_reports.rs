@@ -1,10 +1,11 @@
 //! Tells the group of a site whether the mesh group evacuates its building. Runs at the leader of the site group.
 
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::access::modes::evacuation;
 use spalla_shared::id::SiteId;
+use spalla_shared::time::Timestamp;
 use std::time::{Duration, Instant};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -12,13 +13,17 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const CUT_OFF_AFTER: Duration = Duration::from_secs(5);
 /// A replica that lags by less is only busy, and a release must not wait for it.
 const LAG_MAX_MS: u64 = 60_000;
+/// A log that is ahead runs slower than the clock, so an older stamp is too inexact.
+const STAMP_LIFETIME: Duration = Duration::from_secs(10);
 
 /// `group`: the group of `site`. Runs until dropped.
 pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
     let (mut contact_at, mut compared) = (Instant::now(), None);
+    let mut mesh_clock = MeshClock::default();
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let is_cut_off = mesh.freshness().stale || is_far_behind(&mesh);
+        let mesh_now = mesh_clock.now_if_connected(&mesh).await;
+        let is_cut_off = mesh_now.is_none();
         if !is_cut_off {
             contact_at = Instant::now();
         }
@@ -31,7 +36,7 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
         }
         // One lock at a time.
         let mut report = evacuation::report(&mesh.state().read(), &site, is_cut_off);
-        report.offset_ms = LogOffset::between(&mesh, &group).significant().millis();
+        report.offset_ms = LogOffset::of_times(mesh.now().max(mesh_now.unwrap_or_default()), group.now()).significant().millis();
         let is_news = evacuation::is_news(&group.state().read(), &report);
         if !is_news {
             compared = current;
@@ -41,10 +46,28 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
     }
 }
 
-/// Whether the replica is catching up with old entries, among which can be an evacuation that is over.
-fn is_far_behind(mesh: &GroupRef) -> bool {
-    let now = mesh.now();
-    mesh.is_behind() && now.since(mesh.state().read().clock) > LAG_MAX_MS
+/// The time of the mesh group's log, which can be hours ahead of the clock and of what a replica has applied.
+#[derive(Default)]
+struct MeshClock {
+    /// The leader's time, and when it arrived. Asking costs an entry of the log, so it is kept while the replica catches up.
+    stamp: Option<(Timestamp, Instant)>,
+}
+
+impl MeshClock {
+    /// `None` without contact, and while the replica is catching up with old entries, among which can be an evacuation that is over.
+    async fn now_if_connected(&mut self, mesh: &GroupRef) -> Option<Timestamp> {
+        let kept = self.stamp.take().filter(|(_, received)| mesh.is_behind() && received.elapsed() < STAMP_LIFETIME);
+        if mesh.freshness().stale {
+            return None;
+        }
+        self.stamp = match kept {
+            Some(_) => kept,
+            None => tokio::time::timeout(CUT_OFF_AFTER, leader_time_if_behind(mesh)).await.ok()?.ok()?.map(|at| (at, Instant::now())),
+        };
+        let Some((at, received)) = self.stamp else { return Some(mesh.now()) };
+        let now = mesh.now().max(at.plus(u64::try_from(received.elapsed().as_millis()).ok()?));
+        (now.since(mesh.state().read().clock) <= LAG_MAX_MS).then_some(now)
+    }
 }
 
 #[cfg(test)]
@@ -55,19 +78,21 @@ mod tests {
     use spalla_engine::state::door_mode::Evacuation;
     use spalla_shared::id::GroupId;
     use spalla_shared::semantics::DOORS;
-    use spalla_shared::time::Timestamp;
 
     #[tokio::test(start_paused = true)]
     async fn a_replica_that_is_far_behind_counts_as_cut_off() {
-        for (is_behind, age_ms, is_connected) in [(false, 3_600_000, true), (true, 5_000, true), (true, 3_600_000, false)] {
+        let cases = [(false, 3_600_000, true), (true, 5_000, true), (true, 3_600_000, false)];
+        for (lead_ms, (is_behind, age_ms, is_connected)) in [0, 7_200_000].into_iter().flat_map(|lead| cases.map(|case| (lead, case))) {
             let (mesh, site) = (LocalGroup::new(1, &[]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 1, &[]));
             *mesh.is_behind.lock() = is_behind;
-            mesh.change(|state| state.clock = Timestamp(wall_now().millis() - age_ms));
+            *mesh.lead_ms.lock() = lead_ms;
+            *mesh.defers_apply.lock() = true;
+            mesh.change(|state| state.clock = Timestamp(wall_now().plus(lead_ms).millis() - age_ms));
             let evacuation = Evacuation { since: Timestamp(0), to: "role:guard".into(), quorum: 1 };
             site.change(|state| (state.semantics, state.door_modes.evacuation.in_force) = (DOORS, Some(evacuation)));
             tokio::time::timeout(CHECK_INTERVAL * 4, report_evacuations(site.clone(), "hq".into(), mesh)).await.unwrap_err();
             let reports = site.count(|command| matches!(command, Command::EvacuationReport(report) if !report.is_cut_off));
-            assert_eq!(reports > 0, is_connected, "behind: {is_behind}, by {age_ms} ms");
+            assert_eq!(reports > 0, is_connected, "behind: {is_behind}, by {age_ms} ms, with a lead of {lead_ms} ms");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::audience::{self, Audience};
 use super::context::ExecutorContext;
+use spalla_consensus::GroupRef;
 use spalla_engine::access::muster::MARKS_PER_COMMAND_MAX;
 use spalla_engine::command::MusterCommand;
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
@@ -114,9 +115,13 @@ fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
     let source = data.get("source").and_then(Value::as_str).and_then(|source| source.strip_prefix("/sites/")?.split_once("/devices/"));
     let Some((site, name)) = source else { return false };
     let group = context.other_group_of(&DeviceId::new(format!("{site}/{name}")));
-    let Some(group) = group.filter(|group| group.id().site() == Some(SiteId::new(site)) && !group.freshness().stale) else { return false };
-    let now = group.now();
-    group.state().read().roll_call.expects_alarm(now)
+    group.is_some_and(|group| group.id().site() == Some(SiteId::new(site)) && expects_alarm(&group))
+}
+
+/// A replica that is not current can have a drill that is over.
+fn expects_alarm(site: &GroupRef) -> bool {
+    let now = site.now();
+    !site.state_freshness().stale && site.state().read().roll_call.expects_alarm(now)
 }
 
 /// Removes the label of a drill from the roll calls of the buildings. The message does not wait for it. If it fails, the roll call asks the
@@ -145,4 +150,21 @@ async fn commit(context: &ExecutorContext, command: MusterCommand) {
         tokio::time::sleep(PROPOSAL_DELAY).await;
     }
     tracing::error!("cannot record whom an evacuation message has not reached; the roll call names fewer of them than it counts");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::test_support::LocalGroup;
+    use spalla_broker::clock::wall_now;
+
+    #[test]
+    fn a_drill_does_not_count_in_a_replica_that_is_catching_up() {
+        let local = LocalGroup::new(1, &[]);
+        let site: GroupRef = local.clone();
+        local.change(|state| state.roll_call.drill_since = Some(wall_now()));
+        assert!(expects_alarm(&site));
+        *local.is_behind.lock() = true;
+        assert!(!expects_alarm(&site));
+    }
 }

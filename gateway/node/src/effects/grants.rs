@@ -44,7 +44,7 @@ fn confirmed(context: &ExecutorContext, grant: &GrantId, door: &DeviceId, connec
         (holder_of(&state, state.credentials.get(&grant.credential)?), grant.from)
     };
     let site = if context.group.id().site().is_some() { Some(context.group.clone()) } else { context.other_group_of(door) };
-    let groups = Groups { site: site.filter(|site| !site.freshness().stale)?, mesh: context.mesh().clone() };
+    let groups = Groups { site: site.filter(|site| !site.state_freshness().stale)?, mesh: context.mesh().clone() };
     let mut survey = Survey::new(&groups, connection)?;
     let standing = survey.of(holder);
     let record =

@@ -8,6 +8,7 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::DeliverError;
 use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt};
+use spalla_engine::command::Accepted;
 use spalla_engine::state::{Attachment, DeviceState, Node};
 use spalla_engine::{ApplyContext, Command, EffectClass, Entry, Owner, Request, State};
 use spalla_shared::device::{AckSpec, Bound, Capability, CapabilityKind, CommandSpec, Condition, Confirm, EventSpec, FailMode, Profile};
@@ -43,6 +44,8 @@ pub struct LocalGroup {
     pub competing: Mutex<Option<Command>>,
     /// The replica has contact with the leader, but is still catching up.
     pub is_behind: Mutex<bool>,
+    /// Proposals are committed, but do not reach the state.
+    pub defers_apply: Mutex<bool>,
     /// By how much the leader's time is ahead of the wall clock.
     pub lead_ms: Mutex<u64>,
     pub log: Mutex<Vec<Command>>,
@@ -75,6 +78,7 @@ impl LocalGroup {
             replies_to_lose: Mutex::default(),
             competing: Mutex::default(),
             is_behind: Mutex::default(),
+            defers_apply: Mutex::default(),
             lead_ms: Mutex::default(),
             log: Mutex::default(),
             records: Mutex::default(),
@@ -164,6 +168,13 @@ impl Group for LocalGroup {
     async fn propose(&self, command: Command) -> Result<Receipt, ProposeError> {
         if let Some(error) = self.failing.lock().clone() {
             return Err(error);
+        }
+        if *self.defers_apply.lock() {
+            return Ok(Receipt {
+                index: self.applied_index() + 1,
+                at: wall_now().plus(*self.lead_ms.lock()),
+                reply: Ok(Accepted::Applied),
+            });
         }
         let competing = self.competing.lock().take();
         competing.into_iter().for_each(|command| drop(self.commit(command)));

@@ -1,7 +1,8 @@
 //! Converts times from the log of one group to that of another. After a leader's clock was ahead, its log stays ahead for a while.
 
 use spalla_broker::clock::wall_now;
-use spalla_consensus::{GroupRef, SLOW_CLOCK_RATE_TENTHS};
+use spalla_consensus::{GroupRef, ProposeError, SLOW_CLOCK_RATE_TENTHS};
+use spalla_engine::Command;
 use spalla_engine::state::access_snapshot::AccessSnapshot;
 use spalla_engine::state::presence::LastSeen;
 use spalla_shared::time::Timestamp;
@@ -26,6 +27,15 @@ fn wall_time_at(at: Timestamp, wall_now: Timestamp, log_now: Timestamp) -> Times
         return at;
     }
     Timestamp(wall_now.millis().saturating_sub_unsigned(log_now.since(at).saturating_mul(10) / u64::from(SLOW_CLOCK_RATE_TENTHS)))
+}
+
+/// A replica that is catching up does not know the time of its log. Alarms must not wait for it, so this asks the leader.
+pub async fn leader_time_if_behind(group: &GroupRef) -> Result<Option<Timestamp>, ProposeError> {
+    if !group.is_behind() {
+        return Ok(None);
+    }
+    // Any command is stamped. This one does only what the leader would do anyway.
+    Ok(Some(group.propose(Command::TimersDue).await?.at))
 }
 
 /// The times of two logs and of the wall clock at one moment.

@@ -1,6 +1,6 @@
 //! Delivers the items that one group has queued for another, in batches.
 
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::mesh::relay::{delivery_len_max, needs_relayed_event};
 use spalla_engine::state::relay::{GroupOutbox, RelayItem, RelayPayload};
@@ -51,15 +51,6 @@ pub(super) async fn deliver_pending_items(from: &GroupRef, to: &GroupRef) -> Res
         delivered = upto_seq;
     }
     Ok(())
-}
-
-/// A replica that is catching up does not know the time of its log. Alarms must not wait for it, so this asks the leader.
-async fn leader_time_if_behind(group: &GroupRef) -> Result<Option<Timestamp>, ProposeError> {
-    if !group.is_behind() {
-        return Ok(None);
-    }
-    // Any command is stamped. This one does only what the leader would do anyway.
-    Ok(Some(group.propose(Command::TimersDue).await?.at))
 }
 
 struct Batch {
