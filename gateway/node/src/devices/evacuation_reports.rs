@@ -49,23 +49,24 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
 /// The time of the mesh group's log, which can be hours ahead of the clock and of what a replica has applied.
 #[derive(Default)]
 struct MeshClock {
-    /// The leader's time, and when it arrived. Asking costs an entry of the log, so it is kept while the replica catches up.
+    /// The leader's time, and when it was asked for. That costs an entry of the log, so it is kept while the replica catches up.
     stamp: Option<(Timestamp, Instant)>,
 }
 
 impl MeshClock {
     /// `None` without contact, and while the replica is catching up with old entries, among which can be an evacuation that is over.
     async fn now_if_connected(&mut self, mesh: &GroupRef) -> Option<Timestamp> {
-        let kept = self.stamp.take().filter(|(_, received)| mesh.is_behind() && received.elapsed() < STAMP_LIFETIME);
+        let kept = self.stamp.take().filter(|(_, asked)| mesh.is_behind() && asked.elapsed() < STAMP_LIFETIME);
         if mesh.freshness().stale {
             return None;
         }
+        let asked = Instant::now();
         self.stamp = match kept {
             Some(_) => kept,
-            None => tokio::time::timeout(CUT_OFF_AFTER, leader_time_if_behind(mesh)).await.ok()?.ok()?.map(|at| (at, Instant::now())),
+            None => leader_time_if_behind(mesh).await.ok()?.map(|at| (at, asked)),
         };
-        let Some((at, received)) = self.stamp else { return Some(mesh.now()) };
-        let now = mesh.now().max(at.plus(u64::try_from(received.elapsed().as_millis()).ok()?));
+        let Some((at, asked)) = self.stamp else { return Some(mesh.now()) };
+        let now = mesh.now().max(at.plus(u64::try_from(asked.elapsed().as_millis()).ok()?));
         (now.since(mesh.state().read().clock) <= LAG_MAX_MS).then_some(now)
     }
 }
