@@ -54,6 +54,7 @@ mod pages;
 mod parser_fuzz;
 mod policies;
 mod provisioning;
+mod repeated_answers;
 mod restored_doors;
 mod rolling_upgrade;
 mod rotation;

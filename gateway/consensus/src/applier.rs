@@ -1,6 +1,6 @@
 //! Applies committed entries to the state of one group, and passes their records on.
 
-use crate::bulk_changes::BulkChanges;
+use crate::bulk_changes::{BulkChanges, is_large_deploy};
 use crate::halt::{Halt, StoredGroup, panic_message};
 use crate::log_store::payload_len;
 use crate::span::SpanContext;
@@ -9,7 +9,7 @@ use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, Snapsh
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
-use spalla_engine::command::{SkippedEntry, StagedCommand};
+use spalla_engine::command::SkippedEntry;
 use spalla_engine::mesh::skipped_entry::find_suspect;
 use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;
@@ -322,10 +322,13 @@ impl Applier {
         Ok(())
     }
 
-    /// The commit of a large deploy takes long, and every card at a door reads the state. So it is applied to a copy, without a lock.
+    /// A large deploy takes long, and every card at a door reads the state. So it is applied to a copy, without a lock.
     /// `None`: it is another entry, or it panics.
     fn apply_to_copy(&self, index: u64, payload: &Payload) -> Option<Prepared> {
-        let Payload::Command(at, command @ Command::Staged(StagedCommand::Commit { .. })) = payload else { return None };
+        let Payload::Command(at, command) = payload else { return None };
+        if !is_large_deploy(&self.view.state.read(), command) {
+            return None;
+        }
         let entry = Entry { index, at: *at, command: self.replace_skipped(index, command.clone()) };
         let mut state = self.view.state.read().snapshot();
         let base = state.applied;

@@ -2,6 +2,11 @@
 //! the doors wait.
 
 use parking_lot::Mutex;
+use spalla_engine::command::{StagedCommand, WorkItemAction};
+use spalla_engine::declare::deploy::ENTRY_RESOURCES_MAX;
+use spalla_engine::state::pending_change::Change;
+use spalla_engine::{Command, State};
+use spalla_shared::id::WorkItemId;
 use std::time::{Duration, Instant};
 
 /// An entry with this many audit records is part of a bulk change. A card or a step of a flow has only a few.
@@ -30,6 +35,21 @@ impl BulkChanges {
     pub fn is_snapshot_due(&self, now: Instant) -> bool {
         self.0.lock().is_some_and(|(total, last_at)| total >= TOTAL_RECORDS_MIN && now >= last_at + QUIET_TIME)
     }
+}
+
+/// Whether `command` can declare more resources than one entry holds.
+pub fn is_large_deploy(state: &State, command: &Command) -> bool {
+    match command {
+        Command::Staged(StagedCommand::Commit { .. }) => true,
+        Command::WorkItem { id, action: WorkItemAction::DecideChange { .. }, .. } => decides_large_change(state, id),
+        _ => false,
+    }
+}
+
+/// Whether the work item belongs to a change of more resources than one entry holds.
+pub fn decides_large_change(state: &State, item: &WorkItemId) -> bool {
+    let is_large = |change: &Change| matches!(change, Change::Resources(resources) if resources.len() > ENTRY_RESOURCES_MAX);
+    state.change_of(item).is_some_and(|(_, pending)| is_large(&pending.change))
 }
 
 #[cfg(test)]

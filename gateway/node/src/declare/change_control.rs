@@ -7,11 +7,10 @@
 //! ```
 
 use crate::declare::deploy::{DeployError, Deployed, copy_of_state, in_background, propose, propose_checked};
-use spalla_consensus::GroupRef;
+use spalla_consensus::{GroupRef, decides_large_change};
 use spalla_engine::access::rules::members;
 use spalla_engine::command::{ChangeCommand, Checked, FlowAction, IdentityCommand, WorkItemAction};
 use spalla_engine::declare::change_control::{approvals_for, check_proposer};
-use spalla_engine::declare::deploy::ENTRY_RESOURCES_MAX;
 use spalla_engine::declare::proposal::{APPROVE, check_current};
 use spalla_engine::declare::validation::{self, Deployment};
 use spalla_engine::declare::{references, staged};
@@ -155,14 +154,13 @@ pub async fn vote(
     by: &Actor,
     key: &Arc<str>,
 ) -> Result<Deployed, DeployError> {
-    let is_large = |change: &Change| matches!(change, Change::Resources(resources) if resources.len() > ENTRY_RESOURCES_MAX);
-    let is_large = group.state().read().change_of(item).is_some_and(|(_, pending)| is_large(&pending.change));
+    let is_large = decides_large_change(&group.state().read(), item);
     let (item, choice, by, key) = (item.clone(), choice.clone(), by.clone(), key.clone());
     let command = move |state: &State| -> Result<Command, DeployError> {
         let change = state.change_of(&item).map(|(_, pending)| pending.clone());
-        let change = change.ok_or_else(|| Rejection::new("not-found", format!("there is no open work item {item}")))?;
         let mut checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
-        if *choice == *APPROVE && !change.is_in_effect {
+        // If it is closed by now, `apply` tells a repeated vote from a late one.
+        if let Some(change) = change.filter(|change| *choice == *APPROVE && !change.is_in_effect) {
             check_current(state, &change)?;
             match change.change {
                 Change::Resources(resources) => {

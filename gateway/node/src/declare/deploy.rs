@@ -3,7 +3,7 @@
 
 use crate::declare::supported_semantics;
 use spalla_api::ApiError;
-use spalla_consensus::{GroupRef, ProposeError};
+use spalla_consensus::{GroupRef, ProposeError, Receipt, is_large_deploy};
 use spalla_engine::declare::deploy::STALE;
 use spalla_engine::declare::{change_control, staged, validation};
 use spalla_engine::mesh::semantics;
@@ -17,6 +17,9 @@ use tokio::time::Instant;
 
 /// How long concurrent deploys may keep this one from being accepted. Of those in flight, one is accepted each time.
 pub(super) const RETRY_TIME_MAX: Duration = Duration::from_secs(10);
+/// How long a command is repeated: longer than an election, and shorter than a staged deploy takes to expire.
+pub(super) const REPEAT_TIME_MAX: Duration = Duration::from_secs(30);
+const REPEAT_DELAY: Duration = Duration::from_millis(100);
 
 #[derive(Debug, thiserror::Error)]
 pub enum DeployError {
@@ -42,17 +45,20 @@ pub struct Deployed {
     pub changed: Vec<Arc<str>>,
     /// Nothing has changed yet: the change waits for the votes on these work items.
     pub pending: Vec<WorkItemId>,
+    /// An earlier attempt was committed, so `changed` is unknown.
+    pub is_duplicate: bool,
 }
 
 impl Deployed {
     pub(super) fn new(index: u64, accepted: Accepted) -> Self {
+        let is_duplicate = accepted == Accepted::Duplicate;
         let (changed, pending) = match accepted {
             Accepted::Deployed { changed } => (changed, Vec::new()),
             Accepted::Flow { key } => (vec![key.to_string().into()], Vec::new()),
             Accepted::ChangePending { work_items, .. } => (Vec::new(), work_items),
             _ => (Vec::new(), Vec::new()),
         };
-        Self { index, changed, pending }
+        Self { index, changed, pending, is_duplicate }
     }
 }
 
@@ -152,7 +158,10 @@ pub(super) async fn propose_checked<E: From<DeployError>, F: Future<Output = Res
             }
             Err(error) => return Err(error),
         };
-        let receipt = group.propose(command).await.map_err(DeployError::from)?;
+        // Applying it can take longer than a proposal waits.
+        let is_large = is_large_deploy(&group.state().read(), &command);
+        let receipt = if is_large { propose_until_known(group, command).await } else { group.propose(command).await };
+        let receipt = receipt.map_err(DeployError::from)?;
         match receipt.reply {
             Ok(accepted) => return Ok(Deployed::new(receipt.index, accepted)),
             // The local state contains the other deploy by now: a proposal returns after this gateway has applied it.
@@ -163,6 +172,25 @@ pub(super) async fn propose_checked<E: From<DeployError>, F: Future<Output = Res
             }
             Err(rejection) => return Err(DeployError::from(rejection).into()),
         }
+    }
+}
+
+/// For a command whose repetition has no effect.
+/// Continues with a new leader. After an attempt with an unknown outcome, no failure proves that the command was not applied.
+pub(super) async fn propose_until_known(group: &GroupRef, command: Command) -> Result<Receipt, ProposeError> {
+    let deadline = Instant::now() + REPEAT_TIME_MAX;
+    let mut is_unknown = false;
+    loop {
+        let error = match group.propose(command.clone()).await {
+            Ok(receipt) => return Ok(receipt),
+            Err(error) => error,
+        };
+        is_unknown |= error == ProposeError::Unknown;
+        let is_temporary = matches!(error, ProposeError::Unknown | ProposeError::NoQuorum(_) | ProposeError::Busy(_));
+        if !is_temporary || Instant::now() >= deadline {
+            return Err(if is_unknown { ProposeError::Unknown } else { error });
+        }
+        tokio::time::sleep(REPEAT_DELAY).await;
     }
 }
 

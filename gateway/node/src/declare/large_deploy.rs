@@ -89,7 +89,7 @@ impl LargeDeploy {
             .await;
             let Proposal { command, parts, changed } = proposal?;
             if changed.is_empty() {
-                return Ok(Deployed { index, changed, pending: Vec::new() });
+                return Ok(Deployed { index, changed, pending: Vec::new(), is_duplicate: false });
             }
             if !parts.is_empty() && parts != staged {
                 // Under a new id, so that a delayed part cannot take the place of a new one.

@@ -1,6 +1,6 @@
 //! Proposes a command whose resources do not fit into one log entry: see [`spalla_engine::declare::staged`].
 
-use super::deploy::DeployError;
+use super::deploy::{DeployError, REPEAT_TIME_MAX, propose_until_known};
 use spalla_consensus::{COMMAND_LEN_MAX, GroupRef, ProposeError, Receipt};
 use spalla_engine::command::StagedCommand;
 use spalla_engine::declare::deploy::ENTRY_RESOURCES_MAX;
@@ -8,8 +8,6 @@ use spalla_engine::{Command, Rejection};
 use spalla_shared::envelope;
 use spalla_shared::resource::Resource;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::Instant;
 
 /// Size of a part, bytes: other commands wait while it is replicated. A larger resource is a part of its own.
 const PART_SIZE: usize = 128 * 1024;
@@ -17,9 +15,6 @@ const PART_SIZE: usize = 128 * 1024;
 const RESOURCE_SIZE_MAX: usize = COMMAND_LEN_MAX - 1024;
 /// All parts together, bytes. Aliases can make them much larger than their files.
 const SIZE_MAX: usize = 64 * 1024 * 1024;
-/// How long a command is repeated: longer than an election, and shorter than its deploy takes to expire.
-const REPEAT_TIME_MAX: Duration = Duration::from_secs(30);
-const REPEAT_DELAY: Duration = Duration::from_millis(100);
 
 /// One staged deploy. If it is dropped without [`Self::discard`], its parts expire in the log.
 pub struct Staging {
@@ -97,21 +92,7 @@ impl Staging {
         Ok(receipt.reply.map(drop)?)
     }
 
-    /// Continues with a new leader. After an attempt with an unknown outcome, no failure proves that the command was not applied.
     async fn repeat(&self, command: StagedCommand) -> Result<Receipt, ProposeError> {
-        let deadline = Instant::now() + REPEAT_TIME_MAX;
-        let mut is_unknown = false;
-        loop {
-            let error = match self.group.propose(Command::Staged(command.clone())).await {
-                Ok(receipt) => return Ok(receipt),
-                Err(error) => error,
-            };
-            is_unknown |= error == ProposeError::Unknown;
-            let is_temporary = matches!(error, ProposeError::Unknown | ProposeError::NoQuorum(_) | ProposeError::Busy(_));
-            if !is_temporary || Instant::now() >= deadline {
-                return Err(if is_unknown { ProposeError::Unknown } else { error });
-            }
-            tokio::time::sleep(REPEAT_DELAY).await;
-        }
+        propose_until_known(&self.group, Command::Staged(command)).await
     }
 }

@@ -153,6 +153,6 @@ async fn change_flow(
     by: Actor,
 ) -> Result<Data<FlowChanged>, ApiError> {
     let flow = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
-    let Deployed { index, changed, pending } = change_control::change_flow(&app.group, &flow, action, &by).await?;
+    let Deployed { index, changed, pending, .. } = change_control::change_flow(&app.group, &flow, action, &by).await?;
     Ok(Data { data: FlowChanged { flow: flow.to_string(), changed: !changed.is_empty(), pending, index } })
 }

@@ -20,7 +20,7 @@ use spalla_engine::command::WorkItemAction;
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::approval::Covers;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_engine::{Accepted, Command, local_time};
+use spalla_engine::{Accepted, Command, State, dedupe, local_time};
 use spalla_history::AuditFilter;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -118,7 +118,7 @@ fn state_of(item: &WorkItem) -> &'static str {
 }
 
 /// `mesh` has the names of people and roles.
-pub(crate) fn row(mesh: &spalla_engine::State, group: &GroupId, site: Option<SiteId>, item: WorkItem) -> WorkItemRow {
+pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: WorkItem) -> WorkItemRow {
     let texts = |texts: &[Arc<str>]| Some(texts.iter().map(ToString::to_string).collect());
     let (kind, choices, quorum, checklist, form) = match &item.kind {
         WorkItemKind::Approval { choices, quorum, .. } => ("approval", texts(choices), Some(*quorum), None, None),
@@ -157,7 +157,7 @@ pub(crate) fn row(mesh: &spalla_engine::State, group: &GroupId, site: Option<Sit
 }
 
 /// That of a change also gets `names`: what the change is about, for a title in any language.
-fn data(mesh: &spalla_engine::State, item: &WorkItem) -> serde_json::Value {
+fn data(mesh: &State, item: &WorkItem) -> serde_json::Value {
     let mut data: serde_json::Value = (&item.data).into();
     let pending = item.data.get("change").and_then(Value::as_str).and_then(|id| mesh.pending_changes.get(id));
     if let Some((pending, fields)) = pending.filter(|pending| pending.work_items.contains(&item.id)).zip(data.as_object_mut()) {
@@ -167,7 +167,7 @@ fn data(mesh: &spalla_engine::State, item: &WorkItem) -> serde_json::Value {
 }
 
 /// What the approval allows at most, with the names that people know.
-fn covers(mesh: &spalla_engine::State, item: &WorkItem) -> Option<WorkItemCovers> {
+fn covers(mesh: &State, item: &WorkItem) -> Option<WorkItemCovers> {
     let is_of_flow = item.owner.instance().is_some() && matches!(item.kind, WorkItemKind::Approval { .. });
     let covers = Some(Covers::of(&item.data)).filter(|covers| is_of_flow && *covers != Covers::default())?;
     let named = |id: &Arc<str>, name: Option<&Arc<str>>| name.filter(|name| !name.is_empty()).unwrap_or(id).to_string();
@@ -216,15 +216,19 @@ pub(crate) async fn answer(
 ) -> Result<Data<WorkItemAnswered>, ApiError> {
     let comment: Option<Arc<str>> = completion.comment.map(Arc::from);
     let is_change = app.group.state().read().change_of(&id).is_some();
-    if let (true, Some(choice)) = (is_change, &completion.choice) {
-        let key = format!("{id}/{by}/{choice}/{}", completion.key.unwrap_or_default()).into();
-        let voted = change_control::vote(&app.group, &id, &choice.as_str().into(), comment, &by, &key).await?;
+    let client_key = completion.key.as_deref();
+    let vote_key = completion.choice.as_ref().map(|choice| format!("{id}/{by}/{choice}/{}", client_key.unwrap_or_default()));
+    if let (true, Some(choice), Some(key)) = (is_change, &completion.choice, &vote_key) {
+        let voted = change_control::vote(&app.group, &id, &choice.as_str().into(), comment, &by, &key.as_str().into()).await?;
         let changed = voted.changed.iter().map(ToString::to_string).collect();
-        return Ok(Data { data: WorkItemAnswered { index: voted.index, duplicate: false, changed: Some(changed) } });
+        return Ok(Data { data: WorkItemAnswered { index: voted.index, duplicate: voted.is_duplicate, changed: Some(changed) } });
     }
+    // Of a work item that is closed, only the keys of its answers show where and what it was.
+    let has_key = |state: &State, key: &str| state.dedupe_entries.contains_key(&dedupe::work_item_key(key));
+    let repeated_vote = vote_key.filter(|key| has_key(&app.group.state().read(), key));
     // Another choice is another answer, not a repetition.
-    let key = completion.key.or_else(|| completion.choice.clone()).unwrap_or_default();
-    let group = app.find_group(&GroupQuery::default(), |state| state.work_items.contains_key(&id))?;
+    let key = repeated_vote.unwrap_or_else(|| format!("{id}/{by}/{}", client_key.or(completion.choice.as_deref()).unwrap_or_default()));
+    let group = app.find_group(&GroupQuery::default(), |state| state.work_items.contains_key(&id) || has_key(state, &key))?;
     let by_link = by_link && group.state().read().semantics >= GOVERNANCE;
     let action = match (completion.choice, completion.answers.as_ref().map(Value::from)) {
         (Some(choice), None) if by_link => WorkItemAction::ChooseByLink { choice: choice.into(), comment },
@@ -233,7 +237,6 @@ pub(crate) async fn answer(
         (None, answers) => WorkItemAction::Complete { answers: answers.unwrap_or_else(Value::empty_object), comment },
         (Some(_), Some(_)) => return Err(ApiError::invalid("use either `choice` (for an approval) or `answers` (for a form), not both")),
     };
-    let key = format!("{id}/{by}/{key}");
     let (receipt, accepted) = propose_to(&group, Command::WorkItem { id, action, by, key: key.into() }).await?;
     Ok(Data { data: WorkItemAnswered { index: receipt.index, duplicate: accepted == Accepted::Duplicate, changed: None } })
 }

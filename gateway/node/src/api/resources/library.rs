@@ -19,7 +19,7 @@ pub fn routes() -> Routes {
 }
 
 impl From<Deployed> for ChangeResult {
-    fn from(Deployed { index, changed, pending }: Deployed) -> Self {
+    fn from(Deployed { index, changed, pending, .. }: Deployed) -> Self {
         let (changed, pending) = (changed.iter().map(ToString::to_string).collect(), pending.iter().map(ToString::to_string).collect());
         Self { changed, pending, findings: Vec::new(), index }
     }

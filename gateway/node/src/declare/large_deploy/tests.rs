@@ -1,4 +1,5 @@
 use super::*;
+use crate::declare::change_control::vote;
 use crate::declare::deploy::update;
 use crate::effects::test_support::{LocalGroup, NODE};
 use spalla_api::ErrorCode;
@@ -142,4 +143,23 @@ fn parts_are_bounded_in_bytes_and_a_resource_that_fits_none_is_named() {
     let parts = split(vec![large("a", 70_000), large("b", 70_000), large("c", 1), large("d", 500_000), large("e", 1)]).unwrap();
     assert_eq!(parts.iter().map(Vec::len).collect::<Vec<_>>(), [1, 2, 1, 1]);
     assert_eq!(split(vec![large("f", COMMAND_LEN_MAX)]).unwrap_err().resource.as_deref(), Some("person f"));
+}
+
+#[tokio::test]
+async fn the_approval_of_a_large_change_outlasts_lost_replies() {
+    let local = mesh(STAGED_DEPLOYS);
+    let group: GroupRef = local.clone();
+    let operator = |id: &str| Resource::Person(Person { id: id.into(), roles: ["operator".into()].into(), ..Person::default() });
+    let policy = serde_json::json!({
+        "name": "four-eyes", "mode": "enforce", "applies_to": { "actions": ["change"] },
+        "require": { "approval": { "by": ["role:operator"] } },
+    });
+    let policy = Resource::Policy(serde_json::from_value(policy).unwrap());
+    declare(&local, vec![operator("anna"), operator("ben"), policy], |_, _| {}).await.unwrap();
+    let deployment = Deployment::check((0..COUNT).map(|number| operator(&format!("p{number}"))).collect()).unwrap();
+    let deploy = LargeDeploy { deployment, by: Actor::user("anna"), reason: Reason::default(), precondition: Box::new(|_| Ok(())) };
+    let item = deploy.declare(&group).await.unwrap().pending.remove(0);
+    *local.replies_to_lose.lock() = 2;
+    let voted = vote(&group, &item, &"approve".into(), None, &Actor::user("ben"), &"key".into()).await.unwrap();
+    assert_eq!((voted.is_duplicate, counts(&local).0), (true, COUNT + 2));
 }
