@@ -1,7 +1,7 @@
 """Sets up one building from the Debian package, then installs, upgrades and removes it on three machines: test.py PACKAGE.deb
 
 The machines are containers with systemd. They share the network of this machine, where the gateways use loopback addresses.
-Needs root, and the Debian packages mmdebstrap and systemd-container.
+Needs root, and the Debian packages mmdebstrap and systemd-container. A package for another architecture also needs qemu-user-static.
 """
 import os
 import re
@@ -23,6 +23,10 @@ STATE = Path("/run/systemd/nspawn")
 
 def run(*command, **options):
     return subprocess.run([str(part) for part in command], check=True, text=True, **options)
+
+
+ARCHITECTURE = run("dpkg-deb", "--field", PACKAGE, "Architecture", stdout=subprocess.PIPE).stdout.strip()
+IS_EMULATED = run("dpkg", "--print-architecture", stdout=subprocess.PIPE).stdout.strip() != ARCHITECTURE
 
 
 def wait(what, check, seconds=60):
@@ -63,6 +67,14 @@ class Machine:
         find_init = ["pgrep", "--exact", f"--parent={self.container.pid}", "systemd"]
         self.init = wait(f"{self.site} boots", lambda: subprocess.run(find_init, capture_output=True, text=True).stdout.strip())
         wait(f"{self.site} has started", lambda: self.try_run("systemctl", "is-active", "--quiet", "multi-user.target") == 0)
+
+    def allow_emulation(self) -> None:
+        """Only the package is emulated: it is static, and needs no libraries of its architecture."""
+        self.run("dpkg", "--add-architecture", ARCHITECTURE)
+        # The emulator writes the code that it runs.
+        override = self.root / "etc/systemd/system/service.d/emulation.conf"
+        override.parent.mkdir(parents=True)
+        override.write_text("[Service]\nMemoryDenyWriteExecute=no\n")
 
     def command(self, *command):
         return ["nsenter", f"--target={self.init}", "--mount", "--uts", "--ipc", "--pid", "--root", "--wd=/", "--", *map(str, command)]
@@ -110,6 +122,8 @@ def main(folder):
         for site in SITES:
             machines.append(Machine(folder, site))
             machines[-1].wait_started()
+            if IS_EMULATED:
+                machines[-1].allow_emulation()
         check_one_building(machines[0])
         check(folder, machines)
     finally:
