@@ -1,5 +1,5 @@
-//! Asks for a snapshot after a large deploy or import. Their few entries take seconds to apply, and each restart would repeat that while
-//! the doors wait.
+//! Recognises large deploys and imports, and asks for a snapshot after them. Their few entries take seconds to apply, and each restart
+//! would repeat that while the doors wait.
 
 use parking_lot::Mutex;
 use spalla_engine::command::{StagedCommand, WorkItemAction};

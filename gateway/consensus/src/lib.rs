@@ -51,8 +51,7 @@ mod wiped_disk_check;
 mod wire;
 
 pub use applier::{Engine, NullSink, RecordSink, SLOW_CLOCK_RATE_TENTHS};
-pub use bulk_changes::BULK_RECORDS_MIN;
-pub use bulk_changes::{decides_large_change, is_large_deploy};
+pub use bulk_changes::{BULK_RECORDS_MIN, decides_large_change, is_large_deploy};
 pub use error::{GroupError, StartError};
 pub use group::{Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 pub use group_snapshot::GroupSnapshot;
