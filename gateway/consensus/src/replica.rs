@@ -157,8 +157,12 @@ impl Replica {
     /// an entry of its own term. The first entry of a term is written by its leader, so everything committed before it is applied too, and
     /// the log's time is known.
     pub fn has_leadership(&self, metrics: &RaftMetrics<Types>) -> bool {
-        let caught_up = metrics.last_applied.is_some_and(|id| id.committed_leader_id().term == metrics.current_term);
+        let caught_up = Self::has_applied_current_term(metrics);
         caught_up && self.view.halted_since().is_none() && self.quorum_age(metrics).is_some_and(|age| age < self.tuning.election_min)
+    }
+
+    fn has_applied_current_term(metrics: &RaftMetrics<Types>) -> bool {
+        metrics.last_applied.is_some_and(|id| id.committed_leader_id().term == metrics.current_term)
     }
 
     /// Whether this gateway may stamp and commit commands.
@@ -387,9 +391,12 @@ impl Group for Replica {
     }
 
     fn is_behind(&self) -> bool {
-        let (is_leader, silence_max) = self.with_metrics(|metrics| (metrics.state == ServerState::Leader, self.silence_max(metrics)));
+        // An election compares logs, not states: the winner may have applied little of its log.
+        let (is_current_leader, silence_max) = self.with_metrics(|metrics| {
+            (metrics.state == ServerState::Leader && Self::has_applied_current_term(metrics), self.silence_max(metrics))
+        });
         let current_at = self.catch_up.lock().current_at(self.view.applied_index());
-        !is_leader && current_at.is_none_or(|at| at.elapsed() > silence_max + APPLY_LAG_MAX)
+        !is_current_leader && current_at.is_none_or(|at| at.elapsed() > silence_max + APPLY_LAG_MAX)
     }
 
     fn halt(&self) -> Option<Halt> {

@@ -426,3 +426,36 @@ async fn the_state_of_a_follower_that_is_behind_is_stale_despite_contact_with_th
     drop(gate);
     within(wait_until_stale_is(false)).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_is_behind_stays_so_when_it_becomes_the_leader() {
+    let cluster = Cluster::start(3, Tuning::default()).await;
+    let leader = cluster.leader().await;
+    let follower = cluster.other(leader);
+    let replica = |node: u64| cluster.running[&NodeId(node)].host.replica(&GroupId::mesh()).unwrap();
+    let group = cluster.group(follower);
+    let wait_until_behind_is = async |is_behind: bool| {
+        while group.is_behind() != is_behind {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    within(wait_until_behind_is(false)).await;
+    let gate = cluster.sinks[&NodeId(follower)].gate.lock().await;
+    for number in [1, 2] {
+        cluster.propose(leader, command(number)).await;
+    }
+    within(wait_until_behind_is(true)).await;
+    within(async {
+        while replica(follower).route() != crate::replica::Route::Local {
+            for other in (1..=3).filter(|node| *node != follower) {
+                replica(other).raft.trigger().transfer_leader(follower).await.unwrap();
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    })
+    .await;
+    assert!(!group.state().read().nodes.contains_key(&NodeId(2)));
+    assert!(group.is_behind());
+    drop(gate);
+    within(wait_until_behind_is(false)).await;
+}
