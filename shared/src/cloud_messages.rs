@@ -79,6 +79,11 @@ pub struct Upload {
 }
 
 impl CloudRequest {
+    /// Whether the method is safe (RFC 9110). Such a request needs no nonce.
+    pub fn is_read(&self) -> bool {
+        matches!(self.method.as_str(), "GET" | "HEAD" | "OPTIONS" | "TRACE")
+    }
+
     /// How long the gateway works on the request at most. A large deploy takes longer than anything else, and the limit also ends streams.
     pub fn work_time_max(&self) -> Duration {
         let is_large = self.upload.as_ref().map_or(self.body.len() > 64 * 1024, |upload| upload.is_complete);

@@ -27,6 +27,8 @@ use tokio::sync::oneshot;
 pub(crate) const NO_OPERATOR: &str = "comparison";
 /// A gateway that is connected gives out a nonce in this time.
 const NONCE_TIME_MAX: Duration = Duration::from_secs(5);
+/// A read that takes longer is followed by a check whether the gateway answers at all.
+const PROBE_DELAY: Duration = Duration::from_secs(1);
 /// For a response to arrive, after the time that the gateway may work on the request.
 const TRANSIT_TIME_MAX: Duration = Duration::from_secs(5);
 /// After this time, a request is not delivered any more. Its nonce has expired long before.
@@ -43,6 +45,8 @@ pub enum RequestError {
     Unreachable,
     #[error("the mesh has received the request, but has not answered in time; check there whether it was carried out")]
     UnknownOutcome,
+    #[error("the mesh is connected, but has not sent the data in time; ask for less, or try again later")]
+    SlowRead,
     #[error("too many requests are waiting for answers; try again in a moment")]
     Busy,
     #[error(transparent)]
@@ -91,6 +95,9 @@ impl Requests {
     /// gateways answer, or others of the mesh if these have no connection.
     pub async fn call(&self, target: &GroupName, request: CloudRequest) -> Result<CloudResponse, RequestError> {
         let mesh = &self.store.connected_group(target).await?.ok_or(RequestError::Unreachable)?;
+        if request.is_read() {
+            return send_read(request, |request, time_max| self.send(mesh, request, time_max)).await;
+        }
         let response = self.send(mesh, request.clone(), NONCE_TIME_MAX).await?.ok_or(RequestError::Unreachable)?;
         if response.status != PRECONDITION_REQUIRED || response.nonce.is_none() {
             return Ok(response);
@@ -181,6 +188,24 @@ impl Requests {
     }
 }
 
+/// Waits as long as a gateway may work on a read, unless none is there. The probe asks for a nonce, which changes nothing.
+async fn send_read<F>(request: CloudRequest, send: impl Fn(CloudRequest, Duration) -> F) -> Result<CloudResponse, RequestError>
+where
+    F: Future<Output = Result<Option<CloudResponse>, RequestError>>,
+{
+    let probe = CloudRequest { by: request.by.clone(), method: "POST".into(), path: "/".into(), ..CloudRequest::default() };
+    let probed = async {
+        tokio::time::sleep(PROBE_DELAY).await;
+        send(probe, NONCE_TIME_MAX).await
+    };
+    let time_max = request.work_time_max() + TRANSIT_TIME_MAX;
+    tokio::select! {
+        biased;
+        response = send(request, time_max) => response?.ok_or(RequestError::SlowRead),
+        Ok(None) = probed => Err(RequestError::Unreachable),
+    }
+}
+
 fn read<T: DeserializeOwned>(response: &CloudResponse) -> Result<T, AskError> {
     match response.status {
         200..300 => Ok(serde_json::from_str(&response.body)?),
@@ -229,6 +254,27 @@ mod tests {
 
     fn started(status: u16, body: &str) -> Result<Data<InstanceStarted>, AskError> {
         read(&CloudResponse { status, body: body.into(), ..CloudResponse::default() })
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_read_is_told_apart_from_a_gateway_that_is_away() {
+        // Seconds that the gateway takes for the read and for the probe.
+        for (read_s, probe_s, expected) in [
+            (0, 99, "Ok(200) at 0"),
+            (4, 99, "Ok(200) at 4"),
+            (19, 0, "Ok(200) at 19"),
+            (99, 0, "Err(SlowRead) at 25"),
+            (99, 99, "Err(Unreachable) at 6"),
+        ] {
+            let send = |request: CloudRequest, time_max| async move {
+                let (seconds, status) = if request.is_read() { (read_s, 200) } else { (probe_s, PRECONDITION_REQUIRED) };
+                let answered = tokio::time::timeout(time_max, tokio::time::sleep(Duration::from_secs(seconds))).await;
+                Ok(answered.ok().map(|()| CloudResponse { status, ..CloudResponse::default() }))
+            };
+            let began = tokio::time::Instant::now();
+            let result = send_read(CloudRequest { method: "GET".into(), ..CloudRequest::default() }, send).await;
+            assert_eq!(format!("{:?} at {}", result.map(|response| response.status), began.elapsed().as_secs()), expected);
+        }
     }
 
     #[test]

@@ -221,7 +221,7 @@ impl From<RequestError> for ApiError {
     fn from(error: RequestError) -> Self {
         let code = match error {
             RequestError::Unreachable => ErrorCode::Unreachable,
-            RequestError::UnknownOutcome => ErrorCode::UnknownOutcome,
+            RequestError::UnknownOutcome | RequestError::SlowRead => ErrorCode::UnknownOutcome,
             RequestError::Busy => ErrorCode::Busy,
             RequestError::Store(_) => ErrorCode::Internal,
         };

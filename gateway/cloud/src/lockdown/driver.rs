@@ -24,6 +24,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const CONCURRENT_MAX: usize = 100;
 /// A flow that refuses a second lockdown may be unlocking its doors. The start is repeated for this long before that one counts.
 const UNLOCKING_MAX_MS: u64 = 15_000;
+/// Leaves time for the change that follows, before the store hands out the order again.
+const READ_TIME_MAX: Duration = Duration::from_secs(7);
 const CONFLICT: u16 = 409;
 
 /// Runs until the control plane ends. A building that answers slowly does not delay the others.
@@ -120,7 +122,8 @@ impl Building<'_> {
     /// Asks the building, because its last summary is some seconds old.
     async fn running(&self) -> Result<Option<Running>, AskError> {
         let site = self.order.site.as_str();
-        let me = self.requests.ask(&self.name(), NO_OPERATOR, WhoAmI {}).await?.data;
+        let me = tokio::time::timeout(READ_TIME_MAX, self.requests.ask(&self.name(), NO_OPERATOR, WhoAmI {})).await;
+        let me = me.map_err(|_| RequestError::SlowRead)??.data;
         if !me.sites.iter().any(|known| known.name == site && known.is_local) {
             return Err(RequestError::Unreachable.into());
         }

@@ -175,7 +175,7 @@ async fn send(requests: &Requests, rollout: &Rollout, change: &(Documents, Strin
         Ok(Answer::Refused(reason)) => (TargetState::Failed, reason),
         Ok(Answer::Later(detail)) => return Target { away_at: Some(now), detail, ..target.clone() },
         // Applying the same twice changes nothing, so an unknown outcome is simply tried again.
-        Err(error @ (RequestError::Unreachable | RequestError::UnknownOutcome | RequestError::Busy | RequestError::Store(_))) => {
+        Err(error) => {
             return Target { away_at: Some(now), detail: error.to_string(), ..target.clone() };
         }
     };

@@ -13,13 +13,12 @@
 use super::App;
 use crate::declare::deploy::in_background;
 use crate::uplink::uploads::{self, Uploads};
-use crate::uplink::{IncomingRequest, rollout_signature};
+use crate::uplink::{IncomingRequest, request_queues, rollout_signature};
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Method, Request, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use futures::StreamExt;
 use parking_lot::Mutex;
 use spalla_api::FromCloud;
 use spalla_api::{ApiError, ErrorCode};
@@ -33,7 +32,6 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tower::ServiceExt;
 
-const CONCURRENT_MAX: usize = 8;
 const NONCE_TIME_MAX: Duration = Duration::from_secs(3);
 const NONCES_MAX: usize = 64;
 /// For the body of a response. Ends streams.
@@ -44,12 +42,6 @@ const BODY_LEN_MAX: usize = 512 * 1024;
 /// Answers until the uplink ends.
 pub async fn answer_cloud(app: App, api: Router, requests: mpsc::Receiver<IncomingRequest>) {
     let (nonces, uploads) = (Nonces::default(), Uploads::default());
-    let requests = futures::stream::unfold(requests, |mut requests| async { Some((requests.recv().await?, requests)) });
-    let answer = async |IncomingRequest { request, response }| {
-        let answer = answer(&app, &api, &nonces, &uploads, request).await;
-        // The uplink has lost the connection otherwise.
-        response.send(answer).ok();
-    };
     let expire = async {
         loop {
             tokio::time::sleep(uploads::IDLE_TIME_MAX).await;
@@ -57,7 +49,7 @@ pub async fn answer_cloud(app: App, api: Router, requests: mpsc::Receiver<Incomi
         }
     };
     tokio::select! {
-        () = requests.for_each_concurrent(CONCURRENT_MAX, answer) => {}
+        () = request_queues::serve(requests, |request| answer(&app, &api, &nonces, &uploads, request)) => {}
         () = expire => {}
     }
 }
@@ -101,7 +93,7 @@ async fn prepare(app: &App, nonces: &Nonces, uploads: &Uploads, mut request: Clo
         uploads.add(upload, &request.body, Instant::now())?;
         return Ok(Prepared::Part);
     }
-    if !method.is_safe() {
+    if !request.is_read() {
         let Some(nonce) = &request.nonce else { return Ok(Prepared::Nonce(nonces.issue(Moment::now()))) };
         if !nonces.take(nonce, Moment::now()) {
             let message = "the request arrived too late, or for the second time; nothing was done";

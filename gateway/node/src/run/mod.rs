@@ -62,8 +62,8 @@ const STACK_SIZE: usize = 16 * 1024 * 1024;
 /// Time to record at shutdown that the devices are disconnected from this gateway.
 const DISCONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Requests of the control plane that wait for an answer.
-const CLOUD_REQUESTS_MAX: usize = 16;
+/// Requests of the control plane that arrive at once: more than their queues hold.
+const CLOUD_REQUESTS_MAX: usize = 64;
 
 /// What only an operator can know.
 #[derive(Clone, Copy, clap::Args)]

@@ -14,6 +14,7 @@ mod lease;
 mod link;
 pub mod login_file;
 mod publisher;
+pub(crate) mod request_queues;
 pub mod rollout_signature;
 mod send_window;
 mod service;
