@@ -1,6 +1,6 @@
 //! The control plane: a mesh is connected with one code, shows up with its events, and can be excluded again.
 
-mod governance;
+pub mod governance;
 
 use crate::PROGRAM;
 use crate::isolated_site::declare_device;

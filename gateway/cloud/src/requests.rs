@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_slow_read_is_told_apart_from_a_gateway_that_is_away() {
+    async fn a_slow_read_is_distinguished_from_a_gateway_that_is_away() {
         // Seconds that the gateway takes for the read and for the probe.
         for (read_s, probe_s, expected) in [
             (0, 99, "Ok(200) at 0"),

@@ -2,6 +2,7 @@
 
 use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
+use crate::cloud::governance::add_operator;
 use spalla_cloud::endpoints::buildings::{BuildingQuery, ListBuildings};
 use spalla_cloud::endpoints::events::{EventQuery, ListEvents};
 use spalla_cloud::endpoints::lockdowns::{EndLockdown, EndRequest, LockdownRequest, StartLockdown};
@@ -49,6 +50,7 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
     }
     an_alarm_that_is_acknowledged_here_ends_in_its_building(&olga, &mesh).await;
     a_rollout_copies_what_a_mesh_has(&olga, &mesh).await;
+    every_role_opens_every_page(&olga, building).await;
     let revoked = olga.submit("/meshes", "/meshes/revoke", &[("organisation", "example"), ("mesh", "campus")]).await;
     assert!(revoked.location == "/meshes?done=mesh-revoked" && !revoked.text.contains("example/campus"), "{revoked:?}");
 }
@@ -76,6 +78,31 @@ async fn an_alarm_that_is_acknowledged_here_ends_in_its_building(olga: &Browser,
     until("its record has the title too", recorded).await;
     olga.api.call(AcknowledgeAlarm { id: alarm.id }).await.expect("acknowledged");
     until("it has ended in the building", async || has_open(0).await).await;
+}
+
+async fn every_role_opens_every_page(olga: &Browser, building: i64) {
+    olga.submit("/lockdowns", "/lockdowns", &[("organisation", "example"), ("reason", "For all roles"), ("minutes", "60")]).await;
+    let rollout = olga.api.get("/rollouts").await.data()[0]["id"].clone();
+    let addresses = format!(
+        "/events /events?building={building} /reports /rollouts /rollouts?tab=copy /rollouts/{rollout} /meshes /operators /account \
+         /search?text=north /doors /doors/hq/gate /devices/hq/gate /buildings /alarms /muster/hq /my-work /visits"
+    );
+    for organisation in ["example", ""] {
+        for role in ["viewer", "responder", "administrator"] {
+            let mut operator = Browser::of(add_operator(&olga.api, &format!("{role}{organisation}"), organisation, role).await);
+            operator.other_cookies.clone_from(&olga.other_cookies);
+            for (address, action) in [("/fleet", "/lockdowns?building="), ("/lockdowns", "/end\"")] {
+                assert_eq!(operator.page(address).await.contains(action), role != "viewer", "{address} for {role} of `{organisation}`");
+            }
+            for address in addresses.split(' ') {
+                let status = operator.get(address).await.status;
+                assert!(status == 200 || status == 403 && role != "administrator", "{address} for {role} of `{organisation}`: {status}");
+            }
+        }
+    }
+    for stream in ["changes", "devices/watch"] {
+        assert_eq!(olga.get(&format!("/meshes/example/campus/api/v1/{stream}")).await.status, 409, "{stream}");
+    }
 }
 
 async fn events_are_read_in_pages(olga: &Browser) {

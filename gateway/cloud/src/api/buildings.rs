@@ -25,7 +25,8 @@ const BEATS_PER_CHANGE: usize = 3;
 const BEATS_MAX: usize = 3_600;
 
 /// What may have changed when gateways have reported something: parts of the pages of the control plane, and of those of the meshes.
-const CHANGED: [&str; 7] = ["fleet", "devices", "device-states", "instances", "resources", "visits", "work-items"];
+const CHANGED: [&str; 10] =
+    ["fleet", "areas", "devices", "device-states", "instances", "muster", "outages", "resources", "visits", "work-items"];
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(set_labels).serve(changes)

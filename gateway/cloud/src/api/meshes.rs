@@ -19,6 +19,8 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use spalla_api::content::Reply;
+use spalla_api::devices::watch::WatchDevices;
+use spalla_api::mesh::change_stream::StreamChanges;
 use spalla_api::people::sessions::{Caller, WhoAmI};
 use spalla_api::systems::connectors::{ConnectorRow, ListConnectors};
 use spalla_api::{ApiError, Data, Endpoint, ErrorCode, Page, RESPONDER_VERBS};
@@ -69,6 +71,9 @@ impl FromRequest<App> for Call {
     }
 }
 
+/// A response is forwarded when it is complete, and these never are.
+const ENDLESS_STREAMS: [&str; 2] = [StreamChanges::DECLARATION.path, WatchDevices::DECLARATION.path];
+
 impl Call {
     async fn send(self, app: &App, mesh: &GroupName, session: Session) -> Result<Response, ApiError> {
         let Self { method, uri, headers, body } = self;
@@ -76,6 +81,9 @@ impl Call {
         let path = uri.path().split_once("/api/v1").map_or("", |(_, path)| path);
         let role = if spalla_api::is_for_responders(&method, path) { Role::Responder } else { Role::Administrator };
         session.require(role, &mesh.organisation)?;
+        if ENDLESS_STREAMS.iter().any(|stream| stream.strip_prefix("/api/v1") == Some(path)) {
+            return Err(ApiError::new(ErrorCode::Unsupported, "the control plane does not forward live streams; ask a gateway itself"));
+        }
         let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
         let body =
             String::from_utf8(body.into()).map_err(|_| ApiError::invalid("the control plane forwards only text, not binary data"))?;
@@ -109,13 +117,14 @@ impl Call {
 
 /// The building that a request is about. Its gateways have everything about it; others of the mesh may not.
 fn site_of(path: &str, query: &str) -> Option<String> {
-    let of_query = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "site").map(|(_, site)| site.into_owned());
+    let parameter = |key: &str| form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == key).map(|(_, value)| value.into_owned());
+    let of_door = || Some(parameter("door")?.split_once('/')?.0.to_owned());
     let of_path = || {
         let mut parts = path.trim_start_matches('/').split('/');
         let is_about_site = matches!(parts.next()?, "muster" | "sites") || (path.starts_with("/devices/") && path.matches('/').count() > 2);
         parts.next().filter(|_| is_about_site).map(str::to_owned)
     };
-    of_query.or_else(of_path).filter(|site| is_name(site))
+    parameter("site").or_else(of_path).or_else(of_door).filter(|site| is_name(site))
 }
 
 /// Name of the cookie with the mesh whose pages the browser shows: `acme/campus`.
@@ -199,7 +208,8 @@ async fn relay(State((app, mesh)): State<(App, GroupName)>, request: Request) ->
     // Gateways of release 0.1.0 do not know the role, and their pages would offer what is refused.
     caller.permissions.retain(|verb| is_administrator || RESPONDER_VERBS.contains(verb));
     let control_plane = format!("{}/{}", mesh.organisation, mesh.mesh);
-    Ok(Json(Data { data: RemoteCaller { caller: Caller { name: Some(name), ..caller }, control_plane } }).into_response())
+    Ok(Json(Data { data: RemoteCaller { caller: Caller { name: Some(name), ..caller }, control_plane, is_responder: !is_administrator } })
+        .into_response())
 }
 
 #[derive(Serialize)]
@@ -208,6 +218,7 @@ struct RemoteCaller {
     caller: Caller,
     /// `organisation/mesh`
     control_plane: String,
+    is_responder: bool,
 }
 
 /// In place of those of release 0.1.0, which has a library of connectors but does not list it.
@@ -237,6 +248,7 @@ mod tests {
     fn requests_go_to_the_building_that_they_are_about() {
         let site = |path: &str, query: &str| site_of(path, query);
         assert_eq!(site("/instances", "site=hq").as_deref(), Some("hq"));
+        assert_eq!(site("/passages", "door=hq%2Ffront").as_deref(), Some("hq"));
         assert_eq!(site("/muster/hq", "").as_deref(), Some("hq"));
         assert_eq!(site("/devices/hq/door-1/rotate", "").as_deref(), Some("hq"));
         for (path, query) in [("/devices", ""), ("/devices/watch", ""), ("/instances/7", "site="), ("/visits", "site=a/b"), ("", "")] {

@@ -189,3 +189,18 @@ async fn a_period_is_read_in_pages() {
         assert_eq!(rest.iter().map(|event| event.at.0).collect::<Vec<_>>(), [20]);
     }
 }
+
+#[tokio::test]
+async fn a_witness_is_locked_down_only_if_it_has_devices() {
+    for (site, devices_stale, buildings) in [("witness", 0, 1), ("witness", 1, 2), ("depot", 0, 2)] {
+        for store in stores().await {
+            connect(&store, &["campus"]).await;
+            let summary = SiteSummary { site: site.into(), devices_stale, ..SiteSummary::default() };
+            write(&store, [report(Some(site), 11, Content::Summary(Box::new(summary)))]).await;
+            let until = Timestamp(100_000);
+            let new = NewLockdown { organisation: "acme".into(), label: String::new(), building: None, reason: "test".into(), until };
+            store.add_lockdown(new, OLGA, Timestamp(20)).await.expect("writes");
+            assert_eq!(store.take_lockdown_orders(10, Timestamp(10_000)).await.expect("writes").len(), buildings, "{site}");
+        }
+    }
+}

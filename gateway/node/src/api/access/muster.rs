@@ -56,7 +56,7 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
     let people = matching.map(|person| (position(&person), MusterPerson { phone: person.phone.filter(|_| may_mark), ..person })).collect();
     (list.people, list.next) =
         pagination::cut(people, query.after.as_deref(), query.limit.unwrap_or(PEOPLE_LEN_MAX).clamp(1, PEOPLE_LEN_MAX))?;
-    list.may_mark = may_mark && !list.is_without_marks;
+    list.may_mark = may_mark && !list.is_without_marks && !principal.is_responder();
     Ok(Read { data: list, freshness })
 }
 

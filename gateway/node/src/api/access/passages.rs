@@ -184,7 +184,8 @@ async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut Pass
     passage.opening_problem = (!outcome.starts_with("opened ")).then(|| "unknown-outcome".to_owned());
     let id = InstanceId::new(note.actor.as_str().trim_start_matches("flow:"));
     let instance = app.history.instance(id).await.map_err(internal)?;
-    let person = instance.as_ref().and_then(|instance| instance.started_by.as_str().strip_prefix("user:"));
+    let by = instance.as_ref().map(|instance| instance.started_by.as_str());
+    let person = by.and_then(|by| by.strip_prefix("user:").or_else(|| by.starts_with("cloud:").then_some(by)));
     passage.person = person.map(|person| titles::person(&app.group.state().read(), person));
     Ok(())
 }
