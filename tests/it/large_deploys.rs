@@ -90,6 +90,7 @@ async fn a_large_change_is_shown_and_approved_as_a_whole() {
     assert_eq!((change.resources.len(), change.resources_omitted), (1_000, Some(100)));
     let shown = json_output(&node.cli_async(&["change", "show", &change.id, "--json"]).await);
     assert_eq!(shown["resources"][1_099]["name"], "p1099");
+    assert_eq!(ben.get("/work-items").await.data()[0]["data"]["more"], 1_095, "its title names five");
     let vote = ben.post(&format!("/work-items/{}/complete", change.work_items[0]), &serde_json::json!({ "choice": "approve" })).await;
     assert_eq!((vote.status, people(&node.api).await), (200, 1_102), "{}", vote.text);
 }

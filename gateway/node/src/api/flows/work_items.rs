@@ -156,12 +156,13 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
     }
 }
 
-/// That of a change also gets `names`: what the change is about, for a title in any language.
+/// That of a change also gets `names`, and how many `more` there are: what the change is about, for a title in any language.
 fn data(mesh: &State, item: &WorkItem) -> serde_json::Value {
     let mut data: serde_json::Value = (&item.data).into();
     let pending = item.data.get("change").and_then(Value::as_str).and_then(|id| mesh.pending_changes.get(id));
     if let Some((pending, fields)) = pending.filter(|pending| pending.work_items.contains(&item.id)).zip(data.as_object_mut()) {
         fields.insert("names".into(), change_effect::names(mesh, &pending.change).into());
+        fields.insert("more".into(), change_effect::names_omitted(&pending.change).into());
     }
     data
 }

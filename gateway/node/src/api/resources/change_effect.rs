@@ -85,6 +85,15 @@ pub(in crate::api) fn names(state: &State, change: &Change) -> Vec<String> {
     }
 }
 
+/// How many [`names`] leaves out.
+pub(in crate::api) fn names_omitted(change: &Change) -> usize {
+    match change {
+        Change::Resources(resources) => resources.len().saturating_sub(NAMED_MAX),
+        Change::Person(change) => change.edits.len().saturating_sub(NAMED_MAX),
+        Change::Deletion(_) | Change::Members(_) | Change::Flow { .. } | Change::Token(_) => 0,
+    }
+}
+
 /// What decides over all the rest comes first, so that many small gains cannot push it out of the response.
 fn rank(kind: GainKind) -> (bool, usize) {
     (matches!(kind, GainKind::Entry | GainKind::Badge), GainKind::ALL.iter().rev().position(|other| *other == kind).unwrap_or_default())

@@ -98,6 +98,7 @@ change-reason-hint = Das lesen die Personen, die sie genehmigen müssen.
 change-decide = Ansehen und entscheiden
 change-omitted = Weitere Ressourcen in dieser Änderung: { $count }. Der Befehl „spalla change show“ zeigt alle.
 change-by = Vorgeschlagen von { $who }
+change-details = Einzelheiten von { $count } Änderungen
 change-question = Der Änderung an { $what } zustimmen?
 change-review = Notfalländerung an { $what } prüfen
 change-own = Sie haben diese Änderung vorgeschlagen, deshalb muss eine andere Person zustimmen.

@@ -98,6 +98,7 @@ change-reason-hint = Shown to the people who have to approve the change.
 change-decide = Look at it and decide
 change-omitted = Further resources in this change: { $count }. The command “spalla change show” lists all of them.
 change-by = Proposed by { $who }
+change-details = Details of { $count } changes
 change-question = Approve the change of { $what }?
 change-review = Review the emergency change of { $what }
 change-own = You have proposed this change, so another person must approve it.
