@@ -153,3 +153,19 @@ test("an evacuated building keeps its doors released while it is cut off, until 
   await dora.open("/doors?site=depot");
   await until("the release has ended", async () => (await dora.reload(), !(await dora.innerText("main")).includes("Release confirmed")), TIME);
 });
+
+test("the page of a building in the control centre says that it is old while no gateway answers", async () => {
+  const cutAll = (isCut) => ["tower", "works", "depot"].forEach((site) => company.cut(site, isCut));
+  cutAll(false);
+  await centre.open("/fleet");
+  await centre.locator("tbody").getByRole("link", { name: "The Tower", exact: true }).click();
+  await until("the mesh answers", async () => (await centre.reload(), (await centre.innerText("main")).includes("Entrance of the tower")), TIME);
+  const notice = centre.getByText("No current data. As of");
+  cutAll(true);
+  await notice.waitFor({ timeout: TIME });
+  await centre.save("mesh-away");
+  cutAll(false);
+  await notice.waitFor({ state: "hidden", timeout: TIME });
+  await centre.close();
+  assert.deepEqual(company.problems.splice(0).filter((problem) => !/50[24]/.test(problem)), []);
+});

@@ -79,6 +79,24 @@ for (const [failure, title, answer] of [["an error", "Garage", (route) => route.
   });
 }
 
+for (const [failure, answer] of [["fail", (route) => route.fulfill({ status: 502 })], ["hang", () => {}]]) {
+  test(`a page says that it is old while its reads ${failure}, and keeps its buttons`, async (context) => {
+    const page = await openDevices(context);
+    const held = [];
+    await page.route("**/devices", (route) => (held.push(route), answer(route)));
+    await name(`Reads ${failure}`);
+    await until("the page reads", async () => held.length > 0);
+    await page.clock.setFixedTime(Date.now() + 60_000);
+    const notice = page.getByText("No current data. As of");
+    await notice.waitFor();
+    assert.equal(await page.locator(".is-stale").count(), 0);
+    await page.route("**/devices", (route) => route.continue());
+    await Promise.allSettled(held.map((route) => route.continue()));
+    await row(page, `Reads ${failure}`).waitFor();
+    await notice.waitFor({ state: "hidden" });
+  });
+}
+
 // Each way in which a page reads its changes: the address that it reads, how it is opened, and where it shows a change.
 const readers = {
   "the side panel": ["/doors/soho/door", (page) => page.locator("side-panel").evaluate((panel) => panel.open("/doors/soho/door")), 'id="door-state"'],

@@ -92,6 +92,9 @@ async fn show(client: &Client, site: &str, only: Option<&str>, json: bool) -> Re
     if json {
         output::json(&body);
     } else {
+        if body.freshness.stale {
+            outln!("the state is unknown; last report:");
+        }
         print(&body.data);
     }
     let is_confirmed = body.data.modes.confirmed == body.data.modes.doors && body.data.doors.iter().all(|door| door.unconfirmed.is_none());

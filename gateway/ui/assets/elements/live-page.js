@@ -4,12 +4,17 @@
 //   It comes from the same page, or from the one in `data-source` of this element.
 // - With `data-poll`, it is also replaced every ten seconds: the changes of other buildings are not in the stream.
 // - Without a sign of life for two seconds, the page is marked as old, and buttons with `data-opens` stop working.
+// - While reads fail or hang, it is marked as old too. Its buttons stay: a lockdown must not depend on a list.
+// - With `data-remote` on this element, the stream is that of a control plane, and goes on without the mesh. So all parts are polled.
 // - Nothing moves below a finger: while a part is being used, its changes wait behind a button, or until it is at rest.
 
 const SILENCE_MAX = 2000;
 // A part that was touched this long ago is no longer in use.
 const USE_TIME = 4000;
 const POLL_INTERVAL = 10000;
+const REMOTE_POLL_INTERVAL = 5000;
+// The page is old if a read has not succeeded after this time.
+const DELAY_MAX = 5000;
 // Changes within this time are read together.
 const PAUSE = 150;
 const RETRY_TIME = 3000;
@@ -39,16 +44,19 @@ class LivePage extends HTMLElement {
     window.addEventListener("beforeunload", () => (this.leftAt = Date.now()));
     window.addEventListener("pageshow", () => (this.leftAt = 0));
     this.loaded = Date.now();
+    this.readAt = this.loaded;
+    this.isRemote = "remote" in this.dataset;
+    const [polled, interval] = this.isRemote ? [".frame [data-live]", REMOTE_POLL_INTERVAL] : [".frame [data-poll]", POLL_INTERVAL];
     this.connect();
     this.timer = setInterval(() => {
       this.check();
       this.resume();
     }, 500);
     this.poll = setInterval(() => {
-      const parts = [...this.querySelectorAll(".frame [data-poll]")].filter((part) => !this.isUsed(part));
+      const parts = [...this.querySelectorAll(polled)].filter((part) => !this.isUsed(part));
       this.replace(parts.map((part) => part.id));
       this.dispatchEvent(new Event("poll"));
-    }, POLL_INTERVAL);
+    }, interval);
   }
 
   disconnectedCallback() {
@@ -91,11 +99,15 @@ class LivePage extends HTMLElement {
 
   check() {
     // A stream that never began leaves the page as old as its loading.
-    const asOf = this.heard ?? this.loaded;
-    if (Date.now() - asOf <= SILENCE_MAX) return;
+    const heard = this.heard ?? this.loaded;
+    const isSilent = Date.now() - heard > SILENCE_MAX;
+    const isBehind = Date.now() - (this.awaitedSince ?? Infinity) > DELAY_MAX;
+    document.documentElement.classList.toggle("is-behind", isBehind);
+    if (!isSilent && !isBehind) return;
+    const asOf = this.isRemote ? this.readAt : Math.min(heard, this.awaitedSince ?? Infinity);
     const time = new Date(asOf).toLocaleTimeString(document.documentElement.lang, { timeZone: this.dataset.zone, hourCycle: "h23" });
-    this.lost.textContent = this.dataset.lost.replace("%", time);
-    document.documentElement.classList.add("is-stale");
+    this.lost.textContent = (isSilent ? this.dataset.lost : this.dataset.behind).replace("%", time);
+    if (isSilent) document.documentElement.classList.add("is-stale");
   }
 
   use(target) {
@@ -166,6 +178,8 @@ class LivePage extends HTMLElement {
       // Without the kept answer to a form (see form_responses.rs): it has the states of that time.
       const address = new URL(this.dataset.source ?? location.href, location.href);
       address.searchParams.delete("shown");
+      const askedAt = Date.now();
+      this.awaitedSince ??= askedAt;
       try {
         const response = await fetch(address, { headers: { accept: "text/html" }, signal: AbortSignal.timeout(REQUEST_TIME_MAX) });
         // The session has ended: the login leads back to this page.
@@ -173,7 +187,8 @@ class LivePage extends HTMLElement {
         // Somebody else has logged in, in another tab, or the person has lost the role.
         if (response.status === 403) return this.leave(() => location.assign("/"));
         if (response.ok) this.show(wanted, new DOMParser().parseFromString(await response.text(), "text/html"));
-        else if (response.status >= 500 || response.status === 429) this.retry(wanted);
+        if (response.status >= 500 || response.status === 429) this.retry(wanted);
+        else [this.readAt, this.awaitedSince] = [askedAt, undefined];
       } catch {
         this.retry(wanted);
       }

@@ -32,7 +32,7 @@ class SidePanel extends HTMLElement {
     document.addEventListener("keydown", (event) => event.key === "Escape" && !document.querySelector("dialog[open]") && this.close());
     this.querySelector(".close")?.addEventListener("click", () => this.close());
     this.page.addEventListener("topics-changed", (event) => this.changed(/** @type {CustomEvent<string[] | null>} */ (event).detail));
-    this.page.addEventListener("poll", () => this.content.querySelector("[data-poll]") && this.changed(null));
+    this.page.addEventListener("poll", () => ("remote" in this.page.dataset || this.content.querySelector("[data-poll]")) && this.changed(null));
   }
 
   /** @param {MouseEvent} event */

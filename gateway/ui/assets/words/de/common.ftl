@@ -25,6 +25,7 @@ search = Suchen
 more = Mehr anzeigen
 print = Drucken
 since = seit { $time }
+live-behind = Keine aktuellen Daten. Stand %
 live-lost = Keine Verbindung. Stand %
 close = Schließen
 hold-label = halten

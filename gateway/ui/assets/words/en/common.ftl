@@ -25,6 +25,7 @@ search = Search
 more = Show more
 print = Print
 since = since { $time }
+live-behind = No current data. As of %
 live-lost = No connection. As of %
 close = Close
 hold-label = hold
