@@ -154,12 +154,16 @@ test("an evacuated building keeps its doors released while it is cut off, until 
   await until("the release has ended", async () => (await dora.reload(), !(await dora.innerText("main")).includes("Release confirmed")), TIME);
 });
 
-test("the page of a building in the control centre says that it is old while no gateway answers", async () => {
+test("the page of a building in the control centre keeps its mesh, and says that it is old while no gateway answers", async () => {
   const cutAll = (isCut) => ["tower", "works", "depot"].forEach((site) => company.cut(site, isCut));
   cutAll(false);
   await centre.open("/fleet");
   await centre.locator("tbody").getByRole("link", { name: "The Tower", exact: true }).click();
   await until("the mesh answers", async () => (await centre.reload(), (await centre.innerText("main")).includes("Entrance of the tower")), TIME);
+  // As another tab does.
+  await centre.context().request.get(new URL("/open/other/campus", centre.url()).href, { maxRedirects: 0 });
+  await centre.locator("nav a[href='/buildings']").click();
+  await centre.locator("main").getByRole("heading", { name: "The Tower" }).waitFor();
   const notice = centre.getByText("No current data. As of");
   cutAll(true);
   await notice.waitFor({ timeout: TIME });

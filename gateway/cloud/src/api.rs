@@ -7,6 +7,7 @@ mod event_file;
 mod events;
 mod lockdowns;
 mod login;
+mod mesh_choice;
 pub mod meshes;
 pub mod operators;
 mod period;

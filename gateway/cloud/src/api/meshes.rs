@@ -6,18 +6,19 @@
 //! ```
 
 use super::login::log_in_at_mesh;
+use super::mesh_choice::{Choice, choose, open};
 use super::{App, Session};
 use crate::store::Role;
 use crate::{GroupName, RequestError, account};
 use axum::body::Bytes;
-use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request, State};
+use axum::extract::{FromRequest, FromRequestParts, Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{any, get, post};
 use axum::{Json, Router};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use spalla_api::content::Reply;
 use spalla_api::devices::watch::WatchDevices;
 use spalla_api::mesh::change_stream::StreamChanges;
@@ -49,7 +50,7 @@ async fn forward(
     call.send(&app, &mesh, session).await
 }
 
-fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
+pub(super) fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
     let mesh = GroupName::parse(organisation, mesh).filter(|mesh| mesh.site.is_none());
     mesh.ok_or_else(|| ApiError::not_found("there is no such mesh"))
 }
@@ -127,8 +128,6 @@ fn site_of(path: &str, query: &str) -> Option<String> {
     parameter("site").or_else(of_path).or_else(of_door).filter(|site| is_name(site))
 }
 
-/// Name of the cookie with the mesh whose pages the browser shows: `acme/campus`.
-const MESH_COOKIE: &str = "spalla_mesh";
 /// Meshes whose pages are ready.
 const PAGES_MAX: usize = 100;
 
@@ -160,31 +159,15 @@ impl MeshPages {
     }
 }
 
-#[derive(Deserialize)]
-struct OpenQuery {
-    #[serde(default)]
-    site: String,
-}
-
-async fn open(
-    Path((organisation, mesh)): Path<(String, String)>,
-    Query(OpenQuery { site }): Query<OpenQuery>,
-) -> Result<Response, ApiError> {
-    let mesh = parse_mesh(&organisation, &mesh)?;
-    let cookie = format!("{MESH_COOKIE}={}/{}; Path=/; HttpOnly; SameSite=Lax", mesh.organisation, mesh.mesh);
-    let site: String = form_urlencoded::byte_serialize(site.as_bytes()).collect();
-    Ok(([(header::SET_COOKIE, cookie)], Redirect::to(&format!("/doors?site={site}"))).into_response())
-}
-
-async fn show(State(pages): State<MeshPages>, request: Request) -> Response {
-    let chosen = spalla_service::cookies::cookie(request.headers(), MESH_COOKIE);
-    let mesh =
-        chosen.as_deref().and_then(|chosen| chosen.split_once('/')).and_then(|(organisation, mesh)| parse_mesh(organisation, mesh).ok());
-    match mesh {
+async fn show(State(pages): State<MeshPages>, mut request: Request) -> Response {
+    match choose(&mut request) {
         // Pictures, which the browser loads itself.
-        Some(mesh) if request.uri().path().starts_with("/api/v1/") => relay(State((pages.app, mesh)), request).await.into_response(),
-        Some(mesh) => pages.of(mesh).oneshot(request).await.unwrap_or_else(|never: Infallible| match never {}),
-        None => ApiError::not_found("there is no such page").into_response(),
+        Ok(Choice::Mesh(mesh)) if request.uri().path().starts_with("/api/v1/") => {
+            relay(State((pages.app, mesh)), request).await.into_response()
+        }
+        Ok(Choice::Mesh(mesh)) => pages.of(mesh).oneshot(request).await.unwrap_or_else(|never: Infallible| match never {}),
+        Ok(Choice::Address(address)) => Redirect::temporary(&address).into_response(),
+        Err(error) => error.into_response(),
     }
 }
 

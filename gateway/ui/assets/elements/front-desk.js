@@ -12,6 +12,7 @@ document.addEventListener("change", ({ target }) => {
 // After the pictures have loaded, and not again after a reload.
 addEventListener("load", () => {
   if (location.hash !== "#print" || !document.querySelector("[data-print]")) return;
-  history.replaceState(null, "", location.pathname);
+  const remote = new URLSearchParams(location.search).get("remote");
+  history.replaceState(null, "", location.pathname + (remote ? `?${new URLSearchParams({ remote })}` : ""));
   print();
 });

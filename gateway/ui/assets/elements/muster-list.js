@@ -31,7 +31,9 @@ function folded(text) {
 
 class MusterList extends HTMLElement {
   connectedCallback() {
-    this.key = `spalla-muster ${this.dataset.site} ${this.dataset.actor} `;
+    // In a control plane, several meshes can have a site of this name.
+    this.mesh = new URLSearchParams(location.search).get("remote");
+    this.key = `spalla-muster ${this.mesh ? `${this.mesh}/` : ""}${this.dataset.site} ${this.dataset.actor} `;
     this.marks = this.stored();
     // The list has these already, or they belong to an earlier roll call.
     this.forget(this.marks.filter((mark) => mark.sent && Date.parse(this.dataset.now) - (mark.sentAt ?? Date.parse(mark.at)) > LIST_LAG_MAX));
@@ -350,7 +352,7 @@ class MusterList extends HTMLElement {
 
   // Browsers have these two only for addresses with a trusted certificate.
   async keepFiles() {
-    if (!("serviceWorker" in navigator && "caches" in window)) return;
+    if (this.mesh || !("serviceWorker" in navigator && "caches" in window)) return;
     try {
       await navigator.serviceWorker.register("/muster/worker.js");
       const files = [...document.querySelectorAll("head [src], head link[href]")].map((file) => file.src ?? file.href);
@@ -359,6 +361,8 @@ class MusterList extends HTMLElement {
   }
 
   async keepPage(text) {
+    // The worker finds a page by its path alone.
+    if (this.mesh) return;
     try {
       const headers = { "content-type": "text/html; charset=utf-8", date: new Date().toUTCString() };
       await (await caches.open("muster")).put(location.pathname, new Response(text, { headers }));

@@ -7,6 +7,16 @@ const PAUSE = 300;
 const RETRY_TIME = 3000;
 const REQUEST_TIME_MAX = 30_000;
 
+/**
+ * A control plane takes the mesh of a request from its referrer (mesh_choice.rs).
+ * @param {string} address
+ */
+function withMesh(address) {
+  const [target, mesh] = [new URL(address), new URLSearchParams(location.search).get("remote")];
+  if (mesh) target.searchParams.set("remote", mesh);
+  return target.href;
+}
+
 class SidePanel extends HTMLElement {
   address = "";
   /** Counts what was asked for, so that a slow response does not replace a later one. */
@@ -72,7 +82,7 @@ class SidePanel extends HTMLElement {
     const turn = ++this.turn;
     this.ariaBusy = "true";
     try {
-      const response = await fetch(new URL(attribute("action") ?? "", this.address), { method: "POST", body, referrer: this.address, headers: { accept: "text/html" } });
+      const response = await fetch(new URL(attribute("action") ?? "", this.address), { method: "POST", body, referrer: withMesh(this.address), headers: { accept: "text/html" } });
       const page = await parse(response);
       const problem = page.querySelector("main > [data-problem]");
       const isElsewhere = new URL(response.url).pathname === location.pathname || !page.querySelector(".frame");

@@ -1,0 +1,126 @@
+//! Which mesh a request of a page is for. Two meshes can both have a door `hq/front`, and all tabs share their cookies. So the address of
+//! each page names its mesh, and its links, forms and scripts inherit that through `Referer`.
+
+use super::meshes::parse_mesh;
+use crate::GroupName;
+use axum::extract::{Path, Query, Request};
+use axum::http::{HeaderMap, HeaderValue, Uri, header};
+use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
+use serde::Deserialize;
+use spalla_api::{ApiError, ErrorCode};
+use spalla_service::cookies::cookie;
+
+/// In a query: `remote=acme/campus`.
+const PARAMETER: &str = "remote=";
+/// The mesh that was opened last, for addresses that people type.
+const LAST_COOKIE: &str = "spalla_mesh";
+/// The browser has opened more than one.
+const SEVERAL_COOKIE: &str = "spalla_meshes";
+
+#[derive(Deserialize)]
+pub(super) struct OpenQuery {
+    #[serde(default)]
+    site: String,
+}
+
+pub(super) enum Choice {
+    Mesh(GroupName),
+    /// The browser must repeat the request with this address.
+    Address(String),
+}
+
+pub(super) async fn open(
+    Path((organisation, mesh)): Path<(String, String)>,
+    Query(OpenQuery { site }): Query<OpenQuery>,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    let name = name_of(&parse_mesh(&organisation, &mesh)?);
+    let mut cookies = vec![format!("{LAST_COOKIE}={name}")];
+    cookies.extend(cookie(&headers, LAST_COOKIE).is_some_and(|last| last != name).then(|| format!("{SEVERAL_COOKIE}=several")));
+    let cookies = cookies.into_iter().map(|cookie| (header::SET_COOKIE, format!("{cookie}; Path=/; HttpOnly; SameSite=Lax")));
+    let site: String = form_urlencoded::byte_serialize(site.as_bytes()).collect();
+    Ok((AppendHeaders(cookies), Redirect::to(&format!("/doors?site={site}&{PARAMETER}{name}"))).into_response())
+}
+
+/// Removes the parameter from the address and from `Referer`, since the pages of a gateway do not know it.
+pub(super) fn choose(request: &mut Request) -> Result<Choice, ApiError> {
+    let of_address = take(request.uri_mut());
+    let of_page = take_from_referer(request.headers_mut());
+    let (headers, is_in_address) = (request.headers(), of_address.is_some());
+    let named = of_address.or(of_page);
+    if named.is_none() && !request.method().is_safe() && cookie(headers, SEVERAL_COOKIE).is_some() {
+        let message =
+            "the request does not name its mesh, so nothing was done; open the building again, and let the browser send `Referer`";
+        return Err(ApiError::new(ErrorCode::Conflict, message));
+    }
+    let name = named.or_else(|| cookie(headers, LAST_COOKIE));
+    let mesh = name.as_deref().and_then(|name| name.split_once('/')).and_then(|(organisation, mesh)| parse_mesh(organisation, mesh).ok());
+    let mesh = mesh.ok_or_else(|| ApiError::not_found("there is no such page"))?;
+    if is_in_address || !is_navigation(headers) {
+        return Ok(Choice::Mesh(mesh));
+    }
+    // With two slashes, the path would name a host.
+    let path = request.uri().path().trim_start_matches(['/', '\\']);
+    let query = request.uri().query().map(|query| format!("{query}&")).unwrap_or_default();
+    Ok(Choice::Address(format!("/{path}?{query}{PARAMETER}{}", name_of(&mesh))))
+}
+
+fn name_of(mesh: &GroupName) -> String {
+    format!("{}/{}", mesh.organisation, mesh.mesh)
+}
+
+/// The Fetch standard asks for this type in requests for documents. `Sec-Fetch-Mode` is sent only with TLS.
+fn is_navigation(headers: &HeaderMap) -> bool {
+    headers.get(header::ACCEPT).and_then(|types| types.to_str().ok()).is_some_and(|types| types.contains("application/xhtml+xml"))
+}
+
+fn take_from_referer(headers: &mut HeaderMap) -> Option<String> {
+    let mut address: Uri = headers.get(header::REFERER)?.to_str().ok()?.parse().ok()?;
+    let name = take(&mut address)?;
+    headers.insert(header::REFERER, HeaderValue::try_from(address.to_string()).ok()?);
+    Some(name)
+}
+
+fn take(address: &mut Uri) -> Option<String> {
+    let text = address.to_string();
+    let (start, query) = text.split_once('?')?;
+    let (own, others): (Vec<&str>, Vec<&str>) = query.split('&').partition(|pair| pair.starts_with(PARAMETER));
+    let (_, name) = form_urlencoded::parse(own.first()?.as_bytes()).next()?;
+    let separator = if others.is_empty() { "" } else { "?" };
+    *address = format!("{start}{separator}{}", others.join("&")).parse().ok()?;
+    Some(name.into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_page_keeps_its_mesh_after_another_tab_has_opened_a_second_one() {
+        let (one, two) = ("spalla_mesh=b/campus", "spalla_mesh=b/campus; spalla_meshes=several");
+        let (page, other, document) = ("http://c/doors?site=hq&remote=a/campus", "http://c/fleet", "text/html,application/xhtml+xml");
+        for (method, address, referer, accept, cookies, expected) in [
+            ("GET", "/doors?remote=a%2Fcampus&site=hq", other, document, two, "a at /doors?site=hq"),
+            ("GET", "/doors?remote=c/campus", page, document, "", "c at /doors"),
+            ("GET", "/doors?site=hq", page, "text/html", two, "a at /doors?site=hq"),
+            ("POST", "/doors/hq/front", page, "text/html", two, "a at /doors/hq/front"),
+            ("POST", "/doors/hq/front", page, document, two, "/doors/hq/front?remote=a/campus"),
+            ("GET", "/visits?day=1", page, document, two, "/visits?day=1&remote=a/campus"),
+            ("GET", "//elsewhere", other, document, two, "/elsewhere?remote=b/campus"),
+            ("POST", "/doors/hq/front", other, document, two, "409"),
+            ("POST", "/doors/hq/front", other, "*/*", one, "b at /doors/hq/front"),
+            ("POST", "/doors/hq/front?remote=a", other, document, one, "404"),
+            ("GET", "/doors", other, document, "", "404"),
+        ] {
+            let request = Request::builder().method(method).uri(address).header("referer", referer).header("accept", accept);
+            let mut request = request.header("cookie", cookies).body(axum::body::Body::empty()).unwrap();
+            let chosen = match choose(&mut request) {
+                Ok(Choice::Mesh(mesh)) => format!("{} at {}", mesh.organisation, request.uri()),
+                Ok(Choice::Address(address)) => address,
+                Err(error) => error.code.status().to_string(),
+            };
+            assert_eq!(chosen, expected, "{method} {address} from {referer}");
+            assert!(!request.headers()["referer"].to_str().unwrap().contains(PARAMETER));
+        }
+    }
+}
