@@ -94,7 +94,7 @@ async fn show(client: Client, Query(query): Query<FleetQuery>) -> Result<Respons
 
 async fn acknowledge(client: Client, Path(id): Path<i64>) -> Result<Response, PageError> {
     client.call(AcknowledgeAlarm { id }).await?;
-    Ok(Redirect::to("/fleet?done=alarm-acknowledged").into_response())
+    Ok(Redirect::to("/fleet?done=alarm-acknowledged-here").into_response())
 }
 
 async fn events(client: Client, Query(query): Query<EventQuery>) -> Result<Response, PageError> {

@@ -149,7 +149,8 @@ pub fn next_step(progress: Progress, targets: &[Target], problems: &[i64], now: 
         return match targets.iter().filter(has_wave).all(|target| target.state == TargetState::Failed) {
             // An operator has accepted these failures.
             true if wave > 0 => Step::Wave(wave + 1),
-            _ => Step::Halt("no mesh of this step responds; continue the change to skip the step".into()),
+            true => Step::Halt("every mesh has refused the change; cancel it, correct the cause, and roll it out again".into()),
+            false => Step::Halt("no mesh of this step responds; continue the change when one is connected again".into()),
         };
     }
     let changed_at = targets.iter().filter(|target| target.wave == wave).map(|target| target.changed_at).max().unwrap_or(since);
@@ -291,6 +292,14 @@ mod tests {
             simulation.targets[waiting].state = TargetState::Applied;
             assert_eq!((simulation.run(|_| (false, false, false)), simulation.touched()), (Step::Done, count));
         }
+    }
+
+    #[test]
+    fn a_change_that_all_have_refused_does_not_blame_the_connection() {
+        let Simulation { mut targets, progress, now } = Simulation::new(2);
+        targets.iter_mut().for_each(|target| target.state = TargetState::Failed);
+        let step = next_step(Progress { since: now.plus(1), ..progress }, &targets, &[1, 1], now.plus(2));
+        assert!(matches!(&step, Step::Halt(reason) if reason.starts_with("every mesh has refused")), "{step:?}");
     }
 
     #[test]

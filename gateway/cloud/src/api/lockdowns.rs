@@ -55,7 +55,8 @@ async fn start(app: App, session: Session, StartLockdown { body }: StartLockdown
     let new = NewLockdown { organisation: organisation.clone(), label, building, reason, until };
     let id = app.control_plane.store.add_lockdown(new, &session.operator.name, now).await?;
     let id = id.ok_or_else(|| {
-        ApiError::not_found(format!("no building of the organisation `{organisation}` matches, so nothing was locked; check the label"))
+        let advice = "check the label, and that the building is not a witness";
+        ApiError::not_found(format!("no building of the organisation `{organisation}` matches, so nothing was locked; {advice}"))
     })?;
     tracing::info!(lockdown = id, organisation, by = session.operator.name, "lockdown started");
     data(ChangedLockdown { id })

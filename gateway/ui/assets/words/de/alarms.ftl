@@ -24,6 +24,7 @@ alarm-lost = Keine Verbindung
 alarm-fire-suspected = Brandverdacht
 alarm-fire-confirmed = Feuer
 done-alarm-acknowledged = Der Alarm ist quittiert.
+done-alarm-acknowledged-here = Der Alarm ist hier quittiert. Im Gebäude bleibt er offen, wenn er für die dortigen Betreiber bestimmt ist oder die Leitstelle nicht antworten darf.
 camera-picture = Bild der Kamera
 camera-missing = Die Kamera sendet gerade kein Bild.
 door-opened-by-hand = Von Hand geöffnet

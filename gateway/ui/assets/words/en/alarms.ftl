@@ -24,6 +24,7 @@ alarm-lost = No connection
 alarm-fire-suspected = Fire suspected
 alarm-fire-confirmed = Fire
 done-alarm-acknowledged = The alarm is acknowledged.
+done-alarm-acknowledged-here = The alarm is acknowledged here. In its building, it stays open if it is for the operators there, or if the control centre may not answer.
 camera-picture = Picture of the camera
 camera-missing = The camera sends no picture right now.
 door-opened-by-hand = Opened by hand
