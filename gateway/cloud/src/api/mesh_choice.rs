@@ -1,7 +1,6 @@
 //! Which mesh a request of a page is for. Two meshes can both have a door `hq/front`, and all tabs share their cookies. So the address of
 //! each page names its mesh, and its links, forms and scripts inherit that through `Referer`.
 
-use super::meshes::parse_mesh;
 use crate::GroupName;
 use axum::extract::{Path, Query, Request};
 use axum::http::{HeaderMap, HeaderValue, Uri, header};
@@ -63,6 +62,11 @@ pub(super) fn choose(request: &mut Request) -> Result<Choice, ApiError> {
     let path = request.uri().path().trim_start_matches(['/', '\\']);
     let query = request.uri().query().map(|query| format!("{query}&")).unwrap_or_default();
     Ok(Choice::Address(format!("/{path}?{query}{PARAMETER}{}", name_of(&mesh))))
+}
+
+pub(super) fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
+    let mesh = GroupName::parse(organisation, mesh).filter(|mesh| mesh.site.is_none());
+    mesh.ok_or_else(|| ApiError::not_found("there is no such mesh"))
 }
 
 fn name_of(mesh: &GroupName) -> String {

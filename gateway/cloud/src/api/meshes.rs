@@ -6,7 +6,7 @@
 //! ```
 
 use super::login::log_in_at_mesh;
-use super::mesh_choice::{Choice, choose, open};
+use super::mesh_choice::{Choice, choose, open, parse_mesh};
 use super::{App, Session};
 use crate::store::Role;
 use crate::{GroupName, RequestError, account};
@@ -48,11 +48,6 @@ async fn forward(
 ) -> Result<Response, ApiError> {
     let mesh = parse_mesh(&organisation, &mesh)?;
     call.send(&app, &mesh, session).await
-}
-
-pub(super) fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
-    let mesh = GroupName::parse(organisation, mesh).filter(|mesh| mesh.site.is_none());
-    mesh.ok_or_else(|| ApiError::not_found("there is no such mesh"))
 }
 
 /// A request to the API of a mesh.
