@@ -69,6 +69,12 @@ pub struct Target {
     pub awaited: String,
 }
 
+impl Target {
+    fn may_be_asked(&self, now: Timestamp) -> bool {
+        self.away_at.is_none_or(|at| now.since(at) >= AWAY_MS)
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub struct Progress {
     pub wave: u32,
@@ -82,6 +88,8 @@ pub struct Progress {
 pub enum Step {
     /// Send the change to these meshes: positions in the list of targets.
     Send(Vec<usize>),
+    /// Each pair exchanges its waves: a mesh of the current wave that is away, and a later one.
+    Swap(Vec<(usize, usize)>),
     Wait,
     /// Continue with this wave.
     Wave(u32),
@@ -109,7 +117,7 @@ pub fn next_step(progress: Progress, targets: &[Target], problems: &[i64], now: 
     let failed: Vec<&Target> = targets.iter().filter(|target| target.state == TargetState::Failed && is_new(target)).collect();
     let goal = if wave == 0 { TargetState::Checked } else { TargetState::Applied };
     let open = |target: &Target| match target.state {
-        TargetState::New => true,
+        TargetState::New => wave == 0 || target.wave <= wave,
         TargetState::Checked => wave > 0 && target.wave <= wave,
         TargetState::Applied | TargetState::Failed | TargetState::Waiting => false,
     };
@@ -127,7 +135,7 @@ pub fn next_step(progress: Progress, targets: &[Target], problems: &[i64], now: 
     {
         return Step::Halt(format!("{worse} of {applied} meshes have more problems than before the change"));
     }
-    let is_due = |target: &Target| open(target) && target.away_at.is_none_or(|at| now.since(at) >= AWAY_MS);
+    let is_due = |target: &Target| open(target) && target.may_be_asked(now);
     let due: Vec<usize> = (0..targets.len()).filter(|position| is_due(&targets[*position])).take(CONCURRENT_MAX).collect();
     if !due.is_empty() {
         return Step::Send(due);
@@ -150,11 +158,22 @@ pub fn next_step(progress: Progress, targets: &[Target], problems: &[i64], now: 
             // An operator has accepted these failures.
             true if wave > 0 => Step::Wave(wave + 1),
             true => Step::Halt("every mesh has refused the change; cancel it, correct the cause, and roll it out again".into()),
-            false => Step::Halt("no mesh of this step responds; continue the change when one is connected again".into()),
+            false if wave > 0 => replace_wave(wave, targets, now),
+            false => Step::Halt("no mesh responds; continue the change when one is connected again".into()),
         };
     }
     let changed_at = targets.iter().filter(|target| target.wave == wave).map(|target| target.changed_at).max().unwrap_or(since);
     if wave > 0 && now.since(changed_at.max(since)) < soak_ms { Step::Wait } else { Step::Wave(wave + 1) }
+}
+
+/// For a wave whose meshes are all away. It keeps its size, because they can all return at the same time.
+fn replace_wave(wave: u32, targets: &[Target], now: Timestamp) -> Step {
+    let unsent = (0..targets.len()).filter(|position| matches!(targets[*position].state, TargetState::New | TargetState::Checked));
+    let mut later: Vec<usize> =
+        unsent.clone().filter(|position| targets[*position].wave > wave && targets[*position].may_be_asked(now)).collect();
+    later.sort_by_key(|position| targets[*position].away_at);
+    let pairs: Vec<(usize, usize)> = unsent.filter(|position| targets[*position].wave == wave).zip(later).collect();
+    if pairs.is_empty() { Step::Wait } else { Step::Swap(pairs) }
 }
 
 fn refused(failed: &[&Target]) -> String {
@@ -221,6 +240,11 @@ mod tests {
                         }
                     }
                     Step::Wave(wave) => (self.progress.wave, self.progress.since, idle_since) = (wave, self.now, None),
+                    Step::Swap(pairs) => {
+                        for (away, later) in pairs {
+                            (self.targets[away].wave, self.targets[later].wave) = (self.targets[later].wave, self.targets[away].wave);
+                        }
+                    }
                     Step::Wait => {}
                     end => return end,
                 }
@@ -275,6 +299,30 @@ mod tests {
         assert_eq!(simulation.touched(), 900);
         assert_eq!(simulation.run(|_| (false, false, false)), Step::Done);
         assert_eq!(simulation.touched(), 1_000);
+    }
+
+    #[test]
+    fn whichever_meshes_are_away_the_others_get_the_change() {
+        const COUNT: usize = 5;
+        for away in 1..(1_u32 << COUNT) - 1 {
+            let mut simulation = Simulation::new(COUNT);
+            assert_eq!(simulation.run(|number| (away & (1 << number) != 0, false, false)), Step::Wait, "{away:b}");
+            assert_eq!(simulation.touched(), COUNT - away.count_ones() as usize, "{away:b}");
+            assert_eq!((simulation.run(|_| (false, false, false)), simulation.touched()), (Step::Done, COUNT), "{away:b}");
+        }
+    }
+
+    #[test]
+    fn meshes_that_return_together_still_get_a_bad_change_one_wave_at_a_time() {
+        for state in [TargetState::New, TargetState::Checked] {
+            let mut simulation = Simulation::new(50);
+            simulation.progress.wave = 1;
+            simulation.targets.iter_mut().for_each(|target| target.state = state);
+            simulation.run(|_| (true, false, false));
+            simulation.now = simulation.now.plus(AWAY_MS);
+            assert!(matches!(simulation.run(|_| (false, false, true)), Step::Halt(_)), "{state:?}");
+            assert_eq!(simulation.touched(), 1, "{state:?}");
+        }
     }
 
     #[test]

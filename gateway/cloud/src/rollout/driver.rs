@@ -57,6 +57,13 @@ async fn step(requests: &Requests, id: i64) -> Result<(), StoreError> {
             set(RolloutState::Halted, &reason, rollout.wave).await
         }
         Step::Done => set(RolloutState::Done, "", rollout.wave).await,
+        Step::Swap(pairs) => {
+            // In this order, an interruption cannot leave the current wave empty.
+            for (own, other) in pairs.into_iter().flat_map(|(away, later)| [(later, away), (away, later)]) {
+                store.update_target(id, &rollout.organisation, &Target { wave: targets[other].wave, ..targets[own].clone() }).await?;
+            }
+            Ok(())
+        }
         Step::Send(positions) => {
             let Some(change) = store.rollout_message(id).await? else { return Ok(()) };
             let sent = positions.into_iter().map(|position| send(requests, &rollout, &change, &targets[position], problems[position]));

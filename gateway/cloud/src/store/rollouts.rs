@@ -166,10 +166,11 @@ impl Store {
             away_at,
             target.changed_at,
             target.problems,
-            &*target.awaited
+            &*target.awaited,
+            u64::from(target.wave)
         ];
         let sql = "UPDATE rollout_targets SET state = $4, detail = $5, away_at = nullif($6, 0), changed_at = $7, problems = $8, compared_at = 0, \
-            awaited = $9 WHERE rollout = $1 AND mesh = (SELECT id FROM meshes WHERE organisation = $2 AND name = $3)";
+            awaited = $9, wave = $10 WHERE rollout = $1 AND mesh = (SELECT id FROM meshes WHERE organisation = $2 AND name = $3)";
         self.change(move |connection| connection.execute(sql, &values).map(drop)).await
     }
 

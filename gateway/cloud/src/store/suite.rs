@@ -394,7 +394,7 @@ async fn a_new_rollout_replaces_the_previous_one() {
         assert_eq!(other.take_rollouts(Timestamp(200_000)).await.expect("writes"), [second], "that process has ended");
 
         let mut target = store.rollout_targets(second).await.expect("reads").remove(0);
-        (target.state, target.away_at, target.problems) = (TargetState::Applied, Some(Timestamp(7)), 3);
+        (target.state, target.away_at, target.problems, target.wave) = (TargetState::Applied, Some(Timestamp(7)), 3, 2);
         store.update_target(second, "acme", &target).await.expect("writes");
         assert_eq!(store.rollout_targets(second).await.expect("reads")[0], target);
         let found = store.rollout(second).await.expect("reads").expect("exists");
