@@ -4,6 +4,7 @@
 //! Time is virtual: only the times of the records advance. Each visit writes as many rows, of the same sizes, as one of the demo.
 //! A passage is a decision and the result of its opening at the site, and the copy of the decision in the mesh. No engine runs.
 
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
@@ -30,6 +31,7 @@ const AUDIT_DATA_LEN: usize = 60;
 const INPUT_LEN: usize = 280;
 const DOORS: u64 = 1_200;
 const PEOPLE: u64 = 20_000;
+const PROGRESS_FILE: &str = "progress.json";
 
 /// Simulates years of operation and reports disk space, memory and query times.
 #[derive(clap::Args)]
@@ -45,7 +47,7 @@ pub struct Args {
     /// Passages of employees a day [default: 20 for each visit].
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=2_000_000))]
     passages: Option<u64>,
-    /// Folder for the files, on the disk to be measured [default: a temporary folder].
+    /// Folder for the files, on the disk to be measured. An interrupted run continues there [default: a temporary folder].
     #[arg(long)]
     folder: Option<PathBuf>,
 }
@@ -53,15 +55,21 @@ pub struct Args {
 pub fn run(args: Args) -> ExitCode {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = args.folder.clone().unwrap_or_else(|| temporary.path().to_owned());
+    let mut building = Building::load(&folder);
+    let passages = args.passages.unwrap_or(20 * args.visits);
+    if (building.visit, building.passage) != (building.days * args.visits, building.days * passages) {
+        eprintln!("{} has a run with other `--visits` or `--passages`; repeat them, or choose another folder", folder.display());
+        return ExitCode::FAILURE;
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let mut building = Building::default();
-    for year in 1..=args.years {
+    for year in building.days / args.days + 1..=args.years {
         let started_at = Instant::now();
         let history = open(&folder, args.visits);
         let open_ms = started_at.elapsed().as_millis();
         let mut slowest_prune = Duration::ZERO;
-        for day in (year - 1) * args.days..year * args.days {
-            building.day(&history, day, args.visits, args.passages.unwrap_or(20 * args.visits));
+        while building.days < year * args.days {
+            building.save(&history, &folder);
+            building.day(&history, args.visits, passages);
             let started_at = Instant::now();
             assert!(history.prune(None, Duration::from_secs(3_600)).expect("history can be deleted").1);
             slowest_prune = slowest_prune.max(started_at.elapsed());
@@ -155,8 +163,9 @@ async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp)
     all.into()
 }
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 struct Building {
+    days: u64,
     chain: AuditChain,
     site_chain: AuditChain,
     /// Index of the newest log entry.
@@ -180,7 +189,25 @@ fn instance(visit: u64) -> InstanceId {
 }
 
 impl Building {
-    fn day(&mut self, history: &History, day: u64, visits: u64, passages: u64) {
+    /// The day that was interrupted is repeated. The history skips what it has, as after the restart of a gateway.
+    fn load(folder: &Path) -> Self {
+        match std::fs::read(folder.join(PROGRESS_FILE)) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Self::default(),
+            read => serde_json::from_slice(&read.expect("the progress is readable")).expect("the progress is valid"),
+        }
+    }
+
+    fn save(&self, history: &History, folder: &Path) {
+        history.flush(&GroupId::mesh(), self.index).expect("the history is written");
+        let file = tempfile::NamedTempFile::new_in(folder).expect("a file");
+        serde_json::to_writer(&file, self).expect("the progress is written");
+        file.as_file().sync_all().expect("the progress is durable");
+        file.persist(folder.join(PROGRESS_FILE)).expect("the progress is replaced");
+    }
+
+    fn day(&mut self, history: &History, visits: u64, passages: u64) {
+        let day = self.days;
+        self.days += 1;
         for visit in 0..visits {
             let at = START.plus(day * DAY_MS + visit * DAY_MS / visits);
             self.visit(history, at);
