@@ -56,6 +56,8 @@ error-not-found-help = Vielleicht ist die Adresse falsch geschrieben, oder der I
 error-forbidden = Das dürfen Sie nicht
 error-no-quorum = Änderungen sind gerade nicht möglich
 error-internal-help = Einzelheiten stehen im Protokoll des Gateways. Versuchen Sie es noch einmal oder fragen Sie die Haustechnik.
+download-failed = Es wurde keine Datei gespeichert:
+download-interrupted = Die Verbindung wurde unterbrochen. Versuchen Sie es noch einmal.
 error-home = Zur Startseite
 error-retry = Noch einmal versuchen
 

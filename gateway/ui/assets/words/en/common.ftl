@@ -56,6 +56,8 @@ error-not-found-help = The address may have a typing mistake, or what it showed 
 error-forbidden = You are not allowed to do this
 error-no-quorum = Changes are not possible right now
 error-internal-help = The details are in the log of the gateway. Try again, or ask your site engineer.
+download-failed = No file was saved:
+download-interrupted = the connection was interrupted. Try again.
 error-home = Go to the start page
 error-retry = Try again
 
