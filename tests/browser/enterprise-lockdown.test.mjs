@@ -164,6 +164,10 @@ test("the page of a building in the control centre keeps its mesh, and says that
   await centre.context().request.get(new URL("/open/other/campus", centre.url()).href, { maxRedirects: 0 });
   await centre.locator("nav a[href='/buildings']").click();
   await centre.locator("main").getByRole("heading", { name: "The Tower" }).waitFor();
+  await centre.context().clearCookies({ name: "spalla_session" });
+  await centre.logIn();
+  assert.doesNotMatch(centre.url(), /other|fleet/);
+  await centre.locator("main").getByRole("heading", { name: "The Tower" }).waitFor();
   const notice = centre.getByText("No current data. As of");
   cutAll(true);
   await notice.waitFor({ timeout: TIME });

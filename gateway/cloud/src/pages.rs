@@ -258,7 +258,12 @@ struct Outcome {
 async fn operators_page(client: &Client, outcome: Outcome) -> Result<Response, PageError> {
     let mut values = json!(outcome);
     values["operators"] = json!(client.call(ListOperators {}).await?.data);
-    values["routes"] = json!(client.call(ListAlarmRoutes {}).await?.data);
+    let (routes, buildings) = (client.call(ListAlarmRoutes {}).await?.data, titles::buildings(client).await?);
+    let unused = routes.iter().filter(|route| {
+        !route.label.is_empty() && !buildings.iter().any(|one| one.organisation == route.organisation && one.labels.contains(&route.label))
+    });
+    values["unused_routes"] = unused.map(|route| route.id).collect();
+    values["routes"] = json!(routes);
     values["organisations"] = json!(with_role(client, Role::Administrator).await?);
     render(client, "pages/fleet_operators.html", values).await
 }

@@ -16,10 +16,13 @@ export async function connectControlPlane(company) {
 
   const page = await company.page("cloud");
   await until("the control plane is ready", () => page.open("/login"), 60_000);
-  await page.fill("#person", "carla");
-  await page.fill("#password", password);
-  await page.press("Log in");
-  await page.waitForURL((url) => url.pathname !== "/login");
+  page.logIn = async () => {
+    await page.fill("#person", "carla");
+    await page.fill("#password", password);
+    await page.press("Log in");
+    await page.waitForURL((url) => url.pathname !== "/login");
+  };
+  await page.logIn();
   await page.open("/meshes");
   await page.locator("main form button.primary").first().click();
   const code = await until("the page shows a code", async () => (await page.content()).match(/http:[^\s"<]+\/claim\/\w+/)?.[0]);

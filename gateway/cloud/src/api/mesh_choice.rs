@@ -6,14 +6,14 @@ use axum::extract::{Path, Query, Request};
 use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use serde::Deserialize;
-use spalla_api::{ApiError, ErrorCode};
+use spalla_api::{ApiError, ErrorCode, segment};
 use spalla_service::cookies::cookie;
 
 /// In a query: `remote=acme/campus`.
 const PARAMETER: &str = "remote=";
 /// The mesh that was opened last, for addresses that people type.
 const LAST_COOKIE: &str = "spalla_mesh";
-/// The browser has opened more than one.
+/// The browser has opened more than one, so the last one would be a guess.
 const SEVERAL_COOKIE: &str = "spalla_meshes";
 
 #[derive(Deserialize)]
@@ -47,7 +47,10 @@ pub(super) fn choose(request: &mut Request) -> Result<Choice, ApiError> {
     let of_page = take_from_referer(request.headers_mut());
     let (headers, is_in_address) = (request.headers(), of_address.is_some());
     let named = of_address.or(of_page);
-    if named.is_none() && !request.method().is_safe() && cookie(headers, SEVERAL_COOKIE).is_some() {
+    if named.is_none() && cookie(headers, SEVERAL_COOKIE).is_some() {
+        if request.method().is_safe() && is_navigation(headers) {
+            return Ok(Choice::Address("/fleet?done=mesh-not-named".into()));
+        }
         let message =
             "the request does not name its mesh, so nothing was done; open the building again, and let the browser send `Referer`";
         return Err(ApiError::new(ErrorCode::Conflict, message));
@@ -62,6 +65,18 @@ pub(super) fn choose(request: &mut Request) -> Result<Choice, ApiError> {
     let path = request.uri().path().trim_start_matches(['/', '\\']);
     let query = request.uri().query().map(|query| format!("{query}&")).unwrap_or_default();
     Ok(Choice::Address(format!("/{path}?{query}{PARAMETER}{}", name_of(&mesh))))
+}
+
+/// The login page has no mesh to pass on, so the address that it leads back to must name it.
+pub(super) fn keep_after_login(mut response: Response, mesh: &GroupName) -> Response {
+    let location = response.headers().get(header::LOCATION).and_then(|location| location.to_str().ok());
+    let query = location.and_then(|location| location.strip_prefix("/login?")).unwrap_or_default();
+    let Some((_, next)) = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "next") else { return response };
+    let next = format!("{next}{}{PARAMETER}{}", if next.contains('?') { '&' } else { '?' }, name_of(mesh));
+    if let Ok(location) = HeaderValue::try_from(format!("/login?next={}", segment(&next))) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    response
 }
 
 pub(super) fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
@@ -110,7 +125,9 @@ mod tests {
             ("POST", "/doors/hq/front", page, "text/html", two, "a at /doors/hq/front"),
             ("POST", "/doors/hq/front", page, document, two, "/doors/hq/front?remote=a/campus"),
             ("GET", "/visits?day=1", page, document, two, "/visits?day=1&remote=a/campus"),
-            ("GET", "//elsewhere", other, document, two, "/elsewhere?remote=b/campus"),
+            ("GET", "//elsewhere", other, document, one, "/elsewhere?remote=b/campus"),
+            ("GET", "/doors", other, document, two, "/fleet?done=mesh-not-named"),
+            ("GET", "/doors", other, "text/html", two, "409"),
             ("POST", "/doors/hq/front", other, document, two, "409"),
             ("POST", "/doors/hq/front", other, "*/*", one, "b at /doors/hq/front"),
             ("POST", "/doors/hq/front?remote=a", other, document, one, "404"),

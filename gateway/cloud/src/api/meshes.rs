@@ -6,7 +6,7 @@
 //! ```
 
 use super::login::log_in_at_mesh;
-use super::mesh_choice::{Choice, choose, open, parse_mesh};
+use super::mesh_choice::{Choice, choose, keep_after_login, open, parse_mesh};
 use super::{App, Session};
 use crate::store::Role;
 use crate::{GroupName, RequestError, account};
@@ -29,7 +29,6 @@ use spalla_shared::cloud_messages::CloudRequest;
 use spalla_shared::freshness::Freshness;
 use spalla_shared::topic::is_name;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use tower::ServiceExt;
 
@@ -160,7 +159,10 @@ async fn show(State(pages): State<MeshPages>, mut request: Request) -> Response 
         Ok(Choice::Mesh(mesh)) if request.uri().path().starts_with("/api/v1/") => {
             relay(State((pages.app, mesh)), request).await.into_response()
         }
-        Ok(Choice::Mesh(mesh)) => pages.of(mesh).oneshot(request).await.unwrap_or_else(|never: Infallible| match never {}),
+        Ok(Choice::Mesh(mesh)) => {
+            let Ok(response) = pages.of(mesh.clone()).oneshot(request).await;
+            keep_after_login(response, &mesh)
+        }
         Ok(Choice::Address(address)) => Redirect::temporary(&address).into_response(),
         Err(error) => error.into_response(),
     }

@@ -26,6 +26,7 @@ const CONCURRENT_MAX: usize = 100;
 const UNLOCKING_MAX_MS: u64 = 15_000;
 /// Leaves time for the change that follows, before the store hands out the order again.
 const READ_TIME_MAX: Duration = Duration::from_secs(7);
+const NOT_REACHED: &str = "no gateway of this building answers, so the order waits; check its connection and `cloud.requests`";
 const CONFLICT: u16 = 409;
 
 /// Runs until the control plane ends. A building that answers slowly does not delay the others.
@@ -65,6 +66,7 @@ async fn carry_out(requests: &Requests, order: &Order) -> Result<(), StoreError>
         Err(error @ (AskError::NoResponse(RequestError::UnknownOutcome) | AskError::Unreadable(_))) if action == Action::Lock => {
             (BuildingState::Unknown, error.to_string())
         }
+        Err(AskError::NoResponse(RequestError::Unreachable)) => (order.state, NOT_REACHED.into()),
         Err(error) => (order.state, error.to_string()),
     };
     if !detail.is_empty() {

@@ -184,6 +184,8 @@ class LivePage extends HTMLElement {
         const response = await fetch(address, { headers: { accept: "text/html" }, signal: AbortSignal.timeout(REQUEST_TIME_MAX) });
         // The session has ended: the login leads back to this page.
         if (response.redirected) return this.leave(() => location.reload());
+        // The mesh no longer allows the control plane to see this, and the whole page says so.
+        if (response.status === 403 && this.isRemote) return this.leave(() => location.reload());
         // Somebody else has logged in, in another tab, or the person has lost the role.
         if (response.status === 403) return this.leave(() => location.assign("/"));
         if (response.ok) this.show(wanted, new DOMParser().parseFromString(await response.text(), "text/html"));
