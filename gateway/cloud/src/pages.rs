@@ -260,7 +260,8 @@ async fn operators_page(client: &Client, outcome: Outcome) -> Result<Response, P
     values["operators"] = json!(client.call(ListOperators {}).await?.data);
     let (routes, buildings) = (client.call(ListAlarmRoutes {}).await?.data, titles::buildings(client).await?);
     let unused = routes.iter().filter(|route| {
-        !route.label.is_empty() && !buildings.iter().any(|one| one.organisation == route.organisation && one.labels.contains(&route.label))
+        let mut labels = buildings.iter().filter(|one| one.organisation == route.organisation).flat_map(|one| &one.labels);
+        !route.label.is_empty() && !labels.any(|label| label.eq_ignore_ascii_case(&route.label))
     });
     values["unused_routes"] = unused.map(|route| route.id).collect();
     values["routes"] = json!(routes);

@@ -143,7 +143,7 @@ async fn operators_and_rollouts_are_managed(olga: &Browser) {
     assert!(!removed.text.contains("paul"), "{removed:?}");
     let route = [("organisation", "example"), ("after_minutes", "5"), ("url", "no address")];
     assert!(olga.submit("/operators", "/operators/escalation", &route).await.text.contains("value=\"no address\""), "it is kept");
-    for (label, is_unused) in [("", false), ("north", false), ("nroth", true)] {
+    for (label, is_unused) in [("", false), ("North", false), ("nroth", true)] {
         let route = [("organisation", "example"), ("after_minutes", "600"), ("url", "http://127.0.0.1:9/"), ("label", label)];
         assert_eq!(olga.submit("/operators", "/operators/escalation", &route).await.text.contains("Gets no alarms"), is_unused, "{label}");
     }

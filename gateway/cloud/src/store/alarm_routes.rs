@@ -2,7 +2,7 @@
 
 use super::sql::Access;
 use super::value::{Result, Row, values};
-use super::{Store, VISIBLE};
+use super::{Store, VISIBLE, has_label};
 use serde::Serialize;
 use spalla_shared::time::Timestamp;
 
@@ -75,16 +75,19 @@ impl Store {
     /// Alarms to send now. Each is returned once, also to several processes; [`Self::return_notice`] repeats it.
     pub async fn take_notices(&self, now: Timestamp) -> Result<Vec<Notice>> {
         let values = values![now, NOTICES_MAX, now.0.saturating_sub(TRY_TIME_MAX_MS), now.0.saturating_sub(BACKLOG_WAIT_MS)];
+        let has_label = has_label("label");
         // `earlier`: a restored mesh sends old alarms again, in a new stream.
-        let sql = "SELECT events.id, alarm_routes.id, url, meshes.organisation, name, site, kind, subject, at FROM events INDEX \
+        let sql = format!(
+            "SELECT events.id, alarm_routes.id, url, meshes.organisation, name, site, kind, subject, at FROM events INDEX \
             JOIN meshes ON meshes.id = events.mesh JOIN alarm_routes ON alarm_routes.organisation = meshes.organisation \
             LEFT JOIN buildings ON buildings.id = events.building \
             WHERE open = 1 AND at >= created_at AND at <= $1 - after_minutes * 60000 \
             AND (at > $3 - after_minutes * 60000 OR (received_at > $3 AND received_at <= $4 AND NOT EXISTS \
                 (SELECT 1 FROM events AS earlier WHERE earlier.at = events.at AND earlier.id < events.id \
                 AND earlier.mesh = events.mesh AND earlier.kind = events.kind AND earlier.subject = events.subject))) \
-            AND (label = '' OR labels LIKE '% ' || label || ' %') \
-            AND NOT EXISTS (SELECT 1 FROM alarm_notices WHERE event = events.id AND route = alarm_routes.id) ORDER BY events.id LIMIT $2";
+            AND (label = '' OR {has_label}) \
+            AND NOT EXISTS (SELECT 1 FROM alarm_notices WHERE event = events.id AND route = alarm_routes.id) ORDER BY events.id LIMIT $2"
+        );
         let notice = |row: Row| Notice {
             event: row.number(0),
             route: row.number(1),

@@ -2,7 +2,7 @@
 
 use super::sql::{Access, Connection};
 use super::value::{Result, Row, values, word};
-use super::{Store, VISIBLE};
+use super::{Store, VISIBLE, has_label};
 use crate::lockdown::{BuildingState, Order};
 use serde::{Deserialize, Serialize};
 use spalla_engine::State;
@@ -209,9 +209,12 @@ impl Store {
 }
 
 fn add(connection: &mut Connection, new: &NewLockdown, by: &str, now: Timestamp) -> Result<Option<i64>> {
-    let buildings = "SELECT buildings.id, buildings.summary FROM buildings JOIN meshes ON meshes.id = buildings.mesh \
-        WHERE organisation = $1 AND password IS NOT NULL AND ($2 = '' OR labels LIKE '% ' || $2 || ' %') AND ($3 = 0 OR buildings.id = $3)";
-    let mut buildings = connection.query(buildings, &values![&*new.organisation, &*new.label, new.building.unwrap_or_default()])?;
+    let has_label = has_label("$2");
+    let buildings = format!(
+        "SELECT buildings.id, buildings.summary FROM buildings JOIN meshes ON meshes.id = buildings.mesh \
+        WHERE organisation = $1 AND password IS NOT NULL AND ($2 = '' OR {has_label}) AND ($3 = 0 OR buildings.id = $3)"
+    );
+    let mut buildings = connection.query(&buildings, &values![&*new.organisation, &*new.label, new.building.unwrap_or_default()])?;
     // It has no door that could confirm.
     let is_witness = |summary: SiteSummary| summary.site == State::WITNESS && summary.devices_live == 0 && summary.devices_stale == 0;
     buildings.retain(|building| !building.json(1).is_some_and(is_witness));

@@ -44,6 +44,12 @@ pub type Digest = [u8; 32];
 /// Rows of `meshes` that the operator `$1` may see.
 const VISIBLE: &str = "EXISTS (SELECT 1 FROM roles WHERE roles.operator = $1 AND roles.organisation IN ('', meshes.organisation))";
 
+/// Rows of `buildings` with the label in the SQL expression `label`, in any case. `LIKE` would take `_` for any character, and only SQLite
+/// would ignore the case.
+fn has_label(label: &str) -> String {
+    format!("replace(lower(labels), ' ' || lower({label}) || ' ', '') <> lower(labels)")
+}
+
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StoreError {
     /// The same may succeed later.

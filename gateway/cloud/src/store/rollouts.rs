@@ -2,7 +2,7 @@
 
 use super::sql::{Access, Connection};
 use super::value::{Result, Row, values, word};
-use super::{Store, StoreError, VISIBLE};
+use super::{Store, StoreError, VISIBLE, has_label};
 use crate::rollout::{NAMED_MESHES, Progress, RolloutState, Target, TargetState, waves};
 use serde::{Deserialize, Serialize};
 use spalla_service::uplink::packed_body::{PLAIN_LEN_MAX, pack, unpack};
@@ -262,9 +262,12 @@ async fn convert<T: Send + 'static>(work: impl FnOnce() -> std::io::Result<T> + 
 
 fn start(connection: &mut Connection, new: &NewRollout, packed: Option<&str>, by: &str, now: Timestamp) -> Result<Option<i64>> {
     let named: Option<Vec<&str>> = new.label.strip_prefix(NAMED_MESHES).map(|names| names.split(',').map(str::trim).collect());
-    let meshes = "SELECT id, name FROM meshes WHERE organisation = $1 AND password IS NOT NULL AND ($2 = '' OR EXISTS \
-        (SELECT 1 FROM buildings WHERE buildings.mesh = meshes.id AND labels LIKE '% ' || $2 || ' %')) ORDER BY id";
-    let mut meshes = connection.query(meshes, &values![&*new.organisation, if named.is_some() { "" } else { &*new.label }])?;
+    let has_label = has_label("$2");
+    let meshes = format!(
+        "SELECT id, name FROM meshes WHERE organisation = $1 AND password IS NOT NULL AND ($2 = '' OR EXISTS \
+        (SELECT 1 FROM buildings WHERE buildings.mesh = meshes.id AND {has_label})) ORDER BY id"
+    );
+    let mut meshes = connection.query(&meshes, &values![&*new.organisation, if named.is_some() { "" } else { &*new.label }])?;
     meshes.retain(|mesh| named.as_ref().is_none_or(|named| named.contains(&&*mesh.text(1))));
     if meshes.is_empty() || named.iter().flatten().any(|name| meshes.iter().all(|mesh| mesh.text(1) != *name)) {
         return Ok(None);

@@ -3,6 +3,7 @@
 
 mod accounts;
 mod erasures;
+mod labels;
 mod lockdowns;
 
 use super::*;
