@@ -27,13 +27,26 @@ pub fn by_id(buildings: &[BuildingStatus]) -> BTreeMap<String, String> {
         if !title.is_empty() {
             titles.insert(format!("{organisation}/{mesh}/{site}"), title.clone());
         }
+        let of_mesh = meshes.entry((organisation.as_str(), mesh.as_str())).or_insert("");
         if !organisation_title.is_empty() {
-            titles.entry(organisation.clone()).or_insert_with(|| organisation_title.clone());
-            meshes.insert((organisation.as_str(), mesh.as_str()), organisation_title.as_str());
+            *of_mesh = organisation_title.as_str();
         }
     }
+    titles.extend(of_organisations(&meshes));
+    meshes.retain(|_, title| !title.is_empty());
     titles.extend(of_meshes(&meshes));
     titles
+}
+
+/// Only a title that all its meshes share. That of one mesh would hide that a lockdown or a role covers the others too.
+fn of_organisations(meshes: &BTreeMap<(&str, &str), &str>) -> Vec<(String, String)> {
+    let mut shared = BTreeMap::new();
+    for (&(organisation, _), &title) in meshes {
+        if *shared.entry(organisation).or_insert(title) != title {
+            shared.insert(organisation, "");
+        }
+    }
+    shared.into_iter().filter(|(_, title)| !title.is_empty()).map(|(organisation, title)| (organisation.into(), title.into())).collect()
 }
 
 /// Meshes with the same title also show their names.
@@ -52,6 +65,14 @@ fn of_meshes(meshes: &BTreeMap<(&str, &str), &str>) -> Vec<(String, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_organisation_is_not_named_after_some_of_its_meshes() {
+        for (titles, expected) in [(["A", "A", "A"], Some("A")), (["A", "B", "A"], None), (["", "A", "A"], None), (["A", "A", ""], None)] {
+            let meshes = [("acme", "east"), ("acme", "north"), ("acme", "south")].into_iter().zip(titles).collect();
+            assert_eq!(of_organisations(&meshes).first().map(|(_, title)| title.as_str()), expected, "{titles:?}");
+        }
+    }
 
     #[test]
     fn a_mesh_shows_its_name_only_if_its_title_is_ambiguous() {
