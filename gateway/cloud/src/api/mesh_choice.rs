@@ -33,12 +33,9 @@ pub(super) async fn open(
     Query(OpenQuery { site }): Query<OpenQuery>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let name = name_of(&parse_mesh(&organisation, &mesh)?);
-    let mut cookies = vec![format!("{LAST_COOKIE}={name}")];
-    cookies.extend(cookie(&headers, LAST_COOKIE).is_some_and(|last| last != name).then(|| format!("{SEVERAL_COOKIE}=several")));
-    let cookies = cookies.into_iter().map(|cookie| (header::SET_COOKIE, format!("{cookie}; Path=/; HttpOnly; SameSite=Lax")));
-    let site: String = form_urlencoded::byte_serialize(site.as_bytes()).collect();
-    Ok((AppendHeaders(cookies), Redirect::to(&format!("/doors?site={site}&{PARAMETER}{name}"))).into_response())
+    let mesh = parse_mesh(&organisation, &mesh)?;
+    let page = Redirect::to(&with_mesh(&format!("/doors?site={}", segment(&site)), &mesh));
+    Ok(remember(&mesh, &headers, page.into_response()))
 }
 
 /// Removes the parameter from the address and from `Referer`, since the pages of a gateway do not know it.
@@ -46,37 +43,61 @@ pub(super) fn choose(request: &mut Request) -> Result<Choice, ApiError> {
     let of_address = take(request.uri_mut());
     let of_page = take_from_referer(request.headers_mut());
     let (headers, is_in_address) = (request.headers(), of_address.is_some());
-    let named = of_address.or(of_page);
+    let mesh = match named_or_only(of_address.or(of_page), headers) {
+        Err(_) if request.method().is_safe() && is_navigation(headers) => return Ok(Choice::Address("/fleet?done=mesh-not-named".into())),
+        mesh => mesh?,
+    };
+    if is_in_address || !is_navigation(headers) {
+        return Ok(Choice::Mesh(mesh));
+    }
+    // With two slashes, the path would name a host.
+    let address = request.uri().path_and_query().map_or("", |address| address.as_str()).trim_start_matches(['/', '\\']);
+    Ok(Choice::Address(with_mesh(&format!("/{address}"), &mesh)))
+}
+
+fn named_or_only(named: Option<String>, headers: &HeaderMap) -> Result<GroupName, ApiError> {
     if named.is_none() && cookie(headers, SEVERAL_COOKIE).is_some() {
-        if request.method().is_safe() && is_navigation(headers) {
-            return Ok(Choice::Address("/fleet?done=mesh-not-named".into()));
-        }
         let message =
             "the request does not name its mesh, so nothing was done; open the building again, and let the browser send `Referer`";
         return Err(ApiError::new(ErrorCode::Conflict, message));
     }
     let name = named.or_else(|| cookie(headers, LAST_COOKIE));
     let mesh = name.as_deref().and_then(|name| name.split_once('/')).and_then(|(organisation, mesh)| parse_mesh(organisation, mesh).ok());
-    let mesh = mesh.ok_or_else(|| ApiError::not_found("there is no such page"))?;
-    if is_in_address || !is_navigation(headers) {
-        return Ok(Choice::Mesh(mesh));
-    }
-    // With two slashes, the path would name a host.
-    let path = request.uri().path().trim_start_matches(['/', '\\']);
-    let query = request.uri().query().map(|query| format!("{query}&")).unwrap_or_default();
-    Ok(Choice::Address(format!("/{path}?{query}{PARAMETER}{}", name_of(&mesh))))
+    mesh.ok_or_else(|| ApiError::not_found("there is no such page"))
 }
 
-/// The login page has no mesh to pass on, so the address that it leads back to must name it.
-pub(super) fn keep_after_login(mut response: Response, mesh: &GroupName) -> Response {
-    let location = response.headers().get(header::LOCATION).and_then(|location| location.to_str().ok());
-    let query = location.and_then(|location| location.strip_prefix("/login?")).unwrap_or_default();
-    let Some((_, next)) = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "next") else { return response };
-    let next = format!("{next}{}{PARAMETER}{}", if next.contains('?') { '&' } else { '?' }, name_of(mesh));
-    if let Ok(location) = HeaderValue::try_from(format!("/login?next={}", segment(&next))) {
-        response.headers_mut().insert(header::LOCATION, location);
+/// Keeps the browser at the mesh after the response of one of its pages. A redirect must name it: after a bookmark or the login, there is
+/// no `Referer` that does.
+pub(super) fn keep(mesh: &GroupName, request: &HeaderMap, mut response: Response) -> Response {
+    if let Some(location) = response.headers_mut().get_mut(header::LOCATION)
+        && let Some(address) = location.to_str().ok().filter(|address| address.starts_with('/'))
+        && let Ok(named) = HeaderValue::try_from(redirect_with_mesh(address, mesh))
+    {
+        *location = named;
     }
-    response
+    if is_navigation(request) { remember(mesh, request, response) } else { response }
+}
+
+fn remember(mesh: &GroupName, request: &HeaderMap, response: Response) -> Response {
+    let name = name_of(mesh);
+    let mut cookies = vec![format!("{LAST_COOKIE}={name}")];
+    cookies.extend(cookie(request, LAST_COOKIE).is_some_and(|last| last != name).then(|| format!("{SEVERAL_COOKIE}=several")));
+    let cookies = cookies.into_iter().map(|cookie| (header::SET_COOKIE, format!("{cookie}; Path=/; HttpOnly; SameSite=Lax")));
+    (AppendHeaders(cookies), response).into_response()
+}
+
+fn redirect_with_mesh(address: &str, mesh: &GroupName) -> String {
+    let of_login = address.strip_prefix("/login?").unwrap_or_default();
+    match form_urlencoded::parse(of_login.as_bytes()).find(|(name, _)| name == "next") {
+        Some((_, next)) => format!("/login?next={}", segment(&with_mesh(&next, mesh))),
+        None => with_mesh(address, mesh),
+    }
+}
+
+fn with_mesh(address: &str, mesh: &GroupName) -> String {
+    let (start, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
+    let separator = if start.contains('?') { '&' } else { '?' };
+    format!("{start}{separator}{PARAMETER}{}{fragment}", name_of(mesh))
 }
 
 pub(super) fn parse_mesh(organisation: &str, mesh: &str) -> Result<GroupName, ApiError> {
@@ -115,6 +136,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_bookmark_keeps_its_mesh_through_every_redirect_and_counts_as_opened() {
+        let request =
+            Request::builder().header("accept", "application/xhtml+xml").header("cookie", "spalla_mesh=b/campus").body(()).unwrap();
+        for (location, expected) in [
+            ("/muster/hq", "/muster/hq?remote=a/campus"),
+            ("/visits/7?done=saved#print", "/visits/7?done=saved&remote=a/campus#print"),
+            ("/login?next=%2Fdoors%3Fsite%3Dhq", "/login?next=%2Fdoors%3Fsite%3Dhq%26remote%3Da%2Fcampus"),
+            ("https://example.com/", "https://example.com/"),
+        ] {
+            let response = keep(&parse_mesh("a", "campus").unwrap(), request.headers(), Redirect::to(location).into_response());
+            assert_eq!(response.headers()["location"], expected);
+            assert!(response.headers().get_all("set-cookie").iter().any(|cookie| cookie.to_str().unwrap().starts_with(SEVERAL_COOKIE)));
+        }
+    }
+
+    #[test]
     fn a_page_keeps_its_mesh_after_another_tab_has_opened_a_second_one() {
         let (one, two) = ("spalla_mesh=b/campus", "spalla_mesh=b/campus; spalla_meshes=several");
         let (page, other, document) = ("http://c/doors?site=hq&remote=a/campus", "http://c/fleet", "text/html,application/xhtml+xml");
@@ -131,7 +168,8 @@ mod tests {
             ("POST", "/doors/hq/front", other, document, two, "409"),
             ("POST", "/doors/hq/front", other, "*/*", one, "b at /doors/hq/front"),
             ("POST", "/doors/hq/front?remote=a", other, document, one, "404"),
-            ("GET", "/doors", other, document, "", "404"),
+            ("GET", "/doors?remote=a", other, document, one, "/fleet?done=mesh-not-named"),
+            ("GET", "/doors", other, "*/*", "", "404"),
         ] {
             let request = Request::builder().method(method).uri(address).header("referer", referer).header("accept", accept);
             let mut request = request.header("cookie", cookies).body(axum::body::Body::empty()).unwrap();

@@ -6,7 +6,7 @@
 //! ```
 
 use super::login::log_in_at_mesh;
-use super::mesh_choice::{Choice, choose, keep_after_login, open, parse_mesh};
+use super::mesh_choice::{Choice, choose, keep, open, parse_mesh};
 use super::{App, Session};
 use crate::store::Role;
 use crate::{GroupName, RequestError, account};
@@ -160,8 +160,9 @@ async fn show(State(pages): State<MeshPages>, mut request: Request) -> Response 
             relay(State((pages.app, mesh)), request).await.into_response()
         }
         Ok(Choice::Mesh(mesh)) => {
+            let headers = request.headers().clone();
             let Ok(response) = pages.of(mesh.clone()).oneshot(request).await;
-            keep_after_login(response, &mesh)
+            keep(&mesh, &headers, response)
         }
         Ok(Choice::Address(address)) => Redirect::temporary(&address).into_response(),
         Err(error) => error.into_response(),

@@ -9,7 +9,7 @@ function nameOf(response) {
   const { pathname, searchParams } = new URL(response.url);
   // A control plane does not forward the header.
   const given = response.headers.get("content-disposition")?.match(/filename="([^"]+)"/)?.[1];
-  return given ?? [pathname.split("/").slice(-2).join("-"), searchParams.get("format")].filter(Boolean).join(".");
+  return given ?? [pathname.replace(/^(\/api\/v1)?\//, "").replaceAll("/", "-"), searchParams.get("format")].filter(Boolean).join(".");
 }
 
 /** @param {Response} response */
