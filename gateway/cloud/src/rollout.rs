@@ -127,13 +127,16 @@ pub fn next_step(progress: Progress, targets: &[Target], problems: &[i64], now: 
         return Step::Halt(refused(&failed));
     }
     let applied = targets.iter().zip(problems).filter(|(target, _)| target.state == TargetState::Applied);
-    let (applied, worse) =
-        applied.fold((0, 0), |(applied, worse), (target, now)| (applied + 1, worse + usize::from(*now > target.problems)));
+    let worse: Vec<&str> = applied.clone().filter(|(target, now)| **now > target.problems).map(|(target, _)| &*target.mesh).collect();
+    let applied = applied.count();
     if wave > 0
-        && worse * 100 > applied * WORSE_MAX_PERCENT
+        && worse.len() * 100 > applied * WORSE_MAX_PERCENT
         && targets.iter().any(|target| target.state == TargetState::Applied && is_new(target))
     {
-        return Step::Halt(format!("{worse} of {applied} meshes have more problems than before the change"));
+        let (count, first) = (worse.len(), worse[0]);
+        return Step::Halt(format!(
+            "{count} of {applied} meshes have more problems than before the change; see `{first}` on the page Buildings"
+        ));
     }
     let is_due = |target: &Target| open(target) && target.may_be_asked(now);
     let due: Vec<usize> = (0..targets.len()).filter(|position| is_due(&targets[*position])).take(CONCURRENT_MAX).collect();

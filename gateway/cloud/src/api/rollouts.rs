@@ -39,7 +39,11 @@ async fn start(app: App, session: Session, StartRollout { body }: StartRollout) 
 
 async fn begin(app: &App, session: &Session, new: NewRollout) -> Answer<ChangedRollout> {
     let organisation = new.organisation.clone();
-    let advice = if new.label.is_empty() { "connect one on the page Installations".into() } else { format!("check `{}`", new.label) };
+    let advice = if new.label.is_empty() {
+        "connect one on the page Installations".into()
+    } else {
+        format!("check the label or names in `{}`", new.label)
+    };
     let id = app.control_plane.store.start_rollout(new, &session.operator.name, wall_now()).await?;
     let id = id.ok_or_else(|| ApiError::not_found(format!("the organisation `{organisation}` has no such meshes; {advice}")))?;
     tracing::info!(rollout = id, organisation, by = session.operator.name, "rollout started");

@@ -215,7 +215,7 @@ fn fleet(connection: &mut Connection, condition: &str, value: String, now: Times
         }
     };
     let buildings = connection.query(&buildings, &values![&*value])?.into_iter().map(building).collect();
-    let differing = "SELECT mesh, rollout, differs FROM rollout_targets WHERE differs <> ''";
+    let differing = "SELECT mesh, rollout, differs FROM rollout_targets WHERE differs <> '' ORDER BY rollout";
     let differing: HashMap<i64, (i64, String)> =
         connection.query(differing, &[])?.iter().map(|row| (row.number(0), (row.number(1), row.text(2)))).collect();
     let meshes = format!("SELECT organisation, name, summary, id FROM meshes WHERE summary IS NOT NULL AND {condition}");

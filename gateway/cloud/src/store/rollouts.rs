@@ -170,14 +170,16 @@ impl Store {
             u64::from(target.wave)
         ];
         let sql = "UPDATE rollout_targets SET state = $4, detail = $5, away_at = nullif($6, 0), changed_at = $7, problems = $8, compared_at = 0, \
-            awaited = $9, wave = $10 WHERE rollout = $1 AND mesh = (SELECT id FROM meshes WHERE organisation = $2 AND name = $3)";
+            awaited = $9, wave = $10, differs = CASE WHEN $4 = 'applied' THEN '' ELSE differs END \
+            WHERE rollout = $1 AND mesh = (SELECT id FROM meshes WHERE organisation = $2 AND name = $3)";
         self.change(move |connection| connection.execute(sql, &values).map(drop)).await
     }
 
     pub(crate) async fn take_comparisons(&self, now: Timestamp) -> Result<Vec<Comparison>> {
         let values = values![now.0.saturating_sub(COMPARED_AFTER_MS), COMPARED_MAX, now];
         let sql = "SELECT rollout, organisation, name, target.mesh, state FROM rollout_targets AS target JOIN meshes ON meshes.id = target.mesh \
-            WHERE state IN ('applied', 'waiting') AND compared_at < $1 AND NOT EXISTS (SELECT 1 FROM rollout_targets AS newer \
+            WHERE (state IN ('applied', 'waiting') OR differs <> '') AND compared_at < $1 \
+            AND NOT EXISTS (SELECT 1 FROM rollout_targets AS newer \
             WHERE newer.mesh = target.mesh AND newer.rollout > target.rollout AND newer.state = 'applied') ORDER BY compared_at LIMIT $2";
         let due = self.read(move |connection| connection.query(sql, &values[..2])).await?;
         self.change(move |connection| {
@@ -209,7 +211,7 @@ impl Store {
         let run = "UPDATE rollouts SET state = 'running', since = $2, driven_at = 0, restored_by = $3 WHERE id = $1 AND state = 'done' \
             AND EXISTS (SELECT 1 FROM rollout_targets WHERE rollout = $1 AND differs <> '') AND NOT EXISTS \
             (SELECT 1 FROM rollouts AS other WHERE other.organisation = rollouts.organisation AND other.state IN ('running', 'halted'))";
-        let again = "UPDATE rollout_targets SET state = 'checked', differs = '' WHERE rollout = $1 AND differs <> ''";
+        let again = "UPDATE rollout_targets SET state = 'checked' WHERE rollout = $1 AND differs <> ''";
         self.change(move |connection| {
             connection.transaction(Access::Write, |connection| {
                 Ok(connection.execute(run, &values)? > 0 && connection.execute(again, &values[..1])? > 0)

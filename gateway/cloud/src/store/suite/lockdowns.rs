@@ -169,6 +169,11 @@ async fn meshes_are_compared_with_the_newest_change_that_they_have() {
         assert!(!store.restore_rollout(first, OLGA, Timestamp(9)).await.expect("writes"), "nothing differs from it");
         assert!(store.restore_rollout(second, OLGA, Timestamp(9)).await.expect("writes"));
         assert_eq!(store.rollout_targets(second).await.expect("reads")[0].state, TargetState::Checked, "it is sent again");
+        for (state, differs) in [(TargetState::Waiting, "role guard"), (TargetState::Failed, "role guard"), (TargetState::Applied, "")] {
+            store.update_target(second, "acme", &Target { state, ..meshes[0].clone() }).await.expect("writes");
+            assert_eq!(store.rollout_targets(second).await.expect("reads")[0].differs, differs, "{state:?}");
+            assert!(due(HOUR + 4).await.contains(&second), "{state:?}");
+        }
     }
 }
 
