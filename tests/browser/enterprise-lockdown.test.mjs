@@ -154,6 +154,18 @@ test("an evacuated building keeps its doors released while it is cut off, until 
   await until("the release has ended", async () => (await dora.reload(), !(await dora.innerText("main")).includes("Release confirmed")), TIME);
 });
 
+test("a refused lockdown shows its reason, also below a screen full of earlier ones", async () => {
+  const size = centre.viewportSize();
+  await centre.setViewportSize({ width: 390, height: 400 });
+  await centre.open("/lockdowns");
+  await centre.fill("#reason", "Drill");
+  await centre.fill("#label", "nroth");
+  await centre.locator("#new").evaluate((form) => form.submit());
+  const refusal = centre.getByText("nothing was locked");
+  await until("the reason is on the screen", async () => (await refusal.boundingBox()).y < 300);
+  await centre.setViewportSize(size);
+});
+
 test("the page of a building in the control centre keeps its mesh, and says that it is old while no gateway answers", async () => {
   const cutAll = (isCut) => ["tower", "works", "depot"].forEach((site) => company.cut(site, isCut));
   cutAll(false);

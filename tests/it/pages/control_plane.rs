@@ -151,6 +151,7 @@ async fn operators_and_rollouts_are_managed(olga: &Browser) {
     let rollout = [("organisation", "example"), ("reason", "A new role"), ("soak_minutes", "0"), ("documents", documents)];
     let started = olga.submit("/rollouts", "/rollouts", &rollout).await;
     assert!(started.location.starts_with("/rollouts/") && started.text.contains("A new role"), "{started:?}");
+    assert!(olga.page("/rollouts").await.contains("cancels this unfinished one"));
     assert_eq!(olga.post(&started.location, &started.location, &[("action", "cancel")]).await.location, started.location);
 }
 

@@ -123,6 +123,7 @@ class SidePanel extends HTMLElement {
     this.hidden = false;
     this.scrollTop = 0;
     /** @type {HTMLElement} */ (this.content.querySelector("[aria-invalid=true]") ?? this).focus();
+    if (document.activeElement === this) this.content.querySelector("form [role=alert]")?.scrollIntoView({ block: "center" });
   }
 
   close() {

@@ -57,6 +57,12 @@ function restoreTyped() {
 }
 restoreTyped();
 
+// The answer to a form begins at the top of its page, and would look like a success while the refusal is further down.
+if (new URLSearchParams(location.search).has("shown") && !document.querySelector("[aria-invalid=true][autofocus]")) {
+  const refusal = document.querySelector("main form [role=alert]:not([hidden]), main [role=alert]:not([hidden], [data-live] *)");
+  if (refusal?.getBoundingClientRect().bottom > innerHeight * 0.75) refusal.scrollIntoView({ block: "center" });
+}
+
 // On a phone, the navigation and tabs scroll sideways. They begin with the current entry in view.
 for (const entry of document.querySelectorAll(":is(.side nav, .tabs) > [aria-current]")) {
   const [own, bar] = [entry.getBoundingClientRect(), entry.parentElement.getBoundingClientRect()];
