@@ -14,7 +14,7 @@ function nameOf(response) {
 
 /** @param {Response} response */
 async function save(response) {
-  // Without its type, a file of a mesh cannot become a page of the control plane.
+  // The neutral type keeps an HTML file of a mesh from running as a page of the control plane.
   const href = URL.createObjectURL(new Blob([await response.blob()], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: nameOf(response) }).click();
   setTimeout(() => URL.revokeObjectURL(href), KEPT_TIME);
