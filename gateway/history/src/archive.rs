@@ -52,7 +52,7 @@ pub fn archive_audit_records(transaction: &Transaction<'_>, group: &GroupId, swi
 }
 
 /// Names of active groups never contain this character.
-const ARCHIVE_MARKER: char = '~';
+pub const ARCHIVE_MARKER: &str = "~";
 
 /// Whether a group exists in history only.
 pub fn is_archived(group: &str) -> bool {

@@ -3,7 +3,7 @@
 //! An erased audit record keeps its hash and its place in the chain. Its data becomes `{"erased": PSEUDONYM, "data": …}`: the verification accepts
 //! it because the audit trail also records that this person was erased.
 
-use super::erasure::progress::Progress;
+use super::erasure::progress::{self, Progress};
 use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
 use super::schema::signed;
 use super::trace_lines;
@@ -35,6 +35,8 @@ pub enum ErasedRows {
     Changed { pseudonyms: BTreeSet<Arc<str>>, rows: Vec<NamingRow> },
     /// After the last page of a step.
     Searched(Progress),
+    /// The pseudonyms whose progress is still needed.
+    Remembered(Vec<Arc<str>>),
 }
 
 impl NamingRow {
@@ -108,6 +110,7 @@ pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Re
     let (pseudonyms, rows) = match erased {
         ErasedRows::Changed { pseudonyms, rows } => (pseudonyms, rows),
         ErasedRows::Searched(progress) => return progress.store(transaction).map(|()| 0),
+        ErasedRows::Remembered(pseudonyms) => return progress::keep_only(transaction, pseudonyms),
     };
     // Overwrites the old content in the file.
     transaction.execute_batch("PRAGMA secure_delete = ON")?;

@@ -6,6 +6,7 @@ mod plan;
 pub(crate) mod progress;
 mod search;
 
+use super::archive::ARCHIVE_MARKER;
 use super::erased_rows::{ErasedRows, NamingRow};
 use super::schema::{self, signed, unsigned};
 use super::writer::{Job, RowsReply};
@@ -13,7 +14,7 @@ use super::{History, HistoryError, settle};
 use pace::Pace;
 use plan::{Pass, plan};
 use progress::{Progress, searched};
-use rusqlite::{Connection, OptionalExtension};
+use rusqlite::{Connection, OptionalExtension, params};
 use search::{Page, Search, end_of_period};
 use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::id::GroupId;
@@ -198,6 +199,12 @@ impl History {
         self.store_progress(vec![erasure.pseudonym.to_string()], place, 0, true)
     }
 
+    /// Forgets how far the history was searched for all other erasures. One that is passed again is searched anew. Returns the number of
+    /// deleted rows. Blocks.
+    pub fn keep_progress_of<'a>(&self, erasures: impl IntoIterator<Item = &'a Erasure>) -> Result<usize, HistoryError> {
+        self.write_erased(ErasedRows::Remembered(erasures.into_iter().map(|erasure| erasure.pseudonym.clone()).collect()))
+    }
+
     fn write_erased(&self, erased: ErasedRows) -> Result<usize, HistoryError> {
         self.import(|reply_tx| Job::Erase { erased, reply_tx })
     }
@@ -216,11 +223,13 @@ fn groups(connection: &Connection) -> rusqlite::Result<Vec<(String, u64)>> {
     names.into_iter().map(|name| newest.query_row([&name], |row| row.get(0)).map(|index| (name.clone(), unsigned(index)))).collect()
 }
 
-/// Flows that were running in a restored backup still write what they know, so the oldest running one sets a limit too.
+/// Flows that were running in a restored backup still write what they know, so the oldest running one sets a limit too. Those of
+/// archived groups never end, and write nothing.
 fn settled_before(connection: &Connection, now: Timestamp) -> rusqlite::Result<Timestamp> {
     let limit = now.millis().saturating_sub(signed(LATE_RECORDS_MS));
-    let query = "SELECT started_at FROM instances WHERE started_at < ?1 AND ended_at IS NULL ORDER BY started_at LIMIT 1";
-    let oldest_running = connection.prepare_cached(query)?.query_row([limit], |row| row.get(0)).optional()?;
+    let query =
+        "SELECT started_at FROM instances WHERE started_at < ?1 AND ended_at IS NULL AND instr(grp, ?2) = 0 ORDER BY started_at LIMIT 1";
+    let oldest_running = connection.prepare_cached(query)?.query_row(params![limit, ARCHIVE_MARKER], |row| row.get(0)).optional()?;
     Ok(Timestamp(oldest_running.unwrap_or(limit)))
 }
 

@@ -5,6 +5,7 @@
 
 use crate::schema::{signed, unsigned};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
+use std::sync::Arc;
 
 /// Searches that run together.
 pub struct Progress {
@@ -44,6 +45,13 @@ pub fn reopened_after(connection: &Connection, name: &str, group: &str) -> rusql
 pub fn reopen(transaction: &Transaction<'_>, group: &str, from: u64) -> rusqlite::Result<()> {
     let update = "UPDATE OR REPLACE erasures SET grp = ?2, log_index = min(log_index, ?3) WHERE grp IN (?1, ?2)";
     transaction.prepare_cached(update)?.execute(params![group, reopened(group), signed(from) - 1]).map(drop)
+}
+
+/// Deletes the progress of all other erasures. The name of a search is a pseudonym, or that and a site. Returns the number of rows.
+pub fn keep_only(transaction: &Transaction<'_>, pseudonyms: &[Arc<str>]) -> rusqlite::Result<usize> {
+    let delete =
+        "DELETE FROM erasures WHERE substr(pseudonym, 1, instr(pseudonym || ' ', ' ') - 1) NOT IN (SELECT value FROM json_each(?))";
+    transaction.execute(delete, [serde_json::json!(pseudonyms).to_string()])
 }
 
 fn reopened(group: &str) -> String {

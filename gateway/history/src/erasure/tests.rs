@@ -255,3 +255,33 @@ fn a_name_is_found_in_each_column_on_its_own() {
         }
     }
 }
+
+#[test]
+fn the_progress_of_forgotten_erasures_is_deleted_in_every_place() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let (site, at) = (GroupId::new("site:hq"), Timestamp(10));
+    history.append(&site, 1, Vec::new());
+    let erasures = ["erased-1", "erased-12"].map(|pseudonym| Erasure::new(pseudonym, "salt", at, "vera@example.com", ["Vera Vogel"]));
+    for erasure in &erasures {
+        history.erase_all(&[None, Some(&site)].map(|site| ScopedErasure { erasure, site }), at).unwrap();
+        history.set_erased_from(erasure, "broker").unwrap();
+    }
+    assert_eq!(history.keep_progress_of(&erasures).unwrap(), 0);
+    assert_eq!(history.keep_progress_of(&erasures[..1]).unwrap(), 3);
+    assert_eq!(history.not_erased_from(&erasures, "broker").unwrap(), erasures[1..]);
+}
+
+#[test]
+fn a_flow_that_was_running_when_its_group_was_archived_keeps_no_search_going() {
+    let folder = tempfile::tempdir().unwrap();
+    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let ([started, ..], at, now) = (visit("i1"), Timestamp(10), Timestamp(100).plus(LATE_RECORDS_MS));
+    history.append(&GroupId::new("site:hq"), 1, vec![Record { index: 1, ordinal: 0, at, body: started }]);
+    let path = history.path().to_owned();
+    drop(history);
+    let settled = || settled_before(&schema::open_for_reading(&path).unwrap(), now).unwrap();
+    assert_eq!(settled(), at);
+    crate::archive_groups(&path, &[], "~1").unwrap();
+    assert_eq!(settled(), Timestamp(100));
+}

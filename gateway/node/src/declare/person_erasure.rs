@@ -7,11 +7,13 @@
 //! | store of the broker | messages are deleted; the file is written anew |
 //! | log and snapshots | deleted up to the erasure, see [`purge_logs`] |
 
+use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::Broker;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::Command;
 use spalla_engine::people::retention;
+use spalla_engine::state::retention::DAY_MS;
 use spalla_history::{History, HistoryError, ScopedErasure, UNUSED_SPACE};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::GroupId;
@@ -29,8 +31,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const REPEAT_INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
 /// Pause after a failure.
 const RETRY_DELAY: Duration = Duration::from_secs(60);
-/// Time between two looks whether a sweep is due.
-const SWEEP_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// A gateway that has just started has more urgent work.
+const FIRST_SWEEP_DELAY: Duration = Duration::from_secs(60);
 /// While the history is written anew, its queue fills, and a full queue delays doors. So a larger file waits for `--rewrite-history`.
 const REWRITTEN_SIZE_MAX: u64 = 256_000_000;
 /// The same after the expiry of visitors, which happens every day.
@@ -87,7 +89,24 @@ impl Eraser {
         let eraser = Arc::new(self);
         // Apart, because the search of a large history takes minutes.
         let elsewhere = eraser.repeat(|eraser, erasures, _| eraser.erase_elsewhere(erasures).map(|()| false));
-        tokio::join!(eraser.repeat(Self::erase_from_history), elsewhere);
+        tokio::join!(eraser.repeat(Self::erase_from_history), elsewhere, eraser.forget_daily());
+    }
+
+    /// Deletes the progress of the erasures that no group remembers. Not in the first day, when groups may still be loading.
+    async fn forget_daily(&self) {
+        let mut forgotten_at = wall_now();
+        while let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) {
+            if wall_now().since(forgotten_at) >= DAY_MS {
+                forgotten_at = wall_now();
+                let (history, erasures) = (self.history.clone(), Erasures::of(&groups));
+                let forget = move || history.keep_progress_of(erasures.people.iter().chain(&erasures.expiries));
+                if let Ok(Err(error)) = tokio::task::spawn_blocking(forget).await {
+                    tracing::warn!(%error, "cannot delete the progress of old erasures; it will be retried in a day");
+                }
+            }
+            drop(groups);
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
     }
 
     /// `erase` returns whether something is left to do soon; its next call gets that result.
@@ -143,10 +162,9 @@ impl Eraser {
         let (history, runtime) = (&self.history, tokio::runtime::Handle::current());
         self.erase_from_broker(history.not_erased_from(&erasures.people, BROKER)?)?;
         if let Some(workbooks) = &self.workbooks {
-            for erasure in history.not_erased_from(&erasures.people, WORKBOOKS)? {
-                if runtime.block_on(erase_from_workbooks(workbooks, &erasure)) {
-                    history.set_erased_from(&erasure, WORKBOOKS)?;
-                }
+            let pending = history.not_erased_from(&erasures.people, WORKBOOKS)?;
+            if !pending.is_empty() && runtime.block_on(erase_from_workbooks(workbooks, &pending)) {
+                pending.iter().try_for_each(|erasure| history.set_erased_from(erasure, WORKBOOKS))?;
             }
         }
         Ok(())
@@ -172,13 +190,13 @@ fn content_of(message: &Message) -> Value {
 }
 
 /// Returns whether all of them are done.
-async fn erase_from_workbooks(workbooks: &Workbooks, erasure: &Erasure) -> bool {
-    let (changed, problems) = workbooks.erase(erasure).await;
+async fn erase_from_workbooks(workbooks: &Workbooks, erasures: &[Erasure]) -> bool {
+    let (changed, problems) = workbooks.erase(erasures).await;
     if !changed.is_empty() {
-        tracing::info!(pseudonym = %erasure.pseudonym, workbooks = ?changed, "a person was erased from workbooks");
+        tracing::info!(workbooks = ?changed, "people were erased from workbooks");
     }
     for problem in &problems {
-        tracing::error!(pseudonym = %erasure.pseudonym, problem = ?problem.detail, "cannot erase a person from a workbook; it will be retried");
+        tracing::error!(people = erasures.len(), problem = ?problem.detail, "cannot erase people from a workbook; it will be retried");
     }
     problems.is_empty()
 }
@@ -199,8 +217,9 @@ pub async fn purge_logs(mesh: Weak<Mesh>) {
 
 /// Proposes the sweeps of the groups that this gateway leads. Runs until dropped; spawn it once.
 pub async fn propose_sweeps(mesh: Weak<Mesh>) {
+    tokio::time::sleep(FIRST_SWEEP_DELAY).await;
     loop {
-        tokio::time::sleep(SWEEP_CHECK_INTERVAL).await;
+        tokio::time::sleep(CHECK_INTERVAL).await;
         let Some(groups) = mesh.upgrade().map(|mesh| mesh.groups()) else { return };
         for group in groups {
             let is_due = || {

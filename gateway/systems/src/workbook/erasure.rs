@@ -2,22 +2,26 @@
 
 use super::file::File;
 use super::{APPEND_ATTEMPTS_MAX, Workbooks, blocking};
-use spalla_shared::erasure::Erasure;
+use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::problem::Problem;
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Workbooks in the folder.
 const FILES_MAX: usize = 1_000;
 
 impl Workbooks {
-    /// Returns the names of the workbooks that named the person, and a problem for each one that could not be changed.
-    pub async fn erase(&self, erasure: &Erasure) -> (Vec<String>, Vec<Problem>) {
+    /// Returns the names of the workbooks that named one of the people, and a problem for each one that could not be changed. Reads each
+    /// workbook once.
+    pub async fn erase(&self, erasures: &[Erasure]) -> (Vec<String>, Vec<Problem>) {
+        let erasures: Arc<[Erasure]> = erasures.into();
         let (mut changed, mut problems) = (Vec::new(), Vec::new());
         for path in workbooks(&self.folder) {
-            let (lock, erasure, file) = (self.lock.clone(), erasure.clone(), path.clone());
+            let (lock, erasures, file) = (self.lock.clone(), erasures.clone(), path.clone());
             let erased = blocking(move || {
                 let _guard = lock.lock();
-                erase(&file, &erasure)
+                erase(&file, &erasures)
             });
             match erased.await {
                 Ok(true) => changed.push(super::file::workbook_name(&path)),
@@ -34,11 +38,16 @@ fn workbooks(folder: &Path) -> Vec<PathBuf> {
     files.filter(|path| path.extension().is_some_and(|extension| extension == "xlsx")).take(FILES_MAX).collect()
 }
 
-/// Whether the workbook named the person.
-fn erase(path: &Path, erasure: &Erasure) -> Result<bool, Problem> {
+/// Whether the workbook named one of the people.
+fn erase(path: &Path, erasures: &[Erasure]) -> Result<bool, Problem> {
+    let filter = RefCell::new(NameFilter::new(erasures));
+    let erase_text = |text: &str| {
+        let named = if filter.borrow_mut().matches_text(text) { erasures } else { &[] };
+        named.iter().fold(None, |erased: Option<String>, erasure| erasure.erase_text(erased.as_deref().unwrap_or(text)).or(erased))
+    };
     for _ in 0..APPEND_ATTEMPTS_MAX {
         let file = File::read(path)?;
-        let Some(replaced) = file.replace_texts(path, &|text| erasure.erase_text(text))? else { return Ok(false) };
+        let Some(replaced) = file.replace_texts(path, &erase_text)? else { return Ok(false) };
         if replaced {
             return Ok(true);
         }

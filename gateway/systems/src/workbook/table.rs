@@ -160,7 +160,10 @@ impl Table {
             return Err(Problem::standard("validation", 400, format!("values must be an object or an array, not {}", values.type_name())));
         }
         if row >= ROWS_MAX || cells.keys().any(|(_, column)| *column >= COLUMNS_MAX) {
-            let detail = format!("{} is full: at most {ROWS_MAX} rows of {COLUMNS_MAX} columns", self.label);
+            let detail = format!(
+                "{} is full: at most {ROWS_MAX} rows of {COLUMNS_MAX} columns; rename the file, or move older rows to another one",
+                self.label
+            );
             return Err(Problem::spalla("limit", 507, detail));
         }
         cells.retain(|_, cell| *cell != Data::Empty);

@@ -272,12 +272,16 @@ async fn an_erased_person_is_in_no_part_of_a_workbook() {
         sheet.write_row(2, 0, ["Tom Test", "6"]).unwrap();
     });
     folder.append(json(r#"{"Name":"Vogel, Vera","Room":"7"}"#), "k").await.unwrap();
-    let erasure = spalla_shared::erasure::Erasure::new("erased-1", "salt", spalla_shared::time::Timestamp(0), "v@x.org", ["Vera Vogel"]);
-    let (changed, problems) = folder.workbooks.erase(&erasure).await;
+    folder.append(json(r#"{"Name":"Uwe Ulm for Vera Vogel","Room":"u@x.org"}"#), "l").await.unwrap();
+    let erasures = [("erased-1", "v@x.org", "Vera Vogel"), ("erased-2", "u@x.org", "Uwe Ulm"), ("erased-3", "w@x.org", "Wim Wald")].map(
+        |(pseudonym, id, name)| spalla_shared::erasure::Erasure::new(pseudonym, "salt", spalla_shared::time::Timestamp(0), id, [name]),
+    );
+    let (changed, problems) = folder.workbooks.erase(&erasures).await;
     assert_eq!((changed, problems), (vec!["list".to_owned()], Vec::new()));
     let text = |text: &str| Data::String(text.into());
     let rows = folder.rows("list", "Visitors");
     assert_eq!((&rows[1][..], &rows[2][0], &rows[3][0]), (&[text("erased-1"), text("4 & 5")][..], &text("Tom Test"), &text("erased-1")));
+    assert_eq!(rows[4], [text("erased-2 for erased-1"), text("erased-2")]);
     assert!(folder.parts().values().all(|part| !part.contains("Vogel")));
-    assert_eq!(folder.workbooks.erase(&erasure).await.0, Vec::<String>::new());
+    assert_eq!(folder.workbooks.erase(&erasures).await.0, Vec::<String>::new());
 }
