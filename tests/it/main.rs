@@ -37,6 +37,7 @@ mod identity;
 mod import_cycles;
 mod isolated_site;
 mod large_deploys;
+mod leavers;
 mod library;
 mod listeners;
 mod many_sites;

@@ -101,7 +101,10 @@ async fn settings_and_password_survive_a_rotation_and_a_restore() {
     restored.start_all();
     restored.wait_ready().await;
     assert_eq!(send_test(&restored.nodes[0]).await["accepted"], true);
-    assert_eq!(restored.nodes[0].api.get("/organisation").await.data(), &json!({ "title": "Acme", "logo": null, "visits_kept_days": 30 }));
+    assert_eq!(
+        restored.nodes[0].api.get("/organisation").await.data(),
+        &json!({ "title": "Acme", "logo": null, "visits_kept_days": 30, "leavers_kept_days": 0 })
+    );
 
     let mut without = Mesh::init(PROGRAM, &["hq"]);
     let wrong = without.nodes[0].cli(&["restore", &file, "--reason", "fire", "--ca", &without.ca_folder().display().to_string()]);

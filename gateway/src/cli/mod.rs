@@ -136,7 +136,7 @@ enum Command {
     /// List the sites, and set their titles, time zones and addresses.
     #[command(subcommand)]
     Site(site::SiteCommand),
-    /// Show and set the name and logo of the organisation, and how long visits are kept.
+    /// Show and set the name and logo of the organisation, and how long visits and leavers are kept.
     #[command(subcommand)]
     Organisation(organisation::OrganisationCommand),
     /// Show, set and test the mail server of the mesh.

@@ -1,4 +1,4 @@
-//! `spalla organisation`: the name and logo of the organisation, and how long visits are kept.
+//! `spalla organisation`: the name and logo of the organisation, and how long visits and leavers are kept.
 
 use super::client::Client;
 use super::error::usage_error;
@@ -13,9 +13,9 @@ use std::process::ExitCode;
 
 #[derive(clap::Subcommand)]
 pub enum OrganisationCommand {
-    /// Show the name, whether there is a logo, and how long visits are kept.
+    /// Show the name, whether there is a logo, and how long visits and leavers are kept.
     Show,
-    /// Change the name, or how long visits are kept. What is left out stays as it is.
+    /// Change the name, or how long visits and leavers are kept. What is left out stays as it is.
     #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
     Set {
         /// The name that pages, passes and messages show; '' removes it.
@@ -24,6 +24,9 @@ pub enum OrganisationCommand {
         /// How long a visit is kept after its end: 1 to 3650.
         #[arg(long, value_name = "DAYS", group = "change")]
         visits_kept_days: Option<u32>,
+        /// Delete people this long after their deactivation: 30 to 3650; 0 keeps them.
+        #[arg(long, value_name = "DAYS", group = "change")]
+        leavers_kept_days: Option<u32>,
     },
     /// Replace or remove the logo.
     Logo {
@@ -43,8 +46,8 @@ pub async fn run(client: &Client, command: OrganisationCommand, json: bool) -> R
             output::warn_if_stale(&body.freshness);
             return Ok(print(client, &body, &body.data, json));
         }
-        OrganisationCommand::Set { title, visits_kept_days } => {
-            client.call(ChangeOrganisation { body: OrganisationChange { title, visits_kept_days } }).await?
+        OrganisationCommand::Set { title, visits_kept_days, leavers_kept_days } => {
+            client.call(ChangeOrganisation { body: OrganisationChange { title, visits_kept_days, leavers_kept_days } }).await?
         }
         OrganisationCommand::Logo { file: Some(file), .. } => {
             let bytes = std::fs::read(&file).map_err(|error| usage_error(format!("{}: {error}", file.display())))?;
@@ -63,5 +66,9 @@ fn print(client: &Client, body: &impl serde::Serialize, data: &OrganisationSetti
     outln!("title        {}", cell(&data.brand.title));
     outln!("logo         {}", data.brand.logo.as_ref().map_or_else(|| "-".into(), |path| format!("{}{path}", client.base())));
     outln!("visits kept  {} days", data.visits_kept_days);
+    match data.leavers_kept_days {
+        0 => outln!("leavers kept until they are deleted by hand"),
+        days => outln!("leavers kept {days} days"),
+    }
     ExitCode::SUCCESS
 }

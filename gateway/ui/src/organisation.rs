@@ -1,4 +1,4 @@
-//! The name and logo of the organisation, and how long visits are kept.
+//! The name and logo of the organisation, and how long visits and leavers are kept.
 
 use super::client::Client;
 use super::error::ApiRefusal;
@@ -25,6 +25,7 @@ pub fn routes() -> Router<Ui> {
 struct OrganisationForm {
     title: String,
     visits_kept_days: String,
+    leavers_kept_days: Option<String>,
 }
 
 async fn show(client: Client) -> Result<Response, PageError> {
@@ -38,8 +39,9 @@ async fn page(client: &Client, form: Value, problem: Option<Value>) -> Result<Re
 
 async fn save(client: Client, Form(form): Form<OrganisationForm>) -> Result<Response, PageError> {
     // What is not a number is refused like any other value outside the range.
-    let days: u32 = form.visits_kept_days.trim().parse().unwrap_or(0);
-    let body = OrganisationChange { title: Some(form.title.clone()), visits_kept_days: Some(days) };
+    let days = |text: &str| if text.trim().is_empty() { 0 } else { text.trim().parse().unwrap_or(u32::MAX) };
+    let (visits_kept_days, leavers_kept_days) = (Some(days(&form.visits_kept_days)), form.leavers_kept_days.as_deref().map(days));
+    let body = OrganisationChange { title: Some(form.title.clone()), visits_kept_days, leavers_kept_days };
     match client.call(ChangeOrganisation { body }).await {
         Ok(_) => Ok(saved()),
         Err(refusal) if refusal.status == 401 => Err(refusal.into()),

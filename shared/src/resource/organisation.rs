@@ -1,4 +1,4 @@
-//! The settings of the whole mesh: the name and logo of the organisation, how long visits are kept, the mail server, single
+//! The settings of the whole mesh: the name and logo of the organisation, its retention periods, the mail server, single
 //! sign-on and backups.
 
 use super::Declaration;
@@ -15,6 +15,8 @@ use std::sync::Arc;
 
 pub const VISITS_KEPT_DAYS_DEFAULT: u32 = 90;
 const VISITS_KEPT_DAYS: RangeInclusive<u32> = 1..=3_650;
+/// At least a month, so that a wrong deactivation is noticed before cards and roles are lost.
+const LEAVERS_KEPT_DAYS: RangeInclusive<u32> = 30..=3_650;
 const BACKUPS_KEPT: RangeInclusive<u32> = 1..=365;
 /// Largest logo, bytes: it is one log entry together with the other settings.
 pub const LOGO_SIZE_MAX: usize = 256 * 1024;
@@ -36,6 +38,9 @@ pub struct Organisation {
     pub logo: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub visits_kept_days: Option<u32>,
+    /// 0: until they are deleted by hand.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leavers_kept_days: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail: Option<MailServer>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -148,6 +153,7 @@ impl Organisation {
             title: self.title.or(current.title),
             logo: self.logo.or(current.logo),
             visits_kept_days: self.visits_kept_days.or(current.visits_kept_days),
+            leavers_kept_days: self.leavers_kept_days.or(current.leavers_kept_days),
             mail: self.mail.or(current.mail),
             single_sign_on: self.single_sign_on.or(current.single_sign_on),
             backups: self.backups.or(current.backups),
@@ -162,6 +168,10 @@ impl Organisation {
         self.title.as_deref().map_or(Ok(()), |title| check_line("title", title))?;
         if self.visits_kept_days.is_some_and(|days| !VISITS_KEPT_DAYS.contains(&days)) {
             return refuse("visits_kept_days", format!("must be from {} to {}", VISITS_KEPT_DAYS.start(), VISITS_KEPT_DAYS.end()));
+        }
+        if self.leavers_kept_days.is_some_and(|days| days != 0 && !LEAVERS_KEPT_DAYS.contains(&days)) {
+            let (min, max) = LEAVERS_KEPT_DAYS.into_inner();
+            return refuse("leavers_kept_days", format!("must be from {min} to {max}, or 0 to keep them"));
         }
         match (&self.logo, self.logo_picture()) {
             (Some(_), None) => return refuse("logo", "is not a picture; use PNG, JPEG, WebP or SVG"),
@@ -326,6 +336,9 @@ mod tests {
         assert_eq!(refused(r#"{"title": "Acme\nLtd"}"#), Some("title"));
         assert_eq!(refused(r#"{"visits_kept_days": 0}"#), Some("visits_kept_days"));
         assert_eq!(refused(r#"{"visits_kept_days": 3651}"#), Some("visits_kept_days"));
+        for (days, is_valid) in [(0, true), (29, false), (30, true), (3650, true), (3651, false)] {
+            assert_eq!(refused(&format!(r#"{{"leavers_kept_days": {days}}}"#)), (!is_valid).then_some("leavers_kept_days"));
+        }
         assert_eq!(refused(r#"{"logo": "data:image/png;base64,PGh0bWw+"}"#), Some("logo"), "HTML that is called a picture");
         assert_eq!(refused(&format!(r#"{{"logo": "<svg>{}</svg>"}}"#, " ".repeat(LOGO_SIZE_MAX))), Some("logo"));
         for host in ["smtp://example.com", "example.com:25", "a@b", ""] {

@@ -210,6 +210,11 @@ async fn building_organisation_and_mail_server_are_changed(olga: &Browser) {
     let organisation = |days| [("title", "Acme Ltd"), ("visits_kept_days", days)];
     assert!(save("/settings/organisation", &organisation("many")).await.text.contains("/help/errors#invalid"));
     assert!(save("/settings/organisation", &organisation("30")).await.text.contains("Acme Ltd<small>"));
+    for (typed, stored) in [("400", "400"), ("a year", "400"), ("7", "400"), ("", "")] {
+        save("/settings/organisation", &[&organisation("30")[..], &[("leavers_kept_days", typed)]].concat()).await;
+        let page = olga.get("/settings/organisation").await;
+        assert!(page.text.contains(&format!(r#"min="30" max="3650" value="{stored}""#)), "{typed}: {page:?}");
+    }
 
     let server = |port| {
         let login = [("user", "spalla"), ("password", "a secret of the server")];

@@ -1,4 +1,4 @@
-//! The name and logo of the organisation, and how long visits are kept. Name and logo need no login: the login page and passes show them.
+//! The name and logo of the organisation, and its retention periods. Name and logo need no login: the login page and passes show them.
 
 use crate::Access::{Needs, Public};
 use crate::content::{File, Raw};
@@ -22,7 +22,7 @@ endpoints! {
         access: Needs(Verb::View, Scope::Any),
     }
 
-    /// Changes the name of the organisation, or how long visits are kept.
+    /// Changes the name of the organisation, or how long visits and leavers are kept.
     ChangeOrganisation {
         route: POST "/api/v1/organisation",
         body: OrganisationChange,
@@ -71,6 +71,8 @@ pub struct OrganisationSettings {
     pub brand: Brand,
     /// How long a visit is kept after its end.
     pub visits_kept_days: u32,
+    /// How long a person is kept after their deactivation; 0: until they are deleted by hand.
+    pub leavers_kept_days: u32,
 }
 
 /// What is left out stays as it is.
@@ -81,6 +83,8 @@ pub struct OrganisationChange {
     pub title: Option<String>,
     /// From 1 to 3650.
     pub visits_kept_days: Option<u32>,
+    /// From 30 to 3650, or 0. Whoever left earlier than that is deleted at once.
+    pub leavers_kept_days: Option<u32>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]

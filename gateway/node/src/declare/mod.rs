@@ -3,6 +3,7 @@
 pub mod change_control;
 pub mod deploy;
 pub mod large_deploy;
+pub mod leavers;
 pub mod people;
 pub mod person_erasure;
 pub mod staging;

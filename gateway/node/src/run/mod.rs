@@ -264,6 +264,7 @@ async fn serve(
     tasks.spawn("erasure", eraser.run());
     tasks.spawn("purge of logs", person_erasure::purge_logs(Arc::downgrade(&mesh)));
     tasks.spawn("sweeps", person_erasure::propose_sweeps(Arc::downgrade(&mesh)));
+    tasks.spawn("deletion of leavers", crate::declare::leavers::delete_expired(group.clone()));
     tasks.spawn("late screening", crate::visits::screen_missed_visits(Arc::downgrade(&mesh), group.clone()));
     let executor_deps = ExecutorDeps {
         telemetry: telemetry.clone(),

@@ -40,7 +40,7 @@ async fn save(client: Client, form: Multipart) -> Result<Response, PageError> {
         Some(file) => client.call(SetLogo { body: File(file) }).await.map(drop),
         None => Ok(()),
     };
-    let body = OrganisationChange { title: Some(title.clone()), visits_kept_days: None };
+    let body = OrganisationChange { title: Some(title.clone()), ..OrganisationChange::default() };
     let saved = match logo {
         Ok(()) => client.call(ChangeOrganisation { body }).await.map_err(|refusal| ("title", refusal)),
         Err(refusal) => Err(("logo", refusal)),

@@ -200,6 +200,9 @@ impl Draft {
         self.drop_passed_cards(context);
         let (id, is_changed) = (self.person.id.clone(), self.before.as_ref() != Some(&self.person));
         let is_new_departure = self.stamp_departure(context, by);
+        if self.before.is_none() && !self.departures_before.is_empty() && !self.person.is_active() {
+            self.sources.redeclared_at = Some(context.now);
+        }
         if self.is_deactivation || !self.decided.is_empty() || self.before.is_none() {
             context.people.note(context.state, &id, std::mem::take(&mut self.decided), self.is_deactivation);
         }

@@ -45,13 +45,19 @@ pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -
 }
 
 /// Removes the person's account with everything that belongs to it. The last known position remains: whoever is inside must be on the list for
-/// an evacuation. So do the deactivations, under a digest of the id.
+/// an evacuation. So do the deactivations, under digests of the names.
 pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     let Some(person) = context.state.people.get(id) else { return };
     context.people.leavers.insert(id.clone(), (person.roles.first().cloned(), by.clone()));
     end_access(context, Some(id));
     if context.state.semantics >= GOVERNANCE {
         let departures = provenance::departures(context.state, id);
+        // A list or a provider that knows a leaver by another name would declare a new, active person with that id.
+        if !departures.is_empty() && context.state.group.site().is_none() {
+            for name in context.state.people.own_aliases(id) {
+                context.state.provenance.set_absent(&name, departures.clone(), false, context.index);
+            }
+        }
         context.state.provenance.set_absent(id, departures, true, context.index);
         context.people.note(context.state, id, BTreeSet::new(), true);
     }

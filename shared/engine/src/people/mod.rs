@@ -7,6 +7,7 @@ pub mod erasure;
 pub(crate) mod feed;
 pub mod identity;
 pub(crate) mod last_day;
+pub mod leaver_expiry;
 pub mod lifecycle;
 mod passed_cards;
 pub mod permission;

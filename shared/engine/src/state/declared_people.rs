@@ -86,6 +86,12 @@ impl DeclaredPeople {
         self.sharing_a_name(person).into_iter().filter(is_duplicate).map(|other| other.id.clone()).collect()
     }
 
+    /// The user name and the address of a person, unless they are the id or somebody else has them too.
+    pub(crate) fn own_aliases(&self, id: &str) -> Vec<Arc<str>> {
+        let names = self.get(id).into_iter().flat_map(|person| std::iter::once(person.user_name()).chain(person.email()));
+        names.filter(|name| !is_same(name, id) && self.named(name).all(|other| *other.id == *id)).map(|name| name.trim().into()).collect()
+    }
+
     /// The others who have the user name or the address of this person today.
     pub(crate) fn sharing_a_name(&self, person: &Person) -> Vec<&Person> {
         let mut others = BTreeMap::new();

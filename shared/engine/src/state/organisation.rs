@@ -14,6 +14,11 @@ impl State {
         self.organisation.as_ref().and_then(|organisation| organisation.visits_kept_days).unwrap_or(VISITS_KEPT_DAYS_DEFAULT)
     }
 
+    /// How long a person is kept after their deactivation. `None`: until they are deleted by hand. Known in the mesh group only.
+    pub fn leavers_kept_days(&self) -> Option<u32> {
+        self.organisation.as_ref()?.leavers_kept_days.filter(|days| *days > 0)
+    }
+
     /// Known in the mesh group only.
     pub fn mail_server(&self) -> Option<&MailServer> {
         self.organisation.as_ref()?.mail.as_ref()

@@ -48,6 +48,9 @@ pub struct PersonSources {
     /// At most one for each source. The person is active if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub departures: Vec<Departure>,
+    /// When the person was declared with deactivations from before, for example by a list that still has a deleted leaver.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redeclared_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -34,6 +34,7 @@ async fn change(
             organisation.title = (!title.is_empty()).then(|| title.into());
         }
         organisation.visits_kept_days = change.visits_kept_days.or(organisation.visits_kept_days);
+        organisation.leavers_kept_days = change.leavers_kept_days.or(organisation.leavers_kept_days).filter(|days| *days > 0);
     })
     .await?;
     Ok(Data { data: settings(&app) })
@@ -71,7 +72,8 @@ pub(crate) async fn update(app: &App, principal: &Principal, change: impl Fn(&mu
 
 fn settings(app: &App) -> OrganisationSettings {
     let state = app.group.state().read();
-    OrganisationSettings { brand: brand_of(&state), visits_kept_days: state.visits_kept_days() }
+    let (visits_kept_days, leavers_kept_days) = (state.visits_kept_days(), state.leavers_kept_days().unwrap_or(0));
+    OrganisationSettings { brand: brand_of(&state), visits_kept_days, leavers_kept_days }
 }
 
 pub(crate) fn brand_of(state: &spalla_engine::State) -> Brand {

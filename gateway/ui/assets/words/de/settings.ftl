@@ -1,11 +1,13 @@
 ## Organisation, Mailserver und Gebäude
 
 organisation-title = Organisation
-organisation-help = Name, Logo und wie lange Besuche aufbewahrt werden
+organisation-help = Name, Logo und wie lange Besuche und Ausgeschiedene aufbewahrt werden
 organisation-name = Name
 organisation-name-hint = Steht auf allen Seiten und auf Ausweisen.
 organisation-visits-kept = Besuche aufbewahren (Tage)
 organisation-visits-kept-hint = 1 bis 3650. So lange nach seinem Ende wird ein Besuch gelöscht, und der Name des Gastes verschwindet aus dem Verlauf. Nach dem Speichern gilt das auch für Besuche von vor einem Upgrade.
+organisation-leavers-kept = Ausgeschiedene Personen aufbewahren (Tage)
+organisation-leavers-kept-hint = 30 bis 3650; leer bleiben sie erhalten. So lange nach dem Ende ihres Zutritts wird eine Person gelöscht, mit ihren Karten und Rollen. Das gilt auch für bereits Ausgeschiedene und für lange Beurlaubte. Es lässt sich nicht rückgängig machen.
 organisation-logo = Logo
 organisation-logo-file = Bild
 organisation-logo-hint = PNG, JPEG, WebP oder SVG, höchstens { $size } KiB. Alle, die die Anmeldeseite öffnen, sehen es.

@@ -1,11 +1,13 @@
 ## Organisation, mail server and buildings
 
 organisation-title = Organisation
-organisation-help = Name, logo, and how long visits are kept
+organisation-help = Name, logo, and how long visits and people who have left are kept
 organisation-name = Name
 organisation-name-hint = Shown on all pages and on passes.
 organisation-visits-kept = Keep visits for (days)
 organisation-visits-kept-hint = 1 to 3650. A visit is deleted this long after its end, and the history loses the name of the visitor. Once you have saved this, it also applies to the visits from before an upgrade.
+organisation-leavers-kept = Keep people who have left for (days)
+organisation-leavers-kept-hint = 30 to 3650; empty keeps them. A person is deleted this long after their access ended, with their cards and roles. That includes those who have left already, and those on a long leave. It cannot be undone.
 organisation-logo = Logo
 organisation-logo-file = Picture
 organisation-logo-hint = PNG, JPEG, WebP or SVG, at most { $size } KiB. Everybody who opens the login page sees it.

@@ -47,7 +47,8 @@ impl Deployable for Organisation {
             ("visits_kept_days", self.visits_kept_days.map_or(Value::Null, Value::from)),
             ("mail_server", self.mail.as_ref().map_or(Value::Null, |mail| Value::from(mail.title()))),
         ];
-        Value::object(settings.into_iter().chain(provider))
+        let leavers = self.leavers_kept_days.map(|days| ("leavers_kept_days", Value::from(days)));
+        Value::object(settings.into_iter().chain(provider).chain(leavers))
     }
 }
 
@@ -74,7 +75,7 @@ impl Kind for Organisation {
 
     /// Executors read the logo and the mail server in the state of the mesh group, which every gateway has.
     fn copy_for_site(&self, _: &Mirror) -> Cow<'_, Self> {
-        Cow::Owned(Self { logo: None, mail: None, single_sign_on: None, backups: None, ..self.clone() })
+        Cow::Owned(Self { logo: None, mail: None, single_sign_on: None, backups: None, leavers_kept_days: None, ..self.clone() })
     }
 
     fn references_to(&self, _: &ResourceKey) -> Vec<String> {
