@@ -18,6 +18,7 @@ mod restart;
 mod sites;
 mod speed;
 mod upgrade;
+mod years;
 
 use clap::{CommandFactory, Parser};
 use std::process::ExitCode;
@@ -41,6 +42,7 @@ enum Tool {
     Sites(sites::Args),
     Speed(speed::Args),
     Upgrade(upgrade::Args),
+    Years(years::Args),
 }
 
 /// Runs the tool that the first argument names; `None` if it names none.
@@ -66,5 +68,6 @@ pub fn run() -> Option<ExitCode> {
         Tool::Sites(args) => sites::run(args),
         Tool::Speed(args) => speed::run(args),
         Tool::Upgrade(args) => upgrade::run(args),
+        Tool::Years(args) => years::run(args),
     })
 }
