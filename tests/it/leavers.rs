@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 use crate::PROGRAM;
+use crate::pages::Browser;
 use serde_json::json;
 use spalla_engine::state::retention::DAY_MS;
 use spalla_tests::chaos::machine::Machine;
@@ -22,7 +23,7 @@ async fn a_leaver_is_deleted_after_the_period_and_an_old_list_does_not_bring_the
     mesh.wait_ready().await;
     let (node, api) = (&mesh.nodes[0], &mesh.nodes[0].api);
     let people = [("anna", 1001), ("lena", 1002), ("max", 1003), ("otto", 1004)].map(|(id, card)| card_holder(id, card));
-    api.declare(&format!("{}\n---{NAMES_MAX}", people.join("\n---\n"))).await;
+    api.declare(&format!("{}\n---\n{{ kind: person, id: olga, roles: [ operator ] }}\n---{NAMES_MAX}", people.join("\n---\n"))).await;
     let mut entrance = Entrance::connect(api, &declare_entrances(&mesh, &[0]).await[0]).await;
     let dismiss = async |id: &str| {
         assert_eq!(api.post_with_retry(&format!("/people/{id}/change"), &json!({ "active": false })).await.status, 200);
@@ -42,11 +43,17 @@ async fn a_leaver_is_deleted_after_the_period_and_an_old_list_does_not_bring_the
     assert!(!node.cli(&["organisation", "set", "--leavers-kept-days", "3"]).status.success());
     assert_eq!(json_output(&node.cli(&["organisation", "set", "--leavers-kept-days", "30", "--json"]))["data"]["leavers_kept_days"], 30);
     until("otto is deleted", async || (!listed().await.contains("otto")).then_some(())).await;
-    assert_eq!(listed().await, "anna lena max", "lena has left later, and a flow names max");
+    assert_eq!(listed().await, "anna lena max olga", "lena has left later, and a flow names max");
     let records = api.get("/audit?action=resource.deleted").await;
     assert_eq!((&records.data()[0]["subject"], &records.data()[0]["actor"]), (&json!("person otto"), &json!("system")));
 
-    api.declare(&people[3]).await;
-    assert_eq!(api.get("/people?ids=otto").await.data().as_array().unwrap().iter().filter(|row| row["active"] == true).count(), 0);
+    let olga = Browser::log_in(api, "olga").await;
+    assert!(olga.page("/people/lena").await.contains("Will be deleted on"));
+    assert!(olga.page("/people/max").await.contains("a policy or a flow names them"));
+
+    // The old list has a column of staff numbers too.
+    let old_row = people[3].replace(r#""otto""#, r#""p4""#);
+    assert_eq!(api.declare(&old_row).await.added_as_deactivated, ["p4"]);
+    assert_eq!(api.get("/people/p4/sources").await.data()["deactivations"].as_array().map(Vec::len), Some(1));
     entrance.enter(&json!({ "card": "1001" })).await;
 }

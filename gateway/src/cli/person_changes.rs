@@ -47,6 +47,10 @@ pub async fn show(client: &Client, person: &str, json: bool) -> Result<ExitCode>
         let by = one.by.as_ref().map(|by| format!(", by {}", cell(by))).unwrap_or_default();
         outln!("{:<16}{} ({}{how}{by})", "deactivated", format_time(&one.at), source(&one.source));
     }
+    if let Some(deletion) = &body.data.deletion {
+        let obstacle = deletion.obstacle.as_ref().map(|obstacle| format!(", but kept for now: {}", cell(obstacle))).unwrap_or_default();
+        outln!("{:<16}{}{obstacle}", "deletion", format_time(&deletion.at));
+    }
     for row in &body.data.fields {
         let label = row.key.as_ref().filter(|_| matches!(&*row.field, "contact" | "certificate")).unwrap_or(&row.field);
         outln!("{:<15} {} ({})", cell(label), cell(&row.value), source(&row.source));

@@ -66,6 +66,17 @@ pub struct PersonSources {
     pub deactivations: Vec<Deactivation>,
     /// A role or a card can occur once for each of its sources.
     pub fields: Vec<SourcedField>,
+    /// Null while the person is active, or if the organisation keeps its leavers.
+    pub deletion: Option<PlannedDeletion>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PlannedDeletion {
+    /// The end of the retention period. Null if an earlier release has recorded the deactivation: the person is then kept.
+    pub at: Option<Time>,
+    /// What keeps the person beyond that: `provider` (SCIM has them as active), `denial` (one names them), `unconfirmed` (by a building),
+    /// `waiting-change`, or `in-use` (as for a deletion by hand).
+    pub obstacle: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -52,6 +52,12 @@ pub(super) fn check_rename(context: &mut ApplyContext, before: &Person, name: &s
     }
 }
 
+/// A new person starts without access, because they were taken for a leaver.
+pub(super) fn note_recognised(context: &mut ApplyContext, person: &Person) {
+    let finding = "has the name, and the card or address, of somebody who has left, and starts without access";
+    ask(context, &person.id, &format!("{} {finding}. If they may enter, give them access again under People", label(person)));
+}
+
 /// Whoever shares an address with a leaver, and has not left with them, can be the same human under another name.
 pub(super) fn check_leaver(context: &mut ApplyContext, id: &str) {
     let state = &*context.state;

@@ -8,7 +8,7 @@
 //! | feed | what no other feed has set | its own values | itself, and a feed that only misses the person |
 //! | single sign-on | roles | its own roles | none |
 
-use super::{doubts, last_day, passed_cards};
+use super::{doubts, known_leavers, last_day, passed_cards};
 use crate::access::badges::{changes as badges, lookup};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
@@ -32,6 +32,8 @@ pub struct Draft {
     /// What the source has changed, or has removed whether the person had it or not.
     decided: BTreeSet<Field>,
     is_deactivation: bool,
+    /// The person is new, and was taken for a leaver with another id.
+    is_recognised: bool,
 }
 
 impl Draft {
@@ -41,7 +43,16 @@ impl Draft {
         let person = before.clone().unwrap_or_else(new);
         let known = state.provenance.people.get(id).map(|sources| PersonSources::clone(sources)).unwrap_or_default();
         let sources = PersonSources { departures: departures.clone(), ..known };
-        Self { source, before, person, sources, departures_before: departures, decided: BTreeSet::new(), is_deactivation: false }
+        Self {
+            source,
+            before,
+            person,
+            sources,
+            departures_before: departures,
+            decided: BTreeSet::new(),
+            is_deactivation: false,
+            is_recognised: false,
+        }
     }
 
     /// What a whole document makes of the person.
@@ -55,13 +66,14 @@ impl Draft {
                 draft.set(state, &field, value.as_ref());
             }
         }
+        draft.recognise_leaver(state);
         if declared.active == Some(true) && !last_day::is_over(state, &draft.person) {
             draft.sources.departures.retain(|departure| departure.source != Source::LastDay);
         }
         match declared.active {
             Some(false) => draft.deactivate(false),
-            None if draft.before.is_some() => {}
-            _ => draft.activate(),
+            Some(true) => draft.activate(),
+            None => {}
         }
         let active = if draft.person.is_active() { wanted.active.map(|_| true) } else { Some(false) };
         // The document also has the order of the roles.
@@ -71,6 +83,26 @@ impl Draft {
 
     pub fn person(&self) -> &Person {
         &self.person
+    }
+
+    /// Whether the person had left, also under another id or before a deletion, and is active now.
+    pub fn is_return(&self) -> bool {
+        !self.departures_before.is_empty() && self.person.is_active()
+    }
+
+    /// A new person takes over the deactivations of a [leaver with another id](known_leavers). Call it when their fields are set, and before
+    /// [`Self::activate`].
+    pub fn recognise_leaver(&mut self, state: &State) {
+        if self.before.is_some() || !self.departures_before.is_empty() {
+            return;
+        }
+        for departure in known_leavers::departures(state, &self.person) {
+            if self.departures_before.iter().all(|known| known.source != departure.source) {
+                self.departures_before.push(departure.clone());
+                self.sources.departures.push(departure);
+                (self.person.active, self.is_recognised) = (Some(false), true);
+            }
+        }
     }
 
     /// Whether [`Self::set`] would have an effect.
@@ -151,10 +183,17 @@ impl Draft {
                 doubts::note_return(context, before);
             }
         }
+        if self.is_recognised && !self.is_deactivation && !self.person.is_active() {
+            doubts::note_recognised(context, &self.person);
+        }
+        let is_return = self.is_return();
         let cards = self.person.cards.iter().filter(|_| self.before.as_ref() != Some(&self.person));
         let cards: Vec<Arc<str>> = cards.filter_map(|card| BadgeKind::Card.id_of(card)).collect();
         let (id, timer) = (self.person.id.clone(), last_day::timer(context.state, &self.person));
         let is_changed = self.commit_alone(context, by);
+        if is_return {
+            known_leavers::forget(context.state, &id);
+        }
         cards.iter().for_each(|card| take_from_leavers(context, card, by));
         if let Some(timer) = timer {
             await_last_day(context, &id, timer);

@@ -57,6 +57,7 @@ pub(super) fn write(context: &mut ApplyContext, change: &PeopleChange, by: &Acto
 pub(super) fn draft(state: &State, source: &Source, edit: &PersonEdit) -> Draft {
     let mut draft = Draft::new(state, &edit.id, source.clone());
     edit.values.iter().for_each(|(field, value)| draft.set(state, field, value.as_ref()));
+    draft.recognise_leaver(state);
     if edit.active == Some(true) && *source == Source::Manual && last_day::is_over(state, draft.person()) {
         draft.set(state, &Field::LastDay, None);
     }

@@ -1,7 +1,7 @@
 //! People: their declaration and deletion, and what ends when someone leaves.
 
 use super::draft::{self, Draft};
-use super::{doubts, identity, last_day, permission};
+use super::{doubts, identity, known_leavers, last_day, permission};
 use crate::access::badges::changes as badges;
 use crate::access::blocks;
 use crate::access::rules::members;
@@ -52,11 +52,8 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     end_access(context, Some(id));
     if context.state.semantics >= GOVERNANCE {
         let departures = provenance::departures(context.state, id);
-        // A list or a provider that knows a leaver by another name would declare a new, active person with that id.
         if !departures.is_empty() && context.state.group.site().is_none() {
-            for name in context.state.people.own_aliases(id) {
-                context.state.provenance.set_absent(&name, departures.clone(), false, context.index);
-            }
+            known_leavers::remember(context.state, id, &departures, context.index);
         }
         context.state.provenance.set_absent(id, departures, true, context.index);
         context.people.note(context.state, id, BTreeSet::new(), true);

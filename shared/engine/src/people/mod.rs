@@ -6,6 +6,7 @@ pub mod edits;
 pub mod erasure;
 pub(crate) mod feed;
 pub mod identity;
+mod known_leavers;
 pub(crate) mod last_day;
 pub mod leaver_expiry;
 pub mod lifecycle;

@@ -46,6 +46,13 @@ pub fn full_names_agree(one: &str, other: &str) -> bool {
     one.is_subset(&other) || other.is_subset(&one)
 }
 
+/// Equal for `Müller, Kai` and `Kai Mueller`.
+pub(crate) fn name_key(name: &str) -> String {
+    let mut words = words(name);
+    words.sort();
+    words.join(" ")
+}
+
 /// As `Bob Braun` and `Braun, Robert`. What follows in brackets is a remark.
 pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(|name| name.split([',', '(']).next().and_then(|name| words(name).pop()));

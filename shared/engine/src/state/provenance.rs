@@ -173,6 +173,10 @@ impl Provenance {
         *absent = Absent { index, was_declared: absent.was_declared || was_declared, departures };
     }
 
+    pub(crate) fn has_absent(&self) -> bool {
+        !self.absent.is_empty()
+    }
+
     pub(crate) fn set_present(&mut self, id: &str) {
         if !self.absent.is_empty() {
             self.absent.remove(&digest(id));

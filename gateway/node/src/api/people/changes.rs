@@ -6,18 +6,19 @@ use crate::declare::deploy::{Deployed, catch_up};
 use crate::declare::people;
 use serde_json::json;
 use spalla_api::people::changes::{
-    ChangePerson, ChangedPerson, Deactivation, FieldSource, PersonChange, PersonSources, ShowPersonSources, SourcedField,
+    ChangePerson, ChangedPerson, Deactivation, FieldSource, PersonChange, PersonSources, PlannedDeletion, ShowPersonSources, SourcedField,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Read, Time};
 use spalla_engine::State;
-use spalla_engine::declare::validation;
+use spalla_engine::declare::{references, validation};
 use spalla_engine::people::draft::Draft;
 use spalla_engine::people::edits;
+use spalla_engine::people::leaver_expiry::{self, Obstacle};
 use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::provenance::{self, Departure, Source};
 use spalla_shared::id::Actor;
-use spalla_shared::resource::{self, Person, Resource, Variant};
+use spalla_shared::resource::{self, Person, Resource, ResourceKey, ResourceKind, Variant};
 use spalla_shared::semantics::{DOORS, GOVERNANCE};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -64,23 +65,25 @@ pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by
     let finding = |person: &Person| {
         let (id, draft) = (&person.id, Draft::of_declaration(state, person, Source::of_declaration(by)));
         if !draft.person().is_active() {
+            let cause = if person.active.is_some() { "another source has done that" } else { "they had left before" };
             return Some(format!(
-                "person {id} stays deactivated, because another source has done that; to overrule it, give them access again under People, or run \
+                "person {id} stays deactivated, because {cause}; to overrule it, give them access again under People, or run \
                  `spalla person reactivate {id}`"
             ));
         }
-        let has_left = state.people.get(id).is_some_and(|known| !known.is_active());
-        has_left.then(|| format!("person {id} had left, and is declared as active again; `spalla person deactivate {id}` undoes it"))
+        draft
+            .is_return()
+            .then(|| format!("person {id} had left, and is declared as active again; `spalla person deactivate {id}` undoes it"))
     };
     people.filter_map(finding).collect()
 }
 
-/// The ids of the new people in `resources` whom the deactivation by another source keeps out.
+/// The ids of the new people in `resources` whom an earlier deactivation keeps out.
 pub(in crate::api) fn added_as_deactivated(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
-    let source = Source::of_declaration(by);
-    let new = resources.iter().filter_map(Person::of).filter(|person| !state.people.contains_key(&person.id));
-    let is_out = |id: &str| provenance::departures(state, id).iter().any(|one| one.source != Source::LastDay && !one.is_ended_by(&source));
-    new.filter(|person| is_out(&person.id)).map(|person| person.id.to_string()).collect()
+    let new = resources.iter().filter_map(Person::of).filter(|person| person.is_active() && !state.people.contains_key(&person.id));
+    new.filter(|person| !Draft::of_declaration(state, person, Source::of_declaration(by)).person().is_active())
+        .map(|person| person.id.to_string())
+        .collect()
 }
 
 async fn change(app: App, principal: Principal, ChangePerson { person, body }: ChangePerson) -> Result<Data<ChangedPerson>, ApiError> {
@@ -140,9 +143,21 @@ async fn sources(app: App, ShowPersonSources { person }: ShowPersonSources) -> R
                 .filter(|field| *field != Field::Contact(Person::NAME_PARTS.into()))
                 .flat_map(|field| rows(&state, known, &field))
                 .collect(),
+            deletion: (!known.is_active() && state.leavers_kept_days().is_some()).then(|| planned_deletion(&state, &known.id)),
         }
     };
     Ok(app.read(data))
+}
+
+fn planned_deletion(state: &State, id: &Arc<str>) -> PlannedDeletion {
+    let obstacle = match leaver_expiry::obstacle(state, id) {
+        Some(Obstacle::Provider) => Some("provider"),
+        Some(Obstacle::Denial) => Some("denial"),
+        Some(Obstacle::Unconfirmed) => Some("unconfirmed"),
+        Some(Obstacle::WaitingChange) => Some("waiting-change"),
+        None => references::check_unused(state, &ResourceKey::new(ResourceKind::Person, id.clone())).is_err().then_some("in-use"),
+    };
+    PlannedDeletion { at: leaver_expiry::due_at(state, id).map(Time), obstacle: obstacle.map(str::to_owned) }
 }
 
 fn rows(state: &State, person: &Person, field: &Field) -> Vec<SourcedField> {

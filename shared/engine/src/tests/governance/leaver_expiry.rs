@@ -80,24 +80,83 @@ fn a_leaver_stays_while_a_deletion_would_lose_something() {
     assert_eq!(expired(&mesh, 30), "gus sven");
 }
 
-#[test]
-fn a_deleted_leaver_comes_back_under_none_of_their_names() {
-    let leaver = "{ kind: person, id: '7', name: Lena Leaver, contact: { email: lena@example.com } }";
-    let returns: [fn(&mut Harness, &str); 3] = [
-        |mesh, id| deploy(mesh, &format!("{{ kind: person, id: '{id}', cards: [ '77' ], active: true }}")),
-        |mesh, id| drop(request(mesh, Source::Scim, PersonEdit { is_new: true, active: Some(true), ..PersonEdit::of(id) }).unwrap()),
-        |mesh, id| run_feed(mesh, "directory", false, vec![record(id, r#"{"cards":["77"]}"#)]),
+const LENA: &str = "{ kind: person, id: '7', name: Lena Müller, cards: [ '77' ], contact: { email: lena@example.com } }";
+
+/// Id, name, address and card.
+type Row<'a> = [&'a str; 4];
+
+/// Each source that creates people, without a word about their status where it can leave that out.
+const SOURCES: [fn(&mut Harness, Row); 3] = [
+    |mesh, [id, name, email, card]| {
+        deploy(mesh, &format!("{{ kind: person, id: '{id}', name: '{name}', contact: {{ email: {email} }}, cards: [ '{card}' ] }}"))
+    },
+    |mesh, [id, name, email, card]| {
+        let values = [(Field::Name, name), (Field::Contact("email".into()), email), (Field::Card(card.into()), card)];
+        let values = values.map(|(field, value)| (field, Some(value.into()))).into();
+        request(mesh, Source::Scim, PersonEdit { is_new: true, active: Some(true), values, ..PersonEdit::of(id) }).unwrap();
+    },
+    |mesh, [id, name, email, card]| {
+        let data = format!(r#"{{"name":"{name}","contact":{{"email":"{email}"}},"cards":["{card}"]}}"#);
+        run_feed(mesh, "directory", false, vec![record(id, &data)]);
+    },
+];
+
+/// After a dismissal by hand, by a list and by the HRMS.
+fn after_dismissals(is_deleted: bool) -> [Harness; 3] {
+    let dismissals: [fn(&mut Harness); 3] = [
+        |mesh| dismiss(mesh, Source::Manual, "7"),
+        |mesh| deploy(mesh, &LENA.replace("name:", "active: false, name:")),
+        |mesh| run_feed(mesh, "hrms", false, vec![FeedChange::Deleted { id: "7".into() }]),
     ];
-    for (source, declare) in returns.into_iter().enumerate() {
-        for id in ["7", "lena@example.com", "Lena@Example.com"] {
-            let mut mesh = mesh();
-            deploy(&mut mesh, leaver);
-            dismiss(&mut mesh, Source::Manual, "7");
+    dismissals.map(|dismiss| {
+        let mut mesh = mesh();
+        deploy(&mut mesh, LENA);
+        dismiss(&mut mesh);
+        if is_deleted {
             try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap();
-            declare(&mut mesh, id);
-            assert!(!mesh.state.people[id].is_active(), "source {source} with {id}");
+        }
+        mesh
+    })
+}
+
+#[test]
+fn no_source_brings_a_leaver_back_under_another_id_or_after_their_deletion() {
+    let cases = [
+        (true, ["7", "Lena Lang", "other@example.com", "78"], 0),
+        (true, ["Lena@Example.com", "Lena Lang", "other@example.com", "78"], 0),
+        (true, ["p7", "Mueller, Lena", "lena@example.com", "78"], 1),
+        (true, ["p7", "Lena Müller", "other@example.com", "77"], 1),
+        (false, ["p7", "Lena Müller", "other@example.com", "77"], 1),
+    ];
+    for (is_deleted, row, tasks) in cases {
+        for (source, declare) in SOURCES.into_iter().enumerate() {
+            for (dismissal, mut mesh) in after_dismissals(is_deleted).into_iter().enumerate() {
+                declare(&mut mesh, row);
+                let found = (mesh.state.people[row[0]].is_active(), mesh.state.work_items.len());
+                assert_eq!(found, (false, tasks), "{row:?} from source {source} after dismissal {dismissal}");
+            }
         }
     }
+}
+
+#[test]
+fn successors_and_namesakes_of_a_leaver_are_active() {
+    for row in [["8", "Sam Successor", "sam@example.com", "77"], ["8", "Lena Müller", "other@example.com", "78"]] {
+        for (is_deleted, declare) in [false, true].into_iter().flat_map(|is_deleted| SOURCES.map(|declare| (is_deleted, declare))) {
+            let [mut mesh, ..] = after_dismissals(is_deleted);
+            declare(&mut mesh, row);
+            assert!(mesh.state.people["8"].is_active(), "{row:?}");
+        }
+    }
+}
+
+#[test]
+fn a_rehire_is_no_longer_taken_for_a_leaver() {
+    let [_, mut mesh, _] = after_dismissals(true);
+    deploy(&mut mesh, &LENA.replace("name:", "active: true, name:"));
+    try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap();
+    deploy(&mut mesh, &LENA.replace("'7'", "lena@example.com"));
+    assert!(mesh.state.people["lena@example.com"].is_active());
 }
 
 #[test]
