@@ -52,9 +52,8 @@ pub(super) fn check_rename(context: &mut ApplyContext, before: &Person, name: &s
     }
 }
 
-/// A new person starts without access, because they were taken for a leaver.
-pub(super) fn note_recognised(context: &mut ApplyContext, person: &Person) {
-    let finding = "has the name, and the card or address, of somebody who has left, and starts without access";
+pub(super) fn note_taken_for_leaver(context: &mut ApplyContext, person: &Person) {
+    let finding = "has no access, because somebody who has left had this id, or this name with this card or address";
     ask(context, &person.id, &format!("{} {finding}. If they may enter, give them access again under People", label(person)));
 }
 

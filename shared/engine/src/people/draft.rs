@@ -13,7 +13,7 @@ use crate::access::badges::{changes as badges, lookup};
 use crate::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
-use crate::state::person_names::full_names_agree;
+use crate::state::person_names::{full_names_agree, name_key};
 use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
 use spalla_shared::id::Actor;
@@ -32,8 +32,8 @@ pub struct Draft {
     /// What the source has changed, or has removed whether the person had it or not.
     decided: BTreeSet<Field>,
     is_deactivation: bool,
-    /// The person is new, and was taken for a leaver with another id.
-    is_recognised: bool,
+    /// The person was taken for a leaver, and may be somebody else.
+    is_in_doubt: bool,
 }
 
 impl Draft {
@@ -51,7 +51,7 @@ impl Draft {
             departures_before: departures,
             decided: BTreeSet::new(),
             is_deactivation: false,
-            is_recognised: false,
+            is_in_doubt: false,
         }
     }
 
@@ -67,7 +67,9 @@ impl Draft {
             }
         }
         draft.recognise_leaver(state);
-        if declared.active == Some(true) && !last_day::is_over(state, &draft.person) {
+        // The last day of a deleted person is not known any more, so only a document with that key can move it.
+        let knows_day = draft.before.is_some() || declared.valid_until.is_some();
+        if declared.active == Some(true) && knows_day && !last_day::is_over(state, &draft.person) {
             draft.sources.departures.retain(|departure| departure.source != Source::LastDay);
         }
         match declared.active {
@@ -90,17 +92,24 @@ impl Draft {
         !self.departures_before.is_empty() && self.person.is_active()
     }
 
-    /// A new person takes over the deactivations of a [leaver with another id](known_leavers). Call it when their fields are set, and before
-    /// [`Self::activate`].
+    /// Somebody who is new, or gets another name, takes over the deactivations of [the leaver whom they match](known_leavers). Call it when
+    /// their fields are set, and before [`Self::activate`].
     pub fn recognise_leaver(&mut self, state: &State) {
-        if self.before.is_some() || !self.departures_before.is_empty() {
+        let keeps_name = |before: &Person| before.name == self.person.name || name_key(&before.name) == name_key(&self.person.name);
+        if self.before.as_ref().is_some_and(|before| !before.is_active() || keeps_name(before)) {
             return;
         }
-        for departure in known_leavers::departures(state, &self.person) {
+        let matching = known_leavers::departures(state, &self.person);
+        if !self.departures_before.is_empty() {
+            // The id is that of a deleted leaver. With another name, it can be their successor.
+            self.is_in_doubt = matching.is_empty() && !self.person.name.is_empty() && provenance::has_left(state, &self.person.id);
+            return;
+        }
+        for departure in matching {
             if self.departures_before.iter().all(|known| known.source != departure.source) {
                 self.departures_before.push(departure.clone());
                 self.sources.departures.push(departure);
-                (self.person.active, self.is_recognised) = (Some(false), true);
+                (self.person.active, self.is_in_doubt) = (Some(false), true);
             }
         }
     }
@@ -183,8 +192,8 @@ impl Draft {
                 doubts::note_return(context, before);
             }
         }
-        if self.is_recognised && !self.is_deactivation && !self.person.is_active() {
-            doubts::note_recognised(context, &self.person);
+        if self.is_in_doubt && !self.is_deactivation && !self.person.is_active() {
+            doubts::note_taken_for_leaver(context, &self.person);
         }
         let is_return = self.is_return();
         let cards = self.person.cards.iter().filter(|_| self.before.as_ref() != Some(&self.person));

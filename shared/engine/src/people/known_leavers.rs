@@ -9,7 +9,7 @@ use crate::state::provenance::{self, Departure};
 use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
 
-/// The deactivations of the leavers that this new person is taken for.
+/// The deactivations of the leavers that this person is taken for.
 pub(super) fn departures(state: &State, person: &Person) -> Vec<Departure> {
     let holders = card_ids(person).flat_map(|card| passed_cards::former_holders(state, &card));
     let has_same_name = |id: &Arc<str>| {
@@ -23,8 +23,12 @@ pub(super) fn departures(state: &State, person: &Person) -> Vec<Departure> {
     found
 }
 
-/// Before a leaver is deleted.
+/// Before a leaver is deleted. Not if the same human has a second entry that is active.
 pub(super) fn remember(state: &mut State, id: &str, departures: &[Departure], index: u64) {
+    let duplicates = state.people.get(id).map(|person| state.people.duplicates_of(person)).unwrap_or_default();
+    if duplicates.iter().any(|other| !provenance::has_left(state, other)) {
+        return;
+    }
     for text in descriptions(state, id) {
         state.provenance.set_absent(&text, departures.to_vec(), false, index);
     }

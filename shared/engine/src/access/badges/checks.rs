@@ -2,7 +2,9 @@
 //! `apply` calls only [`gives_access`] and [`deletion_gives_access`].
 
 use super::{changes, lookup};
+use crate::people::draft::Draft;
 use crate::state::State;
+use crate::state::provenance::Source;
 use spalla_shared::card_format::CardFormat;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, Resource, Site, Variant};
 use std::collections::BTreeMap;
@@ -141,7 +143,9 @@ impl<'a> Holders<'a> {
 
     fn is_active(&self, person: &str) -> bool {
         let declared = self.state.people.get(person).map(Person::is_active);
-        self.people.get(person).map_or(declared.unwrap_or(false), |new| new.active.or(declared).unwrap_or(true))
+        // A list can still have a leaver who was deleted, with a card that somebody else has by now.
+        let starts_active = |new: &Person| Draft::of_declaration(self.state, new, Source::Declaration).person().is_active();
+        self.people.get(person).map_or(declared.unwrap_or(false), |new| new.active.or(declared).unwrap_or_else(|| starts_active(new)))
     }
 
     fn badge(&self, id: &str) -> Option<&Badge> {

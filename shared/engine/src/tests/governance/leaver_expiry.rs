@@ -122,7 +122,8 @@ fn after_dismissals(is_deleted: bool) -> [Harness; 3] {
 #[test]
 fn no_source_brings_a_leaver_back_under_another_id_or_after_their_deletion() {
     let cases = [
-        (true, ["7", "Lena Lang", "other@example.com", "78"], 0),
+        (true, ["7", "Lena Müller", "lena@example.com", "77"], 0),
+        (true, ["7", "Sam Successor", "other@example.com", "78"], 1),
         (true, ["Lena@Example.com", "Lena Lang", "other@example.com", "78"], 0),
         (true, ["p7", "Mueller, Lena", "lena@example.com", "78"], 1),
         (true, ["p7", "Lena Müller", "other@example.com", "77"], 1),
@@ -148,6 +149,48 @@ fn successors_and_namesakes_of_a_leaver_are_active() {
             assert!(mesh.state.people["8"].is_active(), "{row:?}");
         }
     }
+}
+
+#[test]
+fn an_old_row_does_not_turn_a_successor_back_into_the_leaver() {
+    for (source, declare) in SOURCES.into_iter().enumerate().filter(|(source, _)| *source != 1) {
+        let [mut mesh, ..] = after_dismissals(true);
+        declare(&mut mesh, ["7", "Sam Successor", "lena@example.com", "78"]);
+        let version = Some(mesh.state.provenance.version("7"));
+        request(&mut mesh, Source::Manual, PersonEdit { active: Some(true), version, ..PersonEdit::of("7") }).unwrap();
+        assert!(!has_left(&mesh.state, "7"));
+        declare(&mut mesh, ["7", "Lena Müller", "lena@example.com", "77"]);
+        assert!(has_left(&mesh.state, "7"), "source {source}");
+    }
+}
+
+#[test]
+fn an_old_row_has_the_same_effect_before_and_after_the_deletion() {
+    for is_deleted in [false, true] {
+        let mut mesh = mesh();
+        deploy(&mut mesh, &LENA.replace("name:", "valid_until: '2001-01-31', name:"));
+        deploy(&mut mesh, "{ kind: person, id: '8', name: Sam Successor, cards: [ '77' ] }");
+        if is_deleted {
+            try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap();
+        }
+        let (mut second, without_card) = (Harness::of(mesh.state.snapshot(), &[]), LENA.replace("'77'", ""));
+        deploy(&mut mesh, LENA);
+        assert!(has_left(&mesh.state, "7") && mesh.state.people["7"].cards.is_empty(), "deleted: {is_deleted}");
+        deploy(&mut second, &without_card.replace("name:", "active: true, name:"));
+        assert!(has_left(&second.state, "7"), "deleted: {is_deleted}");
+        deploy(&mut second, &without_card.replace("name:", "active: true, valid_until: '2099-01-31', name:"));
+        assert!(!has_left(&second.state, "7"));
+    }
+}
+
+#[test]
+fn a_deleted_second_entry_of_somebody_who_stays_locks_no_one_out() {
+    let [_, mut mesh, _] = after_dismissals(false);
+    let entry = |name: &str| format!("{{ kind: person, id: '8', name: {name}, contact: {{ email: lena@example.com }} }}");
+    deploy(&mut mesh, &entry("Dr. Lena Müller"));
+    try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap();
+    deploy(&mut mesh, &entry("Lena Müller"));
+    assert!(!has_left(&mesh.state, "8"));
 }
 
 #[test]
