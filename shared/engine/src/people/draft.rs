@@ -313,7 +313,8 @@ impl Draft {
             let data = Value::object([source.clone(), ("fields", fields), ("rolesAdded", roles(true)), ("rolesRemoved", roles(false))]);
             context.audit(by.clone(), if self.before.is_some() { "person.updated" } else { "person.added" }, subject.as_str(), data);
         }
-        if is_new_departure {
+        // Somebody who is taken for a leaver loses their access without a new deactivation.
+        if is_new_departure || self.before.as_ref().is_some_and(Person::is_active) && !self.person.is_active() {
             context.audit(by.clone(), "person.deactivated", subject.as_str(), Value::object([source]));
         } else if !before.is_active() && self.person.is_active() {
             context.audit(by.clone(), "person.reactivated", subject.as_str(), Value::object([source]));

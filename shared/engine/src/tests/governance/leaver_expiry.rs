@@ -4,6 +4,7 @@ use super::leavers::{FEEDS, FOUR_EYES, declare, record, request, run_feed};
 use super::{company, deploy, read, try_delete};
 use crate::FeedChange;
 use crate::people::leaver_expiry::is_expired;
+use crate::record::RecordBody;
 use crate::state::person_change::{Field, PersonEdit};
 use crate::state::provenance::{Source, has_left, is_name_of_leaver};
 use crate::state::retention::DAY_MS;
@@ -159,8 +160,11 @@ fn an_old_row_does_not_turn_a_successor_back_into_the_leaver() {
         let version = Some(mesh.state.provenance.version("7"));
         request(&mut mesh, Source::Manual, PersonEdit { active: Some(true), version, ..PersonEdit::of("7") }).unwrap();
         assert!(!has_left(&mesh.state, "7"));
+        mesh.records.clear();
         declare(&mut mesh, ["7", "Lena Müller", "lena@example.com", "77"]);
         assert!(has_left(&mesh.state, "7"), "source {source}");
+        let is_deactivation = |record: &&RecordBody| matches!(record, RecordBody::Audit(audit) if &*audit.action == "person.deactivated");
+        assert_eq!(mesh.records.iter().filter(is_deactivation).count(), 1, "source {source}");
     }
 }
 
