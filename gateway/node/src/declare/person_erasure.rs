@@ -92,12 +92,12 @@ impl Eraser {
         tokio::join!(eraser.repeat(Self::erase_from_history), elsewhere, eraser.forget_daily());
     }
 
-    /// Deletes the progress of the erasures that no group remembers. Not in the first day, when groups may still be loading.
+    /// Deletes the progress of the erasures that no group remembers. Not in the first hour, when groups may still be loading.
     async fn forget_daily(&self) {
-        let mut forgotten_at = wall_now();
+        let mut forget_at = wall_now().plus(DAY_MS / 24);
         while let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) {
-            if wall_now().since(forgotten_at) >= DAY_MS {
-                forgotten_at = wall_now();
+            if wall_now() >= forget_at {
+                forget_at = wall_now().plus(DAY_MS);
                 let (history, erasures) = (self.history.clone(), Erasures::of(&groups));
                 let forget = move || history.keep_progress_of(erasures.people.iter().chain(&erasures.expiries));
                 if let Ok(Err(error)) = tokio::task::spawn_blocking(forget).await {
