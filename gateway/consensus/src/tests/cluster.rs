@@ -16,6 +16,7 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::time::Duration;
 use tempfile::TempDir;
+use tokio::net::TcpSocket;
 
 pub const LONG: Duration = Duration::from_secs(60);
 pub const ENGINE: Engine = Engine { apply, supported_semantics: spalla_shared::semantics::VERSION };
@@ -75,6 +76,8 @@ pub struct Cluster {
     pub root: TempDir,
     pub gateways: Vec<Gateway>,
     certificates: BTreeMap<NodeId, Tls>,
+    /// Bound, but not listening. Without them, the system could give the port of a gateway that is not running to another test.
+    _reserved_ports: Vec<TcpSocket>,
     tuning: Tuning,
     /// For the gateways that are started next.
     pub engine: Engine,
@@ -91,11 +94,9 @@ impl Cluster {
 
     pub async fn start_with(count: u64, tuning: Tuning, engine: Engine) -> Self {
         let mut cluster = Self { engine, ..Self::create(count, tuning) };
-        // A gateway without data waits for the others.
-        let starts = (1..=count).map(|id| cluster.launch(id)).collect::<Vec<_>>();
-        for (id, start) in (1..).zip(starts) {
-            cluster.running.insert(NodeId(id), within(start).await.unwrap());
-        }
+        // A gateway without data waits for the others, also for one whose start has failed.
+        let starts = futures::future::try_join_all((1..=count).map(|id| cluster.launch(id)));
+        cluster.running = (1..).map(NodeId).zip(within(starts).await.unwrap()).collect();
         cluster
     }
 
@@ -109,8 +110,9 @@ impl Cluster {
         let (mut gateways, mut certificates, mut ports) = (Vec::new(), BTreeMap::new(), Vec::new());
         for id in 1..=count {
             let node = NodeId(id);
-            // Kept open until all ports are chosen, so that they differ.
-            let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+            let port = TcpSocket::new_v4().unwrap();
+            port.set_reuseaddr(true).unwrap();
+            port.bind(([127, 0, 0, 1], 0).into()).unwrap();
             let address = port.local_addr().unwrap().to_string();
             ports.push(port);
             gateways.push(Gateway { node, site: SiteId::new(format!("site-{id}")), address });
@@ -121,12 +123,12 @@ impl Cluster {
             let certificate = params.signed_by(&key, &issuer).unwrap().pem().into_bytes();
             certificates.insert(node, Tls { ca: authority.clone(), certificate, key: key.serialize_pem().into_bytes() });
         }
-        drop(ports);
         let root = tempfile::tempdir().unwrap();
         Self {
             root,
             gateways,
             certificates,
+            _reserved_ports: ports,
             tuning,
             engine: ENGINE,
             is_confirmed_new: false,
