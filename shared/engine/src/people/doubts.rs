@@ -1,5 +1,6 @@
 //! Asks the operators when a badge, a pass, a login or a visit may belong to somebody who has left. Changes no person.
 
+use super::known_leavers;
 use crate::access::badges::lookup;
 use crate::context::ApplyContext;
 use crate::operator_task;
@@ -66,6 +67,20 @@ pub(super) fn check_leaver(context: &mut ApplyContext, id: &str) {
         format!("{} has left, and {} has the same address. If they are one person, end this access too", label(leaver), label(other))
     };
     let questions: Vec<_> = others.map(|other| (other.id.clone(), text(other))).collect();
+    for (id, text) in questions {
+        ask(context, &id, &text);
+    }
+}
+
+/// A card may have moved to a second entry of the same human.
+pub(super) fn check_former_cards(context: &mut ApplyContext, id: &str) {
+    let state = &*context.state;
+    let Some(leaver) = state.people.get(id).filter(|person| !person.is_active()) else { return };
+    let question = |other: &Person| {
+        let finding = format!("{} has left, and {} has a card that was theirs", label(leaver), label(other));
+        (other.id.clone(), format!("{finding}. If they are one person, end this access too"))
+    };
+    let questions: Vec<_> = known_leavers::namesakes_with_former_card(state, leaver).into_iter().map(question).collect();
     for (id, text) in questions {
         ask(context, &id, &text);
     }

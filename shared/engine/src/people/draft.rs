@@ -247,8 +247,11 @@ impl Draft {
     fn commit_alone(mut self, context: &mut ApplyContext, by: &Actor) -> bool {
         self.drop_passed_cards(context);
         let (id, is_changed) = (self.person.id.clone(), self.before.as_ref() != Some(&self.person));
-        let is_new_departure = self.stamp_departure(context, by);
-        if self.before.is_none() && !self.departures_before.is_empty() && !self.person.is_active() {
+        let (is_new_departure, is_out) = (self.stamp_departure(context, by), !self.person.is_active());
+        if let Some(before) = &self.before {
+            known_leavers::note_former_cards(context.state, before, &self.person, &mut self.sources.former_cards);
+        }
+        if self.before.is_none() && !self.departures_before.is_empty() && is_out {
             self.sources.redeclared_at = Some(context.now);
         }
         if self.is_deactivation || !self.decided.is_empty() || self.before.is_none() {
@@ -262,12 +265,15 @@ impl Draft {
         if context.state.provenance.people.get(&id).is_none_or(|known| **known != self.sources) {
             // Most people have one source, and a `Vec` starts with room for four.
             self.sources.fields.shrink_to_fit();
-            context.state.provenance.people.insert(id, Arc::new(self.sources));
+            context.state.provenance.people.insert(id.clone(), Arc::new(self.sources));
         }
         if is_changed {
             store(context, self.person, by);
             // Copies the change to the groups of the sites.
             context.state.declared_index = context.index;
+        }
+        if is_out {
+            known_leavers::remember_former_cards(context.state, &id, context.index);
         }
         is_changed
     }

@@ -53,7 +53,7 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     if context.state.semantics >= GOVERNANCE {
         let departures = provenance::departures(context.state, id);
         if !departures.is_empty() && context.state.group.site().is_none() {
-            known_leavers::remember(context.state, id, &departures, context.index);
+            known_leavers::remember(context.state, id, context.index);
         }
         context.state.provenance.set_absent(id, departures, true, context.index);
         context.people.note(context.state, id, BTreeSet::new(), true);
@@ -85,7 +85,7 @@ pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
     end_access(context, None);
 }
 
-/// No task about visits names `deleted`, because the deletion can be part of an erasure.
+/// No task about visits or cards names `deleted`, because the deletion can be part of an erasure.
 fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
     let leavers = std::mem::take(&mut context.people.leavers);
     if leavers.is_empty() {
@@ -98,6 +98,9 @@ fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
             identity::end_logins(context, person, by);
             if context.state.group.site().is_none() {
                 doubts::check_leaver(context, person);
+                if Some(person) != deleted {
+                    doubts::check_former_cards(context, person);
+                }
             }
         } else {
             end_logins_before_governance(context, person);

@@ -141,6 +141,57 @@ fn no_source_brings_a_leaver_back_under_another_id_or_after_their_deletion() {
     }
 }
 
+/// Card 77 ends up with no one.
+const CARD_LOSSES: [fn(&mut Harness); 3] = [
+    |mesh| deploy(mesh, &LENA.replace("'77'", "")),
+    |mesh| {
+        let edit = PersonEdit { values: vec![(Field::Card("77".into()), None)], ..PersonEdit::of("7") };
+        request(mesh, Source::Manual, edit).unwrap();
+    },
+    |mesh| {
+        dismiss(mesh, Source::Manual, "7");
+        deploy(mesh, "{ kind: person, id: '8', name: Sam Successor, cards: [ '77' ] }");
+        deploy(mesh, "{ kind: person, id: '8', name: Sam Successor, cards: [ '88' ] }");
+    },
+];
+
+#[test]
+fn a_leaver_is_recognised_by_a_card_that_they_no_longer_have() {
+    for (loss, lose_card) in CARD_LOSSES.into_iter().enumerate() {
+        for steps in ["lose dismiss", "dismiss lose", "lose dismiss delete", "dismiss lose delete", "dismiss lose return"] {
+            for (source, declare) in SOURCES.into_iter().enumerate() {
+                let mut mesh = mesh();
+                deploy(&mut mesh, LENA);
+                for step in steps.split(' ') {
+                    match step {
+                        "lose" => lose_card(&mut mesh),
+                        "dismiss" => dismiss(&mut mesh, Source::Manual, "7"),
+                        "delete" => drop(try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap()),
+                        _ => {
+                            let version = Some(mesh.state.provenance.version("7"));
+                            request(&mut mesh, Source::Manual, PersonEdit { active: Some(true), version, ..PersonEdit::of("7") }).unwrap();
+                        }
+                    }
+                }
+                declare(&mut mesh, ["p7", "Lena Müller", "other@example.com", "77"]);
+                assert_eq!(mesh.state.people["p7"].is_active(), steps.ends_with("return"), "loss {loss}, source {source}: {steps}");
+            }
+        }
+    }
+}
+
+#[test]
+fn operators_are_asked_about_a_namesake_who_has_got_the_card_of_a_leaver() {
+    for (name, tasks) in [("Lena Mueller", 1), ("Sam Successor", 0)] {
+        let mut mesh = mesh();
+        deploy(&mut mesh, LENA);
+        CARD_LOSSES[0](&mut mesh);
+        SOURCES[0](&mut mesh, ["p7", name, "other@example.com", "77"]);
+        dismiss(&mut mesh, Source::Manual, "7");
+        assert_eq!(mesh.state.work_items.len(), tasks, "{name}");
+    }
+}
+
 #[test]
 fn successors_and_namesakes_of_a_leaver_are_active() {
     for row in [["8", "Sam Successor", "sam@example.com", "77"], ["8", "Lena Müller", "other@example.com", "78"]] {
