@@ -51,7 +51,7 @@ pub const SHEET_TEXT_LEN_MAX: usize = 2 * 1024 * 1024;
 pub const COLUMNS: [(&str, &str); 13] = [
     (
         "id",
-        "Email|Mail|Email address|E-Mail-Adresse|Work email|Business email|Primary email|User principal name|UPN|Id|User|Login|User name",
+        "Email|Mail|Email address|E-Mail-Adresse|Work email|Business email|Primary email|User principal name|UPN|Id|User id|User|Login|User name",
     ),
     ("name", "Full name|Vollständiger Name|Name|Display name|Employee name|Anzeigename"),
     ("first_name", "First name|Given name|Vorname"),
@@ -161,6 +161,7 @@ impl Import<'_> {
         let reader = row::Reader::new(&self.declared.people, rows());
         let (mut plan, mut listed) = (Plan { remarks: sheet.all_remarks(), ..Plan::default() }, HashMap::new());
         let (mut unknown_roles, mut deactivated, mut renamed) = (BTreeSet::new(), Vec::new(), Vec::new());
+        let mut second_entries = Vec::new();
         let month_first = last_days::order(rows().filter_map(|row| row.cell("valid_until")));
         let today = self.today();
         let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
@@ -196,6 +197,12 @@ impl Import<'_> {
                 deactivated.extend(
                     before.filter(|before| has_left(before) && person.active.is_none() && !is_over).map(|before| before.id.clone()),
                 );
+                if leaves && self.caller != Some(&person.id) {
+                    second_entries.extend(reader.namesakes_with_card(&person));
+                }
+                if person.active != Some(true) && before.is_some_and(has_left) {
+                    reader.drop_passed_cards(&mut person);
+                }
                 let goes = is_over && person.valid_until.is_some() && before.is_some_and(|before| !has_left(before));
                 let planned = Planned::new(Some(row.number), person, before);
                 let effect = match planned.effect {
@@ -221,7 +228,9 @@ impl Import<'_> {
         plan.remarks.extend(warnings::overruled_systems(self.declared, &plan.people));
         plan.remarks.extend(warnings::similar_departments(self.declared, &plan.people));
         if plan.problems.is_empty() && !listed.is_empty() {
-            self.add_duplicates(&mut plan, &reader, &mut listed);
+            second_entries
+                .extend(plan.people.iter().filter(|one| one.effect == Effect::Goes).flat_map(|one| reader.entries_of(&one.person)));
+            self.add_second_entries(&mut plan, &second_entries, &mut listed);
             self.add_missing(&mut plan, &listed);
         }
         plan
@@ -253,10 +262,8 @@ impl Import<'_> {
     }
 
     /// Whoever leaves also loses the ids that the list does not have.
-    fn add_duplicates(&self, plan: &mut Plan, reader: &row::Reader, listed: &mut HashMap<String, usize>) {
-        let leavers = plan.people.iter().filter(|one| one.effect == Effect::Goes);
-        let entries: Vec<&DeclaredPerson> = leavers.flat_map(|one| reader.entries_of(&one.person)).collect();
-        for other in entries {
+    fn add_second_entries(&self, plan: &mut Plan, entries: &[&DeclaredPerson], listed: &mut HashMap<String, usize>) {
+        for &other in entries {
             if !has_left(other) && self.caller != Some(&other.id) && listed.insert(other.id.clone(), 0).is_none() {
                 plan.people.push(Planned::new(None, DeclaredPerson { active: Some(false), ..row::unchanged(other) }, Some(other)));
             }

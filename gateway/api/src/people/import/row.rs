@@ -6,6 +6,7 @@ use crate::resources::apply::DeclaredPerson;
 use spalla_shared::resource::BadgeKind;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
+use std::sync::Arc;
 
 const TOTALS: [&str; 7] = ["total", "totals", "subtotal", "sum", "summe", "gesamt", "ergebnis"];
 /// An address that occurs more often is a placeholder, or that of an agency.
@@ -97,6 +98,8 @@ impl Names {
 pub(super) struct Reader<'a> {
     /// By their id, their address and their name at an identity provider, in lower case.
     known: HashMap<String, Vec<&'a DeclaredPerson>>,
+    /// By the ids of their cards.
+    holders: HashMap<Arc<str>, Vec<&'a DeclaredPerson>>,
     /// The list has numbers with more digits than a spreadsheet keeps, so zeros at the end of another one are real.
     has_long_numbers: bool,
     has_addresses: bool,
@@ -104,11 +107,14 @@ pub(super) struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     pub fn new<'s>(people: &'a [DeclaredPerson], rows: impl Iterator<Item = Row<'s>>) -> Self {
-        let mut reader = Self { known: HashMap::new(), has_long_numbers: false, has_addresses: false };
+        let mut reader = Self { known: HashMap::new(), holders: HashMap::new(), has_long_numbers: false, has_addresses: false };
         for person in people {
             let others = ["email", "user-name"].into_iter().filter_map(|key| person.contact.as_ref()?.get(key));
             for name in std::iter::once(&person.id).chain(others) {
                 reader.known.entry(name.to_lowercase()).or_default().push(person);
+            }
+            for card in person.cards.iter().filter_map(|card| BadgeKind::Card.id_of(card)) {
+                reader.holders.entry(card).or_default().push(person);
             }
         }
         for row in rows {
@@ -177,9 +183,21 @@ impl<'a> Reader<'a> {
     pub fn entries_of(&self, person: &DeclaredPerson) -> Vec<&'a DeclaredPerson> {
         let names = std::iter::once(&person.id).chain(person.contact.as_ref().and_then(|contact| contact.get("email")));
         let sharing = names.filter_map(|name| self.known.get(&name.to_lowercase())).filter(|all| all.len() <= SHARED_NAMES_MAX);
-        let has_name = |one: &DeclaredPerson| one.name.contains(char::is_alphabetic);
-        let is_namesake = |other: &DeclaredPerson| has_name(person) && has_name(other) && names_agree(&person.name, &other.name);
-        sharing.flatten().copied().filter(|other| other.id.eq_ignore_ascii_case(&person.id) || is_namesake(other)).collect()
+        sharing.flatten().copied().filter(|other| other.id.eq_ignore_ascii_case(&person.id) || are_namesakes(person, other)).collect()
+    }
+
+    /// The entries with the full name and a card of this person.
+    pub fn namesakes_with_card(&self, person: &DeclaredPerson) -> Vec<&'a DeclaredPerson> {
+        person.cards.iter().flat_map(|card| self.holders_of(card)).copied().filter(|other| are_namesakes(person, other)).collect()
+    }
+
+    /// The mesh gives a leaver no card that has passed to somebody else.
+    pub fn drop_passed_cards(&self, leaver: &mut DeclaredPerson) {
+        leaver.cards.retain(|card| self.holders_of(card).is_empty() || self.holders_of(card).iter().any(|holder| holder.id == leaver.id));
+    }
+
+    fn holders_of(&self, card: &str) -> &[&'a DeclaredPerson] {
+        BadgeKind::Card.id_of(card).and_then(|id| self.holders.get(&id)).map_or(&[], Vec::as_slice)
     }
 
     fn new_id(&self, text: &str, row: &Row) -> Result<String, RowProblem> {
@@ -218,6 +236,10 @@ pub(super) fn unchanged(person: &DeclaredPerson) -> DeclaredPerson {
 
 fn is_among(words: &str, cell: &str) -> bool {
     words.split(' ').any(|word| cell.eq_ignore_ascii_case(word))
+}
+
+fn are_namesakes(one: &DeclaredPerson, other: &DeclaredPerson) -> bool {
+    [one, other].iter().all(|person| person.name.contains(char::is_alphabetic)) && names_agree(&one.name, &other.name)
 }
 
 /// Whether one name has all words of the other.

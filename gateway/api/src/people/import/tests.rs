@@ -122,6 +122,28 @@ fn a_leaver_also_loses_a_second_id_unless_the_list_has_it() {
 }
 
 #[test]
+fn the_row_of_a_leaver_ends_the_access_of_an_entry_with_their_name_and_card() {
+    for (rows, expected) in [
+        (&["tom|Anna|007|no"][..], &["Anna"][..]),
+        (&["new|Anna|7|no"], &["Anna"]),
+        (&["tom|Tom|7|no"], &[]),
+        (&["tom|Anna|8|no"], &[]),
+        (&["tom|Anna|7|"], &[]),
+        (&["tom|Anna|7|no", "anna|Anna|7|yes"], &[]),
+    ] {
+        let plan = plan(&[&["id|name|cards|active"][..], rows].concat(), false);
+        let going: Vec<&str> = plan.people.iter().filter(|one| one.effect == Effect::Goes).map(|one| &*one.person.id).collect();
+        assert_eq!((&going[..], plan.problems.len()), (expected, 0), "{rows:?}");
+    }
+}
+
+#[test]
+fn a_plan_does_not_promise_a_leaver_the_card_of_their_successor() {
+    let effects = ["tom|7|", "tom|7|no", "gone|7|yes", "tom|8|"].map(|row| plan(&["id|cards|active", row], false).people[0].effect);
+    assert_eq!(effects, [Effect::Stays, Effect::Stays, Effect::Stays, Effect::Changes]);
+}
+
+#[test]
 fn the_column_shows_the_order_of_day_and_month_and_the_plan_whose_last_day_is_over() {
     let people = plan(&["id|valid_until", "anna|1/2/2027", "ben|1/15/2027"], false).people;
     let read: Vec<_> = people.iter().map(|one| (one.person.valid_until.as_deref(), one.effect)).collect();

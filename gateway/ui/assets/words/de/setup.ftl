@@ -262,6 +262,7 @@ import-effect-changes = Geändert
 import-effect-goes = Zutritt endet
 import-effect-stays = Unverändert
 import-change = Änderung
+import-returns = War ausgeschieden und erhält wieder Zutritt
 import-not-listed = Nicht in der Liste
 import-prune = { $count ->
     [one] Die Liste ist vollständig: Zutritt der einen Person beenden, die darin fehlt

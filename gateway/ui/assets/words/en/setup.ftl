@@ -262,6 +262,7 @@ import-effect-changes = Changed
 import-effect-goes = Access ends
 import-effect-stays = Unchanged
 import-change = Change
+import-returns = Had left, and gets access again
 import-not-listed = Not in the list
 import-prune = { $count ->
     [one] The list is complete: end the access of the one person who is not in it
