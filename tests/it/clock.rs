@@ -46,6 +46,12 @@ async fn timers_fire_and_openings_expire_after_a_clock_jump_ahead_and_back() {
     start_flow(&mesh, leader, "it/note", "ahead").await;
     let clock = mesh_clock(&mesh, leader).await;
     assert!(clock < hour_ahead, "the mesh time follows one wrong clock: {clock}");
+    until("the status names the gateway with the wrong clock, and no other", async || {
+        let status = mesh.nodes[leader].api.try_get("/mesh/status").await?;
+        let is_named = |member: &Value| member["summary"].as_str().is_some_and(|text| text.contains("--trust-clock"));
+        status.data()["members"].as_array()?.iter().all(|member| member["self"] == is_named(member)).then_some(())
+    })
+    .await;
 
     // All clocks jump ahead, which advances the time of the log, and then back.
     machines.iter().for_each(|machine| machine.set_clock_offset_ms(HOURS_2_MS));

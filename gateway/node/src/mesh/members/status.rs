@@ -21,6 +21,8 @@ use std::time::Duration;
 const STATUS_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Clock skew above which the operator is warned, because it makes times in the audit trail doubtful.
 const SKEW_MS_MAX: u64 = 1_000;
+/// A group follows a wall clock that is ahead by less.
+const REFUSED_CLOCK_MS_MIN: u64 = 60_000;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct GetNodeStatus;
@@ -83,6 +85,7 @@ impl Members {
             uptime_s: self.started.elapsed().as_secs(),
             applied: self.group.applied_index(),
             clock: wall_now(),
+            is_clock_refused: wall_now() > self.group.now().plus(REFUSED_CLOCK_MS_MIN),
             data_size,
             disk_free,
             disk_size,
@@ -261,6 +264,9 @@ fn summary(name: &str, member: &MemberStatus, version: &str) -> String {
         Some(node_status) => {
             if node_status.lacks_site_leader {
                 parts.push("its site group has no leader, so its doors admit no one: start or remove unreachable gateways".into());
+            }
+            if node_status.is_clock_refused {
+                parts.push("its clock is far ahead and is not used: correct it, or if it is right, start once with --trust-clock".into());
             }
             if node_status.version != version {
                 parts.push(format!("runs version {}", node_status.version));
