@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 pub(crate) const TASKS_MAX: usize = 100;
 /// Questions that are remembered. At the limit, all are forgotten, and can be asked again.
 const ASKED_MAX: usize = 100_000;
+const NO_ACCESS: &str = "has no access, because somebody who has left had this id, or this name with this card or address";
 const OVERFLOW: &str = "More people need a check than there are tasks. The audit trail lists all of them";
 
 /// Whether the person has something that a human takes along: a badge, a login or a pass.
@@ -54,8 +55,12 @@ pub(super) fn check_rename(context: &mut ApplyContext, before: &Person, name: &s
 }
 
 pub(super) fn note_taken_for_leaver(context: &mut ApplyContext, person: &Person) {
-    let finding = "has no access, because somebody who has left had this id, or this name with this card or address";
-    ask(context, &person.id, &format!("{} {finding}. If they may enter, give them access again under People", label(person)));
+    ask(context, &person.id, &format!("{} {NO_ACCESS}. If they may enter, give them access again under People", label(person)));
+}
+
+pub(super) fn note_withdrawn_card(context: &mut ApplyContext, person: &Person) {
+    let finding = "has not got a card, because it is a suspended or expired badge of a leaver with the same name";
+    ask_once(context, &person.id, &format!("{} {finding}. If they may use it, delete that badge first", label(person)));
 }
 
 /// Whoever shares an address with a leaver, and has not left with them, can be the same human under another name.
@@ -110,10 +115,21 @@ pub(super) fn ask_if_left(context: &mut ApplyContext, id: &str, finding: &str) {
     ask(context, id, &format!("{finding}. If this person has left, end their access"));
 }
 
-/// Withdraws the tasks which state that the person has left.
+/// Withdraws the tasks which state that the person is out.
 pub(super) fn note_return(context: &mut ApplyContext, person: &Person) {
-    let start = format!("{} has left, ", label(person));
-    for task in open_tasks(context.state, |title| title.starts_with(&start)) {
+    withdraw(context, &format!("{} has left, ", label(person)));
+    withdraw(context, &format!("{} {NO_ACCESS}", label(person)));
+}
+
+/// No one can give the person access any more.
+pub(super) fn note_deletion(context: &mut ApplyContext, id: &str) {
+    if let Some(who) = context.state.people.get(id).map(label) {
+        withdraw(context, &format!("{who} {NO_ACCESS}"));
+    }
+}
+
+fn withdraw(context: &mut ApplyContext, start: &str) {
+    for task in open_tasks(context.state, |title| title.starts_with(start)) {
         context.state.work_items.remove(&task);
         context.audit(Actor::system(), "work-item.withdrawn", task.as_str(), Value::empty_object());
         context.changed(Topic::WorkItems);

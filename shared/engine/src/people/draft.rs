@@ -67,8 +67,8 @@ impl Draft {
             }
         }
         draft.recognise_leaver(state);
-        // The last day of a deleted person is not known any more, so only a document with that key can move it.
-        let knows_day = draft.before.is_some() || declared.valid_until.is_some();
+        // A deleted person or a second entry has the deactivation without its day, so only a document with that key can move it.
+        let knows_day = draft.before.as_ref().is_some_and(|before| before.last_day().is_some()) || declared.valid_until.is_some();
         if declared.active == Some(true) && knows_day && !last_day::is_over(state, &draft.person) {
             draft.sources.departures.retain(|departure| departure.source != Source::LastDay);
         }
@@ -233,6 +233,10 @@ impl Draft {
     }
 
     fn drop_passed_cards(&mut self, context: &mut ApplyContext) {
+        for card in passed_cards::withdrawn_from_namesake(context.state, self.before.as_ref(), &self.person) {
+            self.set(context.state, &Field::Card(card), None);
+            doubts::note_withdrawn_card(context, &self.person);
+        }
         for card in passed_cards::listed_by(context.state, self.before.as_ref(), &self.person) {
             self.set(context.state, &Field::Card(card), None);
         }

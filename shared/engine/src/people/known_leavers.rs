@@ -5,7 +5,7 @@
 use super::passed_cards;
 use crate::access::badges::lookup;
 use crate::state::State;
-use crate::state::person_names::name_key;
+use crate::state::person_names::{are_namesakes, name_key};
 use crate::state::provenance::{self, Departure};
 use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
@@ -94,11 +94,6 @@ fn traits(state: &State, person: &Person) -> Vec<String> {
 fn with_name(person: &Person, texts: impl Iterator<Item = Arc<str>>) -> Vec<String> {
     let name = name_key(&person.name);
     texts.filter(|_| !name.is_empty()).map(|own| format!("{name}\n{own}")).collect()
-}
-
-fn are_namesakes(one: &Person, other: &Person) -> bool {
-    let name = name_key(&one.name);
-    !name.is_empty() && name == name_key(&other.name)
 }
 
 fn former_cards<'a>(state: &'a State, id: &str) -> &'a [Arc<str>] {

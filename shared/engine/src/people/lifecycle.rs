@@ -51,6 +51,7 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     context.people.leavers.insert(id.clone(), (person.roles.first().cloned(), by.clone()));
     end_access(context, Some(id));
     if context.state.semantics >= GOVERNANCE {
+        doubts::note_deletion(context, id);
         let departures = provenance::departures(context.state, id);
         if !departures.is_empty() && context.state.group.site().is_none() {
             known_leavers::remember(context.state, id, context.index);
@@ -85,7 +86,7 @@ pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
     end_access(context, None);
 }
 
-/// No task about visits or cards names `deleted`, because the deletion can be part of an erasure.
+/// No task names `deleted`, because the deletion can be part of an erasure.
 fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
     let leavers = std::mem::take(&mut context.people.leavers);
     if leavers.is_empty() {
@@ -96,11 +97,9 @@ fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
         blocks::await_confirmation(context.state, Revoked::Person(person.clone()));
         if context.state.semantics >= GOVERNANCE {
             identity::end_logins(context, person, by);
-            if context.state.group.site().is_none() {
+            if context.state.group.site().is_none() && Some(person) != deleted {
                 doubts::check_leaver(context, person);
-                if Some(person) != deleted {
-                    doubts::check_former_cards(context, person);
-                }
+                doubts::check_former_cards(context, person);
             }
         } else {
             end_logins_before_governance(context, person);

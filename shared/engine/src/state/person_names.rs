@@ -46,6 +46,11 @@ pub fn full_names_agree(one: &str, other: &str) -> bool {
     one.is_subset(&other) || other.is_subset(&one)
 }
 
+pub(crate) fn are_namesakes(one: &Person, other: &Person) -> bool {
+    let name = name_key(&one.name);
+    !name.is_empty() && name == name_key(&other.name)
+}
+
 /// Equal for `Müller, Kai` and `Kai Mueller`.
 pub(crate) fn name_key(name: &str) -> String {
     let mut words = words(name);

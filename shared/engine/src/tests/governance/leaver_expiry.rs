@@ -239,6 +239,53 @@ fn an_old_row_has_the_same_effect_before_and_after_the_deletion() {
 }
 
 #[test]
+fn no_repetition_of_old_rows_undoes_a_last_day() {
+    for (is_deleted, ids) in [(false, "p7 p7"), (true, "7 7"), (true, "p7 7 p7 7")] {
+        let mut mesh = mesh();
+        deploy(&mut mesh, &LENA.replace("name:", "valid_until: '2001-01-31', name:"));
+        if is_deleted {
+            try_delete(&mut mesh, ResourceKind::Person, "7", &Actor::system()).unwrap();
+        }
+        for id in ids.split(' ') {
+            let row = format!("{{ kind: person, id: '{id}', name: Lena Müller, cards: [ '77' ], active: true }}");
+            declare(&mut mesh, read(&row), "user:olga").unwrap();
+            assert!(has_left(&mesh.state, id), "{id} of {ids}");
+        }
+    }
+}
+
+#[test]
+fn another_id_does_not_revive_a_card_that_a_leaver_could_not_use() {
+    for (state, name, cards) in [("suspended", "Lena Müller", 0), ("expired", "Lena Müller", 0), ("expired", "Sam Successor", 1)] {
+        let mut mesh = mesh();
+        deploy(&mut mesh, "{ kind: person, id: '7', name: Lena Müller }");
+        deploy(&mut mesh, &format!("{{ kind: badge, card: '77', holder: '7', state: {state} }}"));
+        deploy(&mut mesh, "{ kind: person, id: '7', name: Lena Müller, active: false }");
+        for _ in 0..2 {
+            deploy(&mut mesh, &format!("{{ kind: person, id: p7, name: {name}, cards: [ '77' ], active: true }}"));
+            assert_eq!((mesh.state.people["p7"].cards.len(), mesh.state.work_items.len()), (cards, 1 - cards), "{state}, {name}");
+        }
+    }
+}
+
+#[test]
+fn no_task_about_a_leaver_outlasts_their_return_or_comes_from_their_deletion() {
+    for returns in [true, false] {
+        let [mut mesh, ..] = after_dismissals(false);
+        SOURCES[0](&mut mesh, ["p7", "Lena Müller", "other@example.com", "77"]);
+        SOURCES[0](&mut mesh, ["8", "Sam Successor", "other@example.com", "78"]);
+        assert_eq!(mesh.state.work_items.len(), 1);
+        if returns {
+            let version = Some(mesh.state.provenance.version("p7"));
+            request(&mut mesh, Source::Manual, PersonEdit { active: Some(true), version, ..PersonEdit::of("p7") }).unwrap();
+        } else {
+            try_delete(&mut mesh, ResourceKind::Person, "p7", &Actor::system()).unwrap();
+        }
+        assert!(mesh.state.work_items.is_empty(), "returns: {returns}");
+    }
+}
+
+#[test]
 fn a_deleted_second_entry_of_somebody_who_stays_locks_no_one_out() {
     let [_, mut mesh, _] = after_dismissals(false);
     let entry = |name: &str| format!("{{ kind: person, id: '8', name: {name}, contact: {{ email: lena@example.com }} }}");
