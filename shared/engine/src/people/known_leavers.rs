@@ -10,6 +10,7 @@ use crate::state::provenance::{self, Departure};
 use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
 
+/// Years of replaced cards for one person. It bounds the state if a system changes card numbers every day.
 const FORMER_CARDS_MAX: usize = 8;
 
 /// The deactivations of the leavers that this person is taken for.
@@ -48,7 +49,7 @@ pub(super) fn remember(state: &mut State, id: &str, index: u64) {
     remember_as(state, id, &texts, index);
 }
 
-/// After each change of a leaver, whose entry leads only from the cards that it still has.
+/// After each change of a leaver. The index of cards finds them only by the cards that they still have.
 pub(super) fn remember_former_cards(state: &mut State, id: &str, index: u64) {
     let texts = state.people.get(id).map(|leaver| with_name(leaver, former_cards(state, id).iter().cloned())).unwrap_or_default();
     if !texts.is_empty() {

@@ -51,7 +51,7 @@ pub struct PersonSources {
     /// When the person was declared with deactivations from before, for example by a list that still has a deleted leaver.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redeclared_at: Option<Timestamp>,
-    /// The ids of the cards that the person has lost, and of the badges with which they left; the oldest first.
+    /// The ids of the cards that were removed from the person, and of the badges with which they left; the oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_cards: Vec<Arc<str>>,
 }
