@@ -56,6 +56,7 @@ pub use error::{GroupError, StartError};
 pub use group::{Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 pub use group_snapshot::GroupSnapshot;
 pub use halt::{ApplyProgress, Halt};
+pub use log_clock::CLOCK_STEP_MS;
 pub use mesh::{Mesh, MeshConfig};
 pub use peers::Gateway;
 pub use placement::{GroupPlacement, VOTERS_MAX, remote_replicas};

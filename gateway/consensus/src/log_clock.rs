@@ -16,7 +16,7 @@ use std::time::Instant;
 use tokio::sync::watch;
 
 /// A larger step ahead needs confirmation. Well above the differences between clocks without a time server, after some days.
-const STEP_MS: u64 = 60_000;
+pub const CLOCK_STEP_MS: u64 = 60_000;
 /// The largest step without confirmation: as long as a building may be switched off.
 const UNCONFIRMED_STEP_MAX_MS: u64 = 90 * 24 * 60 * 60 * 1000;
 /// 2026-01-01: no log is older, so an earlier time is that of a clock that was never set.
@@ -102,8 +102,8 @@ impl ClockState {
     fn next(&mut self, wall: Timestamp, instant: Instant, log_time: Timestamp) -> Timestamp {
         let Some(others) = &self.others else { return wall };
         let expected = self.newest.map(|newest| newest.time_at(instant));
-        let is_expected = expected.is_some_and(|expected| wall <= expected.plus(STEP_MS));
-        if !is_expected && wall <= log_time.plus(STEP_MS) {
+        let is_expected = expected.is_some_and(|expected| wall <= expected.plus(CLOCK_STEP_MS));
+        if !is_expected && wall <= log_time.plus(CLOCK_STEP_MS) {
             // Sufficient for this group. The log of another one may be behind.
             return wall;
         }
@@ -129,10 +129,10 @@ impl ClockState {
             return None;
         }
         // A clock that is behind the log is wrong.
-        let others = others.values().map(|reading| reading.time_at(instant)).filter(|time| time.plus(STEP_MS) >= log_time);
+        let others = others.values().map(|reading| reading.time_at(instant)).filter(|time| time.plus(CLOCK_STEP_MS) >= log_time);
         let mut clocks: Vec<Timestamp> = others.chain([wall]).collect();
         clocks.sort_by(|a, b| b.cmp(a));
-        let confirming = clocks.iter().filter(|time| time.plus(STEP_MS) >= wall).count();
+        let confirming = clocks.iter().filter(|time| time.plus(CLOCK_STEP_MS) >= wall).count();
         let majority = clocks.len() / 2 + 1;
         if confirming >= majority && clocks.len() > 1 {
             return Some(wall);

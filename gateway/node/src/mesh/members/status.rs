@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use spalla_api::mesh::member_status::{DeviceListener, GroupStatus, HaltStatus, MemberStatus, MemberVoting, MeshStatus, NodeStatus};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
-use spalla_consensus::{GroupRef, Halt, Member};
+use spalla_consensus::{CLOCK_STEP_MS, GroupRef, Halt, Member};
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_history::disk::{DiskSpace, disk_space, folder_size};
 use spalla_history::{HistoryCoverage, describe_missing, history_lost_without};
@@ -21,8 +21,6 @@ use std::time::Duration;
 const STATUS_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Clock skew above which the operator is warned, because it makes times in the audit trail doubtful.
 const SKEW_MS_MAX: u64 = 1_000;
-/// A group follows a wall clock that is ahead by less.
-const REFUSED_CLOCK_MS_MIN: u64 = 60_000;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct GetNodeStatus;
@@ -85,7 +83,7 @@ impl Members {
             uptime_s: self.started.elapsed().as_secs(),
             applied: self.group.applied_index(),
             clock: wall_now(),
-            is_clock_refused: wall_now() > self.group.now().plus(REFUSED_CLOCK_MS_MIN),
+            is_clock_refused: wall_now() > self.group.now().plus(CLOCK_STEP_MS),
             data_size,
             disk_free,
             disk_size,
