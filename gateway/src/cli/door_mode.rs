@@ -101,7 +101,8 @@ async fn show(client: &Client, site: &str, only: Option<&str>, json: bool) -> Re
     Ok(if is_confirmed && !body.freshness.stale { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn print(DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, doors, .. }: &DoorModeList) {
+fn print(list: &DoorModeList) {
+    let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, doors, .. } = list;
     modes.releases.iter().for_each(|release| print_mode(if release.is_evacuation { "evacuation" } else { "fire release" }, release));
     modes.lockdowns.iter().for_each(|lockdown| print_mode("lockdown", lockdown));
     if modes.releases.is_empty() && modes.lockdowns.is_empty() {
@@ -114,6 +115,10 @@ fn print(DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_f
         outln!("no device of this building can confirm a fire, so a fire releases no door; declare its fire alarm panel");
     } else if *lacks_fire_flow {
         outln!("no flow releases the doors in a fire; run `spalla flow settings spalla/fire-release --site {} --on`", modes.site);
+    } else if list.is_fire_flow_outdated {
+        outln!(
+            "the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release` and switch it on"
+        );
     }
     for DoorModeRow { id, mode, unconfirmed, lockdown_cover, fire_cover, .. } in doors {
         let doubt = unconfirmed.as_ref().map(|doubt| format!(", not confirmed: {}", cell(doubt))).unwrap_or_default();

@@ -28,6 +28,7 @@ pub struct DoorModes {
     uncovered_in_lockdown: usize,
     uncovered_in_fire: usize,
     lacks_fire_flow: bool,
+    is_fire_flow_outdated: bool,
     is_stale: bool,
 }
 
@@ -43,9 +44,9 @@ impl DoorModes {
             Err(refusal) if refusal.status == 503 => return Ok(Self { is_stale: true, ..Self::default() }),
             Err(refusal) => return Err(refusal),
         };
-        let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, doors, .. } = list;
+        let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, is_fire_flow_outdated, doors, .. } = list;
         let doors = doors.into_iter().map(|door| (door.id.clone(), door)).collect();
-        Ok(Self { doors, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, is_stale: modes.is_stale })
+        Ok(Self { doors, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, is_fire_flow_outdated, is_stale: modes.is_stale })
     }
 }
 

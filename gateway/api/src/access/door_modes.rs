@@ -57,6 +57,9 @@ pub struct DoorModeList {
     /// No device of the building can confirm a fire, so a flow that waits for that does not count.
     #[serde(default)]
     pub lacks_fire_panel: bool,
+    /// The release in a fire depends on an old version of a ready flow, which can leave doors shut.
+    #[serde(default)]
+    pub is_fire_flow_outdated: bool,
     /// The titles of the doors that their own controller held shut before the lockdown. Its end leaves them shut.
     #[serde(default)]
     pub staying_shut: Vec<String>,

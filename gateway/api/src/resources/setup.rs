@@ -60,4 +60,7 @@ pub struct BuildingProgress {
     /// A flow that is on there releases the doors in a fire.
     #[serde(default)]
     pub has_fire_release: bool,
+    /// The release in a fire depends on an old version of a ready flow, which can leave doors shut.
+    #[serde(default)]
+    pub is_fire_flow_outdated: bool,
 }

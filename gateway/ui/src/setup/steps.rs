@@ -91,7 +91,10 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
         Step::Rules => progress.rules > 0,
         Step::Visitors => buildings.iter().any(|building| building.receives_visitors),
         Step::Tablet => progress.tablets > 0,
-        Step::Fire => progress.doors > 0 && buildings.iter().all(|building| building.has_fire_release || !building.has_doors),
+        Step::Fire => {
+            progress.doors > 0
+                && buildings.iter().all(|building| building.has_fire_release && !building.is_fire_flow_outdated || !building.has_doors)
+        }
     };
     let address = match step {
         Step::Organisation => "/setup/organisation".into(),
@@ -163,5 +166,7 @@ mod tests {
         assert_eq!(next(&progress, Step::Tablet), "/setup/fire");
         progress.buildings[0].has_fire_release = true;
         assert_eq!(next(&progress, Step::Tablet), "/setup");
+        progress.buildings[0].is_fire_flow_outdated = true;
+        assert_eq!(next(&progress, Step::Tablet), "/setup/fire");
     }
 }

@@ -1,5 +1,6 @@
 //! Lockdowns and fire releases of a site, and the covers and confirmations of its doors.
 
+use super::fire_readiness::FireReadiness;
 use crate::api::{App, Routes, pagination};
 use spalla_api::access::door_modes::{DoorModeList, DoorModeRow, ModeInForce, ShowDoorModes, SiteModes};
 use spalla_api::{ApiError, Read, Time};
@@ -8,11 +9,8 @@ use spalla_engine::access::modes::controller_holds::{self, Outlook};
 use spalla_engine::access::modes::summary::{self, DoorSummary};
 use spalla_engine::state::door_mode::{DoorMode, ModeOrder};
 use spalla_shared::device::Cover;
-use spalla_shared::flow::plan::{Call, Schedule, Task, TaskKind};
 use spalla_shared::id::{GroupId, SiteId};
 use std::collections::BTreeSet;
-
-const FIRE_EVENT: &str = "spalla.device.fire-confirmed";
 
 pub fn routes() -> Routes {
     Routes::default().serve(show)
@@ -41,8 +39,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let selected: Vec<(String, &DoorSummary)> = selected.map(|door| (door.id.to_string(), door)).collect();
     let total = selected.len();
     let (doors, next) = pagination::cut(selected, query.after.as_deref(), pagination::limit(query.limit))?;
-    let lacks_fire_panel = !has_fire_panel(&app.group.state().read(), &site);
-    let lacks_fire_flow = !has_fire_flow(&app.group.state().read(), &site, lacks_fire_panel);
+    let fire = FireReadiness::of(&app.group.state().read(), &site);
     let doors = doors.into_iter().map(row).collect();
     let Outlook { staying_shut, losing_holds } = controller_holds::outlook(&group.state().read(), &site);
     let data = DoorModeList {
@@ -52,8 +49,9 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
         offline,
         offline_titles,
         uncovered_in_fire,
-        lacks_fire_flow,
-        lacks_fire_panel,
+        lacks_fire_flow: !fire.has_flow,
+        lacks_fire_panel: !fire.has_panel,
+        is_fire_flow_outdated: fire.is_flow_outdated,
         staying_shut,
         losing_holds,
         total,
@@ -66,25 +64,6 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
 fn count_and_name(doors: &[DoorSummary], is_wanted: fn(&DoorSummary) -> bool) -> (usize, Vec<String>) {
     let found = doors.iter().filter(|door| is_wanted(door));
     (found.clone().count(), found.take(summary::NAMED_MAX).map(|door| door.title.to_string()).collect())
-}
-
-pub(crate) fn has_fire_panel(mesh: &State, site: &SiteId) -> bool {
-    let mut profiles = mesh.devices_at(site).filter_map(|known| mesh.profiles.get(&known.device.profile));
-    profiles.any(|profile| profile.declares_event("fire-confirmed"))
-}
-
-/// Whether a life-safety flow that is switched on at the site starts with a fire that a device of the site can confirm, or with another
-/// event and calls `access.release`.
-pub(crate) fn has_fire_flow(mesh: &State, site: &SiteId, lacks_panel: bool) -> bool {
-    let releases = |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == "access.release");
-    let plans = mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow));
-    plans.filter(|plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site))).any(|plan| {
-        let Some(Schedule::On(selection)) = &plan.schedule else { return false };
-        selection.filters().iter().any(|filter| match filter.literal_type().is_some_and(|kind| &**kind == FIRE_EVENT) {
-            true => !lacks_panel,
-            false => plan.tasks.iter().any(releases),
-        })
-    })
 }
 
 /// `state`: that of the site's group.

@@ -1,6 +1,6 @@
 //! How far the organisation is set up, counted from what exists.
 
-use crate::api::access::door_modes::{has_fire_flow, has_fire_panel};
+use crate::api::access::fire_readiness::FireReadiness;
 use crate::api::people::list::{awaits_login, valid_links};
 use crate::api::{App, Routes};
 use spalla_api::resources::setup::{BuildingProgress, SetupProgress, ShowSetup};
@@ -51,7 +51,7 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
 fn building(state: &State, site: &SiteId) -> BuildingProgress {
     let declared = state.sites.get(site.as_str());
     let has_settings = [Some(site), None].into_iter().any(|site| state.settings.contains_key(&*FlowSettings::name_of(VISITOR_FLOW, site)));
-    let has_fire_panel = has_fire_panel(state, site);
+    let fire = FireReadiness::of(state, site);
     let mut devices = state.devices_at(site);
     BuildingProgress {
         name: site.to_string(),
@@ -59,8 +59,9 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
         time_zone: declared.map(|site| site.time_zone.to_string()),
         address: declared.map(|site| site.address_lines().collect::<Vec<_>>().join("\n")).unwrap_or_default(),
         has_doors: devices.any(|known| state.profiles.get(&known.device.profile).is_some_and(|profile| profile.is_door())),
-        has_fire_panel,
-        has_fire_release: has_fire_flow(state, site, !has_fire_panel),
+        has_fire_panel: fire.has_panel,
+        has_fire_release: fire.has_flow,
+        is_fire_flow_outdated: fire.is_flow_outdated,
         has_gateway: state.nodes.values().any(|node| node.site == *site),
         receives_visitors: has_settings && state.current_flow(VISITOR_FLOW).is_some_and(|flow| state.is_switched_on(flow, Some(site))),
     }
