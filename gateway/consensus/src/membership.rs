@@ -97,6 +97,11 @@ impl Mesh {
         replica.raft.trigger().transfer_leader(to.0).await.map_err(failed)
     }
 
+    /// Makes the members of a group respond now, if this gateway leads it. [`crate::Member::last_contact_ms`] shows who did.
+    pub async fn send_heartbeat(&self, group: &GroupId) -> Result<(), GroupError> {
+        self.find_replica(group)?.raft.trigger().heartbeat().await.map_err(failed)
+    }
+
     pub(crate) fn find_replica(&self, group: &GroupId) -> Result<Arc<Replica>, GroupError> {
         self.host.replica(group).ok_or_else(|| GroupError::NoGroup(group.clone()))
     }

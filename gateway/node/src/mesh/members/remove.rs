@@ -26,8 +26,7 @@ use std::time::Duration;
 use tokio::sync::{MutexGuard, watch};
 use tokio::time::Instant;
 
-/// Time for a successor to respond and to get the vote: the leader of a group with one voter has contact with its learners every five
-/// seconds.
+/// Time for a successor to respond and to get the vote.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(7);
 /// Time for a gateway to be drained, including its response.
 const DRAIN_RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
@@ -331,9 +330,21 @@ impl Members {
             if started.elapsed() > DRAIN_TIMEOUT {
                 return false;
             }
+            self.send_heartbeats().await;
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
         true
+    }
+
+    /// A successor must respond during the drain. A group with one voter has a heartbeat only every five seconds, and a late response to
+    /// it does not count.
+    async fn send_heartbeats(&self) {
+        let Some(mesh) = self.mesh.upgrade() else { return };
+        for group in mesh.groups().iter().filter(|group| group.id().site().is_some()) {
+            if let Err(error) = mesh.send_heartbeat(group.id()).await {
+                tracing::debug!(group = %group.id(), %error, "cannot send a heartbeat");
+            }
+        }
     }
 
     /// A group whose membership is changing does not count.
