@@ -53,7 +53,8 @@ async fn a_leaver_is_deleted_after_the_period_and_an_old_list_does_not_bring_the
 
     // The old list has a column of staff numbers too.
     let old_row = people[3].replace(r#""otto""#, r#""p4""#);
-    assert_eq!(api.declare(&old_row).await.added_as_deactivated, ["p4"]);
+    assert_eq!(api.declare(&old_row).await.kept_deactivated, ["p4"]);
     assert_eq!(api.get("/people/p4/sources").await.data()["deactivations"].as_array().map(Vec::len), Some(1));
+    assert_eq!(api.declare("{ kind: person, id: p4, active: true }").await.kept_deactivated, ["p4"]);
     entrance.enter(&json!({ "card": "1001" })).await;
 }

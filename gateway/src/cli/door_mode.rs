@@ -4,7 +4,7 @@ use super::client::Client;
 use super::output::{self, cell, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
-use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, ModeInForce, ShowDoorModes};
+use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, FireFlowGap, ModeInForce, ShowDoorModes};
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
 use std::process::ExitCode;
@@ -102,7 +102,8 @@ async fn show(client: &Client, site: &str, only: Option<&str>, json: bool) -> Re
 }
 
 fn print(list: &DoorModeList) {
-    let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, doors, .. } = list;
+    let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, lacks_fire_panel, fire_flow_gap, doors, .. } =
+        list;
     modes.releases.iter().for_each(|release| print_mode(if release.is_evacuation { "evacuation" } else { "fire release" }, release));
     modes.lockdowns.iter().for_each(|lockdown| print_mode("lockdown", lockdown));
     if modes.releases.is_empty() && modes.lockdowns.is_empty() {
@@ -113,12 +114,17 @@ fn print(list: &DoorModeList) {
     outln!("doors without cover: {uncovered_in_lockdown} in a lockdown, {uncovered_in_fire} in a fire");
     if *lacks_fire_flow && *lacks_fire_panel {
         outln!("no device of this building can confirm a fire, so a fire releases no door; declare its fire alarm panel");
-    } else if *lacks_fire_flow {
-        outln!("no flow releases the doors in a fire; run `spalla flow settings spalla/fire-release --site {} --on`", modes.site);
-    } else if list.is_fire_flow_outdated {
-        outln!(
-            "the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release` and switch it on"
-        );
+    } else if *lacks_fire_flow || fire_flow_gap.is_some() {
+        let settings = format!("spalla flow settings spalla/fire-release --site {}", modes.site);
+        match fire_flow_gap {
+            None => outln!("no flow releases the doors in a fire; run `{settings} --on`"),
+            Some(FireFlowGap::NeedsMesh) => outln!("a fire releases no door while this building is cut off; run `{settings} --on`"),
+            Some(FireFlowGap::OtherPanels) => outln!("a flow for a fire ignores the fire alarm panels of this building; see `{settings}`"),
+            Some(FireFlowGap::Outdated) => {
+                outln!("the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release`, then");
+                outln!("`{settings} --on`");
+            }
+        }
     }
     for DoorModeRow { id, mode, unconfirmed, lockdown_cover, fire_cover, .. } in doors {
         let doubt = unconfirmed.as_ref().map(|doubt| format!(", not confirmed: {}", cell(doubt))).unwrap_or_default();

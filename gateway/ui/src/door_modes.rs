@@ -9,7 +9,7 @@ use axum::response::Response;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, ShowDoorModes};
+use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, FireFlowGap, ShowDoorModes};
 use spalla_shared::id::DeviceId;
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub struct DoorModes {
     uncovered_in_lockdown: usize,
     uncovered_in_fire: usize,
     lacks_fire_flow: bool,
-    is_fire_flow_outdated: bool,
+    fire_flow_gap: Option<FireFlowGap>,
     is_stale: bool,
 }
 
@@ -44,23 +44,23 @@ impl DoorModes {
             Err(refusal) if refusal.status == 503 => return Ok(Self { is_stale: true, ..Self::default() }),
             Err(refusal) => return Err(refusal),
         };
-        let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, is_fire_flow_outdated, doors, .. } = list;
+        let DoorModeList { modes, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, fire_flow_gap, doors, .. } = list;
         let doors = doors.into_iter().map(|door| (door.id.clone(), door)).collect();
-        Ok(Self { doors, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, is_fire_flow_outdated, is_stale: modes.is_stale })
+        Ok(Self { doors, uncovered_in_lockdown, uncovered_in_fire, lacks_fire_flow, fire_flow_gap, is_stale: modes.is_stale })
     }
 }
 
 #[derive(Deserialize)]
 struct ListQuery {
     site: String,
-    /// `unconfirmed` or `uncovered`.
+    /// `unconfirmed`, `uncovered` or `all`.
     only: Option<String>,
     after: Option<String>,
 }
 
 async fn list(client: Client, Query(ListQuery { site, only, after }): Query<ListQuery>) -> Result<Response, PageError> {
     let only = only.unwrap_or_else(|| "unconfirmed".into());
-    let query = DoorModeQuery { only: Some(only.clone()), doors: None, limit: Some(PAGE_LEN), after };
+    let query = DoorModeQuery { only: Some(only.clone()).filter(|only| only != "all"), doors: None, limit: Some(PAGE_LEN), after };
     let list = client.call(ShowDoorModes { site: site.clone(), query }).await?;
     client.page("pages/door_modes.html", json!({ "site": site, "only": only, "list": list.data, "stale": list.freshness.stale })).await
 }

@@ -8,7 +8,7 @@ use spalla_broker::client::Version;
 use spalla_shared::time::Timestamp;
 use spalla_systems::mail::ServerInFile;
 use spalla_tests::smtp_server::SmtpServer;
-use spalla_tests::{Api, Device, Mesh, Node, baseline, until};
+use spalla_tests::{Api, Device, Mesh, Node, until};
 
 /// More than fit into one log entry of the outcome, and on two pages.
 const WITHOUT_ADDRESS: usize = 1_200;
@@ -57,39 +57,6 @@ async fn pages_say_which_doors_are_confirmed_and_who_was_not_reached() {
     a_lockdown_names_the_doors_that_have_not_confirmed_it(&gus, &mut front).await;
     a_lockdown_is_extended_and_ends_without_that_of_an_area(&gus).await;
     an_evacuation_message_reaches_everybody_or_names_them(node, &gus, &mail).await;
-}
-
-#[tokio::test]
-async fn pages_warn_while_a_flow_of_an_earlier_release_is_to_release_the_doors() {
-    const WARNING: &str = "The flow for a fire is outdated";
-    const PAGES: [&str; 6] = ["/doors", "/doors/hq/back", "/devices/hq/back", "/doors/modes?site=hq", "/setup", "/setup/fire"];
-    let mut mesh = Mesh::init(PROGRAM, &["hq"]);
-    mesh.start_all();
-    mesh.wait_ready().await;
-    let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
-    api.declare(RESOURCES).await;
-    api.declare(
-        "{ kind: device, id: hq/fire-panel, profile: fire-panel }\n---\n{ kind: person, id: olga, name: Olga, roles: [ operator ] }",
-    )
-    .await;
-    let olga = Browser::log_in(api, "olga").await;
-
-    let earlier = std::fs::read_to_string(baseline::folder(2).join("config/site-flows/fire-release.yaml")).expect("the flow of 0.1.0");
-    // A new mesh has a later version, which must be outranked.
-    api.declare(&earlier.replace("version: '1.0.0'", "version: '90.0.0'")).await;
-    api.declare("{ kind: settings, flow: spalla/fire-release }").await;
-    for address in PAGES {
-        wait_for(&olga, address, WARNING).await;
-    }
-
-    let current = include_str!("../../../config/site-flows/fire-release.yaml");
-    let version = current.lines().find(|line| line.starts_with("  version:")).expect("a version");
-    api.declare(&current.replace(version, "  version: '91.0.0'")).await;
-    wait_for(&olga, "/setup/fire", "The fire release is switched on").await;
-    for address in PAGES {
-        assert!(!olga.page(address).await.contains(WARNING), "{address}");
-    }
 }
 
 const SEARCH: &str = "

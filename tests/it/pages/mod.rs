@@ -9,6 +9,7 @@ mod control_plane;
 mod desk;
 mod doors;
 mod emergencies;
+mod fire_readiness;
 mod floors;
 mod forms;
 mod guard;

@@ -35,6 +35,18 @@ pub struct DoorModeQuery {
     pub after: Option<String>,
 }
 
+/// Why doors can stay shut in a fire, although a flow for it is switched on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum FireFlowGap {
+    /// The release depends on an old version of a ready flow.
+    Outdated,
+    /// The setting `panels` of the flow names no fire alarm panel of this building.
+    OtherPanels,
+    /// Only a flow of the mesh releases the doors, so nothing does while the building is cut off.
+    NeedsMesh,
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct DoorModeList {
     pub modes: SiteModes,
@@ -51,15 +63,14 @@ pub struct DoorModeList {
     pub offline_titles: Vec<String>,
     /// Number of doors that nothing covers in a fire.
     pub uncovered_in_fire: usize,
-    /// No life-safety flow starts when a fire is confirmed at the site, so only wiring releases its doors.
+    /// No life-safety flow that can open doors starts when a fire is confirmed at the site, so only wiring releases its doors.
     #[serde(default)]
     pub lacks_fire_flow: bool,
     /// No device of the building can confirm a fire, so a flow that waits for that does not count.
     #[serde(default)]
     pub lacks_fire_panel: bool,
-    /// The release in a fire depends on an old version of a ready flow, which can leave doors shut.
-    #[serde(default)]
-    pub is_fire_flow_outdated: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fire_flow_gap: Option<FireFlowGap>,
     /// The titles of the doors that their own controller held shut before the lockdown. Its end leaves them shut.
     #[serde(default)]
     pub staying_shut: Vec<String>,

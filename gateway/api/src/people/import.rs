@@ -126,6 +126,8 @@ pub struct Planned {
     pub effect: Effect,
     /// The fields that change for a known person.
     pub changes: Vec<&'static str>,
+    /// Not in the list, but another entry of somebody who leaves.
+    pub is_second_entry: bool,
 }
 
 /// In the order in which a preview shows them.
@@ -265,7 +267,8 @@ impl Import<'_> {
     fn add_second_entries(&self, plan: &mut Plan, entries: &[&DeclaredPerson], listed: &mut HashMap<String, usize>) {
         for &other in entries {
             if !has_left(other) && self.caller != Some(&other.id) && listed.insert(other.id.clone(), 0).is_none() {
-                plan.people.push(Planned::new(None, DeclaredPerson { active: Some(false), ..row::unchanged(other) }, Some(other)));
+                let planned = Planned::new(None, DeclaredPerson { active: Some(false), ..row::unchanged(other) }, Some(other));
+                plan.people.push(Planned { is_second_entry: true, ..planned });
             }
         }
     }
@@ -288,16 +291,23 @@ impl Import<'_> {
 }
 
 impl Plan {
-    /// Corrects the plan with the response to its [`documents`]: only the mesh knows who had left before they were deleted.
+    /// Corrects the plan with the response to its [`documents`]: only the mesh knows everybody whom a deactivation keeps out.
     pub fn correct(&mut self, applied: &AppliedResources) {
-        let kept_out: HashSet<&String> = applied.added_as_deactivated.iter().collect();
-        self.people.iter_mut().filter(|one| kept_out.contains(&one.person.id)).for_each(|one| one.effect = Effect::Inactive);
+        let kept_out: HashSet<&String> = applied.kept_deactivated.iter().collect();
+        for one in self.people.iter_mut().filter(|one| kept_out.contains(&one.person.id)) {
+            one.changes.retain(|field| *field != "active");
+            one.effect = match one.effect {
+                Effect::Comes => Effect::Inactive,
+                Effect::Changes if one.changes.is_empty() => Effect::Stays,
+                other => other,
+            };
+        }
     }
 }
 
 impl Planned {
     fn new(row: Option<usize>, person: DeclaredPerson, before: Option<&DeclaredPerson>) -> Self {
-        let Some(before) = before else { return Self { row, person, effect: Effect::Comes, changes: Vec::new() } };
+        let Some(before) = before else { return Self { row, person, effect: Effect::Comes, changes: Vec::new(), is_second_entry: false } };
         let differ = |one: &[String], other: &[String]| BTreeSet::from_iter(one) != BTreeSet::from_iter(other);
         let contact =
             |key: &str| person.contact.as_ref().and_then(|all| all.get(key)) != before.contact.as_ref().and_then(|all| all.get(key));
@@ -319,7 +329,7 @@ impl Planned {
             () if changes.is_empty() => Effect::Stays,
             () => Effect::Changes,
         };
-        Self { row, person, effect, changes }
+        Self { row, person, effect, changes, is_second_entry: false }
     }
 }
 

@@ -77,9 +77,9 @@ pub struct AppliedResources {
     /// What remains to be done.
     #[serde(default)]
     pub findings: Vec<String>,
-    /// The ids of new people who get no access, because they are known to have left.
+    /// The ids of people who are new or declared as active, but get no access because they are known to have left.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub added_as_deactivated: Vec<String>,
+    pub kept_deactivated: Vec<String>,
     /// Which secrets the flows send to which hosts.
     #[serde(default)]
     pub secrets: Vec<String>,

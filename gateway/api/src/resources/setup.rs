@@ -1,6 +1,7 @@
 //! How far the organisation is set up. Nothing is stored for this: each figure is counted from what exists.
 
 use crate::Access::Needs;
+use crate::access::door_modes::FireFlowGap;
 use crate::{Read, Scope, endpoints};
 use serde::{Deserialize, Serialize};
 use spalla_shared::verb::Verb;
@@ -60,7 +61,6 @@ pub struct BuildingProgress {
     /// A flow that is on there releases the doors in a fire.
     #[serde(default)]
     pub has_fire_release: bool,
-    /// The release in a fire depends on an old version of a ready flow, which can leave doors shut.
-    #[serde(default)]
-    pub is_fire_flow_outdated: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fire_flow_gap: Option<FireFlowGap>,
 }

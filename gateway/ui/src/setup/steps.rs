@@ -93,7 +93,7 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
         Step::Tablet => progress.tablets > 0,
         Step::Fire => {
             progress.doors > 0
-                && buildings.iter().all(|building| building.has_fire_release && !building.is_fire_flow_outdated || !building.has_doors)
+                && buildings.iter().all(|building| building.has_fire_release && building.fire_flow_gap.is_none() || !building.has_doors)
         }
     };
     let address = match step {
@@ -166,7 +166,7 @@ mod tests {
         assert_eq!(next(&progress, Step::Tablet), "/setup/fire");
         progress.buildings[0].has_fire_release = true;
         assert_eq!(next(&progress, Step::Tablet), "/setup");
-        progress.buildings[0].is_fire_flow_outdated = true;
+        progress.buildings[0].fire_flow_gap = Some(spalla_api::access::door_modes::FireFlowGap::NeedsMesh);
         assert_eq!(next(&progress, Step::Tablet), "/setup/fire");
     }
 }

@@ -138,6 +138,24 @@ fn the_row_of_a_leaver_ends_the_access_of_an_entry_with_their_name_and_card() {
 }
 
 #[test]
+fn a_plan_tells_a_second_entry_from_somebody_who_is_missing() {
+    let people = plan(&["id|name|cards|active", "tom|Anna|7|no"], true).people;
+    let unlisted: Vec<_> = people.iter().filter(|one| one.row.is_none()).map(|one| (&*one.person.id, one.is_second_entry)).collect();
+    assert_eq!(unlisted, [("Anna", true), ("ben", false)]);
+}
+
+#[test]
+fn a_plan_promises_no_access_to_those_whom_the_mesh_keeps_out() {
+    for (row, effect, changes) in
+        [("new||yes", Effect::Inactive, &[][..]), ("tom||yes", Effect::Stays, &[]), ("tom|8|yes", Effect::Changes, &["cards"])]
+    {
+        let mut plan = plan(&["id|cards|active", row], false);
+        plan.correct(&AppliedResources { kept_deactivated: vec!["new".into(), "tom".into()], ..AppliedResources::default() });
+        assert_eq!((plan.people[0].effect, &plan.people[0].changes[..]), (effect, changes), "{row}");
+    }
+}
+
+#[test]
 fn a_plan_does_not_promise_a_leaver_the_card_of_their_successor() {
     let effects = ["tom|7|", "tom|7|no", "gone|7|yes", "tom|8|"].map(|row| plan(&["id|cards|active", row], false).people[0].effect);
     assert_eq!(effects, [Effect::Stays, Effect::Stays, Effect::Stays, Effect::Changes]);

@@ -51,7 +51,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
         uncovered_in_fire,
         lacks_fire_flow: !fire.has_flow,
         lacks_fire_panel: !fire.has_panel,
-        is_fire_flow_outdated: fire.is_flow_outdated,
+        fire_flow_gap: fire.gap,
         staying_shut,
         losing_holds,
         total,

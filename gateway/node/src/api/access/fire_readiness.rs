@@ -1,48 +1,73 @@
 //! Whether a fire at a site would release its doors.
 
+use spalla_api::access::door_modes::FireFlowGap;
 use spalla_engine::State;
-use spalla_shared::flow::plan::{Call, Plan, Schedule, Task, TaskKind};
-use spalla_shared::id::SiteId;
+use spalla_shared::flow::plan::{Call, Plan, Schedule, Scope, Task, TaskKind};
+use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::value::Value;
 
 const FIRE_EVENT: &str = "spalla.device.fire-confirmed";
 
 pub(crate) struct FireReadiness {
     /// A device of the site can confirm a fire.
     pub has_panel: bool,
-    /// A life-safety flow that is switched on at the site starts with such a fire, or with another event and calls `access.release`.
+    /// A life-safety flow that is switched on at the site starts with such a fire and can open doors, or starts with another event and
+    /// calls `access.release`.
     pub has_flow: bool,
-    /// The release depends on a ready flow that only sends commands to a group of doors, as those of release 0.1.0 do.
-    pub is_flow_outdated: bool,
+    pub gap: Option<FireFlowGap>,
 }
 
 impl FireReadiness {
     pub fn of(mesh: &State, site: &SiteId) -> Self {
-        let mut profiles = mesh.devices_at(site).filter_map(|known| mesh.profiles.get(&known.device.profile));
-        let has_panel = profiles.any(|profile| profile.declares_event("fire-confirmed"));
-        let mut flows: Vec<&Plan> = Vec::new();
+        let is_panel = |profile: &str| mesh.profiles.get(profile).is_some_and(|profile| profile.declares_event("fire-confirmed"));
+        let panels: Vec<&DeviceId> = mesh.devices_at(site).filter(|one| is_panel(&one.device.profile)).map(|one| &one.device.id).collect();
+        let has_panel = !panels.is_empty();
+        let (mut flows, mut ignores_panels): (Vec<&Plan>, bool) = (Vec::new(), false);
         for plan in mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)) {
-            if plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site)) && starts_in_fire(plan, has_panel) {
-                flows.push(plan);
+            if plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site)) && opens_in_fire(plan, has_panel) {
+                match listens_to(&mesh.flow_settings(&plan.key, Some(site)), &panels) {
+                    true => flows.push(plan),
+                    false => ignores_panels = true,
+                }
             }
         }
-        let is_flow_outdated = flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan));
-        Self { has_panel, has_flow: !flows.is_empty(), is_flow_outdated }
+        let can_be_cut_off = mesh.nodes.values().any(|node| node.site != *site);
+        let gap = match () {
+            () if flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan)) => {
+                Some(FireFlowGap::Outdated)
+            }
+            () if flows.iter().any(|plan| plan.scope == Scope::Site || !can_be_cut_off) => None,
+            () if ignores_panels => Some(FireFlowGap::OtherPanels),
+            () => (!flows.is_empty()).then_some(FireFlowGap::NeedsMesh),
+        };
+        Self { has_panel, has_flow: !flows.is_empty(), gap }
     }
 }
 
-fn starts_in_fire(plan: &Plan, has_panel: bool) -> bool {
+fn opens_in_fire(plan: &Plan, has_panel: bool) -> bool {
     let Some(Schedule::On(selection)) = &plan.schedule else { return false };
+    let can_open = |task: &Task| calls(task, "device.command") || matches!(task.kind, TaskKind::Run(_) | TaskKind::Call(Call::Http(_)));
     selection.filters().iter().any(|filter| match filter.literal_type().is_some_and(|kind| &**kind == FIRE_EVENT) {
-        true => has_panel,
+        true => has_panel && (releases_building(plan) || plan.tasks.iter().any(can_open)),
         false => releases_building(plan),
     })
 }
 
-fn releases_building(plan: &Plan) -> bool {
-    let releases = |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == "access.release");
-    plan.tasks.iter().any(releases)
+/// The setting `panels` of the ready flows and their copies: without a choice, every panel counts.
+fn listens_to(settings: &Value, panels: &[&DeviceId]) -> bool {
+    let chosen = settings.get("panels").and_then(Value::as_array).unwrap_or_default();
+    chosen.is_empty() || panels.iter().any(|panel| chosen.iter().any(|id| id.as_str() == Some(panel.as_str())))
 }
 
+fn releases_building(plan: &Plan) -> bool {
+    plan.tasks.iter().any(|task| calls(task, "access.release"))
+}
+
+fn calls(task: &Task, name: &str) -> bool {
+    matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == name)
+}
+
+/// A ready flow that only sends commands to a group of doors, as those of release 0.1.0 do.
 fn is_outdated(plan: &Plan) -> bool {
     match (&*plan.key.namespace, &*plan.key.name) {
         ("spalla", "fire-release") => !releases_building(plan),

@@ -78,10 +78,15 @@ pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by
     people.filter_map(finding).collect()
 }
 
-/// The ids of the new people in `resources` whom an earlier deactivation keeps out.
-pub(in crate::api) fn added_as_deactivated(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
-    let new = resources.iter().filter_map(Person::of).filter(|person| person.is_active() && !state.people.contains_key(&person.id));
-    new.filter(|person| !Draft::of_declaration(state, person, Source::of_declaration(by)).person().is_active())
+/// The ids of the new or returning people in `resources` whom an earlier deactivation keeps out.
+pub(in crate::api) fn kept_deactivated(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
+    let comes = |person: &&Person| match state.people.get(&person.id) {
+        Some(known) => !known.is_active() && person.active == Some(true),
+        None => person.is_active(),
+    };
+    let coming = resources.iter().filter_map(Person::of).filter(comes);
+    coming
+        .filter(|person| !Draft::of_declaration(state, person, Source::of_declaration(by)).person().is_active())
         .map(|person| person.id.to_string())
         .collect()
 }

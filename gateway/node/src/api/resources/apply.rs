@@ -6,7 +6,7 @@ use super::library::not_set_up;
 use crate::api::access::areas;
 use crate::api::devices::declared::door_findings;
 use crate::api::devices::{rewiring, sites};
-use crate::api::people::changes::{added_as_deactivated, declared_returns};
+use crate::api::people::changes::{declared_returns, kept_deactivated};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
@@ -172,9 +172,9 @@ impl Request {
                 findings.chain(declared_returns(state, &resources, &principal.actor)).chain(super::conditions::findings(&resources));
             (policy_findings(state, &resources), findings.chain(roles_without_building(state, &resources)).collect())
         });
-        let added_as_deactivated = self.read(copy.as_ref(), |state| added_as_deactivated(state, &resources, &principal.actor));
+        let kept_deactivated = self.read(copy.as_ref(), |state| kept_deactivated(state, &resources, &principal.actor));
         let response = AppliedResources {
-            added_as_deactivated,
+            kept_deactivated,
             declared: resources.iter().map(title).collect(),
             findings,
             policies,

@@ -1,6 +1,7 @@
 //! How far the organisation is set up, counted from what exists.
 
 use crate::api::access::fire_readiness::FireReadiness;
+use crate::api::devices::reachability::Reachability;
 use crate::api::people::list::{awaits_login, valid_links};
 use crate::api::{App, Routes};
 use spalla_api::resources::setup::{BuildingProgress, SetupProgress, ShowSetup};
@@ -19,6 +20,7 @@ pub fn routes() -> Routes {
 }
 
 async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
+    let reachability = Reachability::of(&app).await;
     let now = app.group.now();
     let progress = {
         let state = app.group.state().read();
@@ -31,7 +33,7 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
             url: app.config.public_url(),
             ..SetupProgress::default()
         };
-        count_doors(&state, &mut progress);
+        count_doors(&state, &reachability, &mut progress);
         let links = valid_links(&state, now);
         // Many people have the same roles.
         let mut is_tablet: BTreeMap<Vec<&Arc<str>>, bool> = BTreeMap::new();
@@ -61,18 +63,19 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
         has_doors: devices.any(|known| state.profiles.get(&known.device.profile).is_some_and(|profile| profile.is_door())),
         has_fire_panel: fire.has_panel,
         has_fire_release: fire.has_flow,
-        is_fire_flow_outdated: fire.is_flow_outdated,
+        fire_flow_gap: fire.gap,
         has_gateway: state.nodes.values().any(|node| node.site == *site),
         receives_visitors: has_settings && state.current_flow(VISITOR_FLOW).is_some_and(|flow| state.is_switched_on(flow, Some(site))),
     }
 }
 
-fn count_doors(state: &State, progress: &mut SetupProgress) {
+fn count_doors(state: &State, reachability: &Reachability, progress: &mut SetupProgress) {
     let doors = state.devices.values().filter(|known| state.profiles.get(&known.device.profile).is_some_and(|profile| profile.is_door()));
     let doors: Vec<_> = doors.collect();
     progress.doors = doors.len();
-    progress.doors_online = doors.iter().filter(|door| door.attached.is_some()).count();
+    progress.doors_online = doors.iter().filter(|door| reachability.is_online(door)).count();
     progress.doors_without_egress = doors.iter().filter(|door| door.device.egress.is_none()).count();
-    let unfinished = doors.iter().find(|door| door.device.egress.is_none()).or_else(|| doors.iter().find(|door| door.attached.is_none()));
+    let unfinished =
+        doors.iter().find(|door| door.device.egress.is_none()).or_else(|| doors.iter().find(|door| !reachability.is_online(door)));
     progress.unfinished_door = unfinished.map(|door| door.device.id.to_string());
 }

@@ -46,6 +46,8 @@ setup-short-fire = Brandfall
 setup-about-fire = Solange das in einem Gebäude nicht eingerichtet ist, gibt Spalla dort im Brandfall keine Tür frei.
 setup-has-fire = Die Freigabe im Brandfall ist eingeschaltet
 setup-fire-off = Spalla gibt im Brandfall keine Tür frei
+setup-fire-gap = Türen können bei einem Brand verschlossen bleiben
+setup-fire-release-settings = Einstellungen der Freigabe
 setup-fire-help = Ihre Brandmeldezentrale kann Spalla die Türen freigeben und alle warnen lassen. Das ergänzt einen Fluchtweg, der ohne Spalla funktioniert, und ersetzt ihn nicht.
 setup-fire-no-door = Fügen Sie zuerst eine Tür hinzu.
 setup-fire-panel = Brandmeldezentrale
@@ -263,6 +265,7 @@ import-effect-goes = Zutritt endet
 import-effect-stays = Unverändert
 import-change = Änderung
 import-returns = War ausgeschieden und erhält wieder Zutritt
+import-second-entry = Zweiter Eintrag einer ausgeschiedenen Person
 import-not-listed = Nicht in der Liste
 import-prune = { $count ->
     [one] Die Liste ist vollständig: Zutritt der einen Person beenden, die darin fehlt

@@ -46,6 +46,8 @@ setup-short-fire = Fire
 setup-about-fire = Until this is set up in a building, Spalla releases none of its doors in a fire.
 setup-has-fire = The fire release is switched on
 setup-fire-off = Spalla releases no door in a fire
+setup-fire-gap = Doors can stay shut in a fire
+setup-fire-release-settings = Settings of the fire release
 setup-fire-help = Your fire alarm panel can make Spalla release the doors and warn everybody. This adds to a way out that works without Spalla, and does not replace it.
 setup-fire-no-door = Add a door first.
 setup-fire-panel = Fire alarm panel
@@ -263,6 +265,7 @@ import-effect-goes = Access ends
 import-effect-stays = Unchanged
 import-change = Change
 import-returns = Had left, and gets access again
+import-second-entry = Second entry of somebody who has left
 import-not-listed = Not in the list
 import-prune = { $count ->
     [one] The list is complete: end the access of the one person who is not in it
