@@ -119,7 +119,9 @@ fn print(list: &DoorModeList) {
         match fire_flow_gap {
             None => outln!("no flow releases the doors in a fire; run `{settings} --on`"),
             Some(FireFlowGap::NeedsMesh) => outln!("a fire releases no door while this building is cut off; run `{settings} --on`"),
-            Some(FireFlowGap::OtherPanels) => outln!("a flow for a fire ignores the fire alarm panels of this building; see `{settings}`"),
+            Some(FireFlowGap::OtherPanels) => {
+                outln!("the release ignores a fire alarm panel of this building; see `panels` in `{settings}`")
+            }
             Some(FireFlowGap::Outdated) => {
                 outln!("the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release`, then");
                 outln!("`{settings} --on`");

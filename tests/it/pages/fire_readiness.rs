@@ -47,8 +47,13 @@ async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
         (settings("evacuation", "site: hq, enabled: true"), "while this building cannot reach", settings("fire-release", "enabled: true")),
         (
             settings("fire-release", "site: hq, values: { panels: [ hq/back ] }"),
-            "ignores the fire alarm panels",
+            "ignores a fire alarm panel",
             settings("fire-release", "site: hq, values: { panels: [ hq/fire-panel ] }"),
+        ),
+        (
+            "{ kind: device, id: hq/new-panel, profile: fire-panel }".into(),
+            "ignores a fire alarm panel",
+            settings("fire-release", "site: hq, enabled: true"),
         ),
         (earlier.replace("version: '1.0.0'", "version: '90.0.0'"), "is outdated and", current.replace(version, "  version: '91.0.0'")),
     ] {

@@ -22,25 +22,21 @@ impl FireReadiness {
         let is_panel = |profile: &str| mesh.profiles.get(profile).is_some_and(|profile| profile.declares_event("fire-confirmed"));
         let panels: Vec<&DeviceId> = mesh.devices_at(site).filter(|one| is_panel(&one.device.profile)).map(|one| &one.device.id).collect();
         let has_panel = !panels.is_empty();
-        let (mut flows, mut ignores_panels): (Vec<&Plan>, bool) = (Vec::new(), false);
-        for plan in mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)) {
-            if plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site)) && opens_in_fire(plan, has_panel) {
-                match listens_to(&mesh.flow_settings(&plan.key, Some(site)), &panels) {
-                    true => flows.push(plan),
-                    false => ignores_panels = true,
-                }
-            }
-        }
+        let is_on = |plan: &&Plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site));
+        let plans = mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)).map(AsRef::as_ref);
+        let flows: Vec<&Plan> = plans.filter(is_on).filter(|plan| opens_in_fire(plan, has_panel)).collect();
+        let hears = |plan: &Plan, panel: &DeviceId| listens_to(&mesh.flow_settings(&plan.key, Some(site)), panel);
+        let has_flow = flows.iter().any(|plan| !has_panel || panels.iter().any(|panel| hears(plan, panel)));
         let can_be_cut_off = mesh.nodes.values().any(|node| node.site != *site);
-        let gap = match () {
-            () if flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan)) => {
-                Some(FireFlowGap::Outdated)
-            }
-            () if flows.iter().any(|plan| plan.scope == Scope::Site || !can_be_cut_off) => None,
-            () if ignores_panels => Some(FireFlowGap::OtherPanels),
-            () => (!flows.is_empty()).then_some(FireFlowGap::NeedsMesh),
+        let local: Vec<&Plan> = flows.iter().copied().filter(|plan| plan.scope == Scope::Site || !can_be_cut_off).collect();
+        let gap = if flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan)) {
+            Some(FireFlowGap::Outdated)
+        } else if local.is_empty() {
+            has_flow.then_some(FireFlowGap::NeedsMesh)
+        } else {
+            panels.iter().any(|panel| !local.iter().any(|plan| hears(plan, panel))).then_some(FireFlowGap::OtherPanels)
         };
-        Self { has_panel, has_flow: !flows.is_empty(), gap }
+        Self { has_panel, has_flow, gap }
     }
 }
 
@@ -54,9 +50,9 @@ fn opens_in_fire(plan: &Plan, has_panel: bool) -> bool {
 }
 
 /// The setting `panels` of the ready flows and their copies: without a choice, every panel counts.
-fn listens_to(settings: &Value, panels: &[&DeviceId]) -> bool {
+fn listens_to(settings: &Value, panel: &DeviceId) -> bool {
     let chosen = settings.get("panels").and_then(Value::as_array).unwrap_or_default();
-    chosen.is_empty() || panels.iter().any(|panel| chosen.iter().any(|id| id.as_str() == Some(panel.as_str())))
+    chosen.is_empty() || chosen.iter().any(|id| id.as_str() == Some(panel.as_str()))
 }
 
 fn releases_building(plan: &Plan) -> bool {
