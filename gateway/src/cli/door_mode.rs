@@ -118,7 +118,7 @@ fn print(list: &DoorModeList) {
         let settings = format!("spalla flow settings spalla/fire-release --site {}", modes.site);
         match fire_flow_gap {
             None => outln!("no flow releases the doors in a fire; run `{settings} --on`"),
-            Some(FireFlowGap::NeedsMesh) => outln!("a fire releases no door while this building is cut off; run `{settings} --on`"),
+            Some(FireFlowGap::NeedsMesh) => outln!("the fire release is off, so doors can stay shut in a fire; run `{settings} --on`"),
             Some(FireFlowGap::OtherPanels) => {
                 outln!("the release ignores a fire alarm panel of this building; see `panels` in `{settings}`")
             }

@@ -41,7 +41,7 @@ pub struct DoorModeQuery {
 pub enum FireFlowGap {
     /// The release depends on an old version of a ready flow.
     Outdated,
-    /// The setting `panels` of the flow names no fire alarm panel of this building.
+    /// The setting `panels` of the flow leaves out a fire alarm panel of this building.
     OtherPanels,
     /// Only a flow of the mesh releases the doors, so nothing does while the building is cut off.
     NeedsMesh,
