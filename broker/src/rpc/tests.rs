@@ -58,7 +58,8 @@ impl Service for Echo {
                 tokio::task::yield_now().await;
                 Ok(body)
             }
-            "panic" => panic!("on purpose"),
+            // Without the panic hook: a backtrace can block this thread until the peer gives up the connection.
+            "panic" => std::panic::resume_unwind(Box::new("on purpose")),
             "fail" => Err(RpcError::Failed("it broke".into())),
             other => Err(RpcError::Rejected(format!("no method `{other}`"))),
         }
@@ -133,6 +134,8 @@ async fn a_panic_in_a_request_handler_affects_no_other_request() {
     let mesh = Authority::new();
     let (server, echo) = server(&mesh.issue("node-1")).await;
     let peer = Arc::new(Peer::new(&server.address().to_string(), &mesh.issue("node-2"), "calls").unwrap());
+    // The short timeout below must not include the TLS handshake.
+    assert!(peer.wait_connected(TIMEOUT).await);
     let waiting = tokio::spawn({
         let peer = peer.clone();
         async move { peer.call("wait", Bytes::new(), TIMEOUT).await }
