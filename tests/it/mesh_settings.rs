@@ -21,12 +21,12 @@ do:
 #[tokio::test]
 async fn a_building_that_is_cut_off_sends_mail() {
     let (mut mesh, server) = (linked_mesh(&["hq", "plant", "depot"]).await, SmtpServer::start(Some(LOGIN)).await);
-    assert!(status_text(&mesh.nodes[0]).contains("no mail server, so no mail is sent"));
+    assert!(status_text(&mesh.nodes[0]).await.contains("no mail server, so no mail is sent"));
     assert_eq!(set_server(&mesh.nodes[1], server.port, Some(PASSWORD)).await.status, 200);
     assert_eq!(mesh.nodes[0].api.apply(MAIL_FLOW).await.status, 200);
     wait_mirrored(&mesh, "plant", &[1]).await;
     wait_sources(&mesh.nodes[0], &["mesh"; 3]).await;
-    assert!(!status_text(&mesh.nodes[0]).contains("mail"));
+    assert!(!status_text(&mesh.nodes[0]).await.contains("mail"));
 
     mesh.isolate(&[1]);
     mesh.nodes[1].stop().await;
@@ -75,7 +75,7 @@ async fn a_stored_password_is_never_shown_and_never_sent_to_another_server() {
     let moved = format!("{{ host: 127.0.0.1, port: {}, encryption: none, sender: a@example.com, user: spalla }}", other.port);
     assert!(node.api.apply(&format!("{{ kind: organisation, mail: {moved} }}")).await.text.contains("no password is stored"));
     assert_eq!((&send_test(node).await["accepted"], other.logins()), (&json!(false), Vec::new()));
-    assert!(status_text(node).contains("the password of the mail server is missing at gateway 1"));
+    assert!(status_text(node).await.contains("the password of the mail server is missing at gateway 1"));
 }
 
 #[tokio::test]
@@ -129,10 +129,10 @@ async fn a_server_in_the_configuration_file_takes_precedence_and_is_reported() {
     mesh.start_all();
     mesh.wait_ready().await;
     wait_sources(&mesh.nodes[0], &["file", "none"]).await;
-    assert!(status_text(&mesh.nodes[0]).contains("no mail server at gateway 2"));
+    assert!(status_text(&mesh.nodes[0]).await.contains("no mail server at gateway 2"));
     assert_eq!(set_server(&mesh.nodes[0], shared.port, Some(PASSWORD)).await.status, 200);
     wait_sources(&mesh.nodes[0], &["file", "mesh"]).await;
-    assert!(status_text(&mesh.nodes[0]).contains("not used at gateway 1"));
+    assert!(status_text(&mesh.nodes[0]).await.contains("not used at gateway 1"));
     send_test(&mesh.nodes[0]).await;
     own.message_to("olga@example.com").await;
     assert!(shared.logins().is_empty());
@@ -203,8 +203,8 @@ async fn wait_sources(node: &Node, expected: &[&str]) {
     .await;
 }
 
-fn status_text(node: &Node) -> String {
-    String::from_utf8_lossy(&node.cli(&["mesh", "status"]).stdout).into_owned()
+async fn status_text(node: &Node) -> String {
+    String::from_utf8_lossy(&node.cli_async(&["mesh", "status"]).await.stdout).into_owned()
 }
 
 fn assert_no_password(folder: &Path, log: &str) {
