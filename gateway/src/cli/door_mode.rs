@@ -120,7 +120,8 @@ fn print(list: &DoorModeList) {
             None => outln!("no flow releases the doors in a fire; run `{settings} --on`"),
             Some(FireFlowGap::NeedsMesh) => outln!("the fire release is off, so doors can stay shut in a fire; run `{settings} --on`"),
             Some(FireFlowGap::OtherPanels) => {
-                outln!("the release ignores a fire alarm panel of this building; see `panels` in `{settings}`")
+                outln!("the release ignores a fire alarm panel of this building, so doors can stay shut; see `panels` in");
+                outln!("`{settings}`, and in the settings of spalla/evacuation");
             }
             Some(FireFlowGap::Outdated) => {
                 outln!("the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release`, then");

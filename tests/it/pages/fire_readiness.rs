@@ -4,28 +4,23 @@ use super::emergencies::wait_for;
 use super::{Browser, wait_for_default_flows};
 use crate::PROGRAM;
 use crate::isolated_site::wait_mirrored;
-use spalla_tests::{Mesh, baseline};
+use spalla_tests::{Mesh, Node, baseline};
 
 const RESOURCES: &str = "
 { kind: person, id: olga, name: Olga, roles: [ operator ] }
+---
+{ kind: person, id: gus, name: Gus, roles: [ guard ] }
 ---
 { kind: device, id: hq/back, profile: room-lock, title: Back door, egress: mechanical }
 ---
 { kind: device, id: hq/fire-panel, profile: fire-panel }
 ";
 
-const ONLY_A_NOTE: &str = "
-document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0', metadata: { spalla/scope: site, spalla/priority: life-safety } }
-schedule: { on: { one: { with: { type: spalla.device.fire-confirmed } } } }
-do: [ { note: { call: 'audit.note:1.0.0@default', with: { subject: fire, text: a fire } } } ]
-";
-
 const PAGES: [&str; 5] = ["/doors?site=hq", "/doors/hq/back", "/devices/hq/back", "/doors/modes?site=hq&only=all", "/setup/fire"];
 const PROMISE: &str = "The fire release is switched on";
 const GAP: &str = "Doors can stay shut in a fire";
 
-#[tokio::test]
-async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
+async fn two_buildings() -> Mesh {
     let mut mesh = Mesh::init(PROGRAM, &["hq", "plant"]);
     mesh.start_all();
     mesh.wait_ready().await;
@@ -33,10 +28,58 @@ async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
     wait_for_default_flows(api).await;
     api.declare(RESOURCES).await;
     wait_mirrored(&mesh, "hq", &[0]).await;
-    let olga = Browser::log_in(api, "olga").await;
+    mesh
+}
 
-    api.declare(ONLY_A_NOTE).await;
-    wait_for(&olga, "/doors/hq/back", "no flow releases it").await;
+async fn shown_modes(node: &Node) -> String {
+    String::from_utf8_lossy(&node.cli_async(&["door-mode", "show", "hq"]).await.stdout).into_owned()
+}
+
+fn own_flow(name: &str, version: usize, schedule: &str, task: &str) -> String {
+    let metadata = "{ spalla/scope: site, spalla/priority: life-safety }";
+    format!(
+        "document: {{ dsl: '1.0.3', namespace: it, name: {name}, version: '{version}.0.0', metadata: {metadata} }}\n{schedule}\ndo: [ step: {task} ]"
+    )
+}
+
+#[tokio::test]
+async fn an_own_flow_counts_as_a_release_only_if_it_holds_doors_open() {
+    let mesh = two_buildings().await;
+    let api = &mesh.nodes[0].api;
+    let gus = Browser::log_in(api, "gus").await;
+    let command =
+        |device: &str, name: &str| format!("{{ call: 'device.command:1.0.0@default', with: {{ target: {device}, command: '{name}' }} }}");
+    let run = |name: &str, version: &str| format!("{{ run: {{ workflow: {{ namespace: it, name: {name}, version: '{version}' }} }} }}");
+    let note = "{ call: 'audit.note:1.0.0@default', with: { subject: fire, text: a fire } }".to_owned();
+    let release = "{ call: 'access.release:1.0.0@default', with: { site: hq, to: 'role:guard' } }".to_owned();
+    api.declare("{ kind: device, id: hq/side, profile: homie-lock, egress: mechanical }").await;
+    api.declare(&own_flow("part", 1, "", &release)).await;
+    api.declare(&own_flow("part", 2, "", &note)).await;
+
+    let on_fire = "schedule: { on: { one: { with: { type: spalla.device.fire-confirmed, source: /sites/hq/devices/fire-panel } } } }";
+    // Each version replaces the one before it, so that the page must change every time.
+    let cases = [
+        (release.clone(), note),
+        (command("hq/back", "release"), command("hq/back", "lock")),
+        (command("hq/side", "unlock"), command("hq/back", "${ .name }")),
+        (run("part", "1.0.0"), run("part", "latest")),
+        (release.clone(), run("fire", "latest")),
+        (release, "{ call: http, with: { method: post, endpoint: 'https://chat.example/fire' } }".to_owned()),
+    ];
+    for (index, (releases, does_not)) in cases.iter().enumerate() {
+        api.declare(&own_flow("fire", 2 * index + 1, on_fire, releases)).await;
+        wait_for(&gus, "/doors/hq/back", "commanded to hold the door open").await;
+        api.declare(&own_flow("fire", 2 * index + 2, on_fire, does_not)).await;
+        wait_for(&gus, "/doors/hq/back", "no flow releases it").await;
+        assert!(shown_modes(&mesh.nodes[0]).await.contains("no flow releases the doors"), "{does_not}");
+    }
+}
+
+#[tokio::test]
+async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
+    let mesh = two_buildings().await;
+    let api = &mesh.nodes[0].api;
+    let (olga, gus) = (Browser::log_in(api, "olga").await, Browser::log_in(api, "gus").await);
 
     let settings = |flow: &str, rest: &str| format!("{{ kind: settings, flow: spalla/{flow}, {rest} }}");
     let current = include_str!("../../../config/site-flows/fire-release.yaml");
@@ -62,9 +105,12 @@ async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
             assert!(!wait_for(&olga, address, warning).await.contains(PROMISE), "{address}");
         }
         assert!(olga.page("/setup").await.contains(GAP), "{warning}");
+        assert!(gus.page("/doors?site=hq").await.contains(warning), "{warning}");
+        assert!(shown_modes(&mesh.nodes[0]).await.contains(" shut"), "{warning}");
 
         api.declare(&remedy).await;
         wait_for(&olga, "/setup/fire", PROMISE).await;
+        assert!(!shown_modes(&mesh.nodes[0]).await.contains(" shut"), "{warning}");
         for address in PAGES.into_iter().chain(["/setup"]) {
             let page = olga.page(address).await;
             assert!(!page.contains(warning) && !page.contains(GAP), "{address}: {warning}");

@@ -2,17 +2,21 @@
 
 use spalla_api::access::door_modes::FireFlowGap;
 use spalla_engine::State;
-use spalla_shared::flow::plan::{Call, Plan, Schedule, Scope, Task, TaskKind};
+use spalla_engine::state::precedence::EVACUATION_COMMAND;
+use spalla_shared::device::DoorModeName;
+use spalla_shared::flow::plan::{Call, Plan, RunWorkflow, Schedule, Scope, Task, TaskKind, Template};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::value::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 const FIRE_EVENT: &str = "spalla.device.fire-confirmed";
 
 pub(crate) struct FireReadiness {
     /// A device of the site can confirm a fire.
     pub has_panel: bool,
-    /// A life-safety flow that is switched on at the site starts with such a fire and can open doors, or starts with another event and
-    /// calls `access.release`.
+    /// A life-safety flow that is switched on at the site starts with such a fire and holds doors open, or starts with another event
+    /// and calls `access.release`.
     pub has_flow: bool,
     pub gap: Option<FireFlowGap>,
 }
@@ -23,8 +27,9 @@ impl FireReadiness {
         let panels: Vec<&DeviceId> = mesh.devices_at(site).filter(|one| is_panel(&one.device.profile)).map(|one| &one.device.id).collect();
         let has_panel = !panels.is_empty();
         let is_on = |plan: &&Plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site));
-        let plans = mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)).map(AsRef::as_ref);
-        let flows: Vec<&Plan> = plans.filter(is_on).filter(|plan| opens_in_fire(plan, has_panel)).collect();
+        let commands = release_commands(mesh, site);
+        let opens = |plan: &&Plan| opens_in_fire(plan, has_panel && holds_doors_open(mesh, plan, &commands));
+        let flows: Vec<&Plan> = current_plans(mesh).filter(is_on).filter(opens).collect();
         let hears = |plan: &Plan, panel: &DeviceId| listens_to(&mesh.flow_settings(&plan.key, Some(site)), panel);
         let has_flow = flows.iter().any(|plan| !has_panel || panels.iter().any(|panel| hears(plan, panel)));
         let can_be_cut_off = mesh.nodes.values().any(|node| node.site != *site);
@@ -40,13 +45,49 @@ impl FireReadiness {
     }
 }
 
-fn opens_in_fire(plan: &Plan, has_panel: bool) -> bool {
+fn current_plans(mesh: &State) -> impl Iterator<Item = &Plan> {
+    mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)).map(AsRef::as_ref)
+}
+
+fn opens_in_fire(plan: &Plan, opens_for_panel: bool) -> bool {
     let Some(Schedule::On(selection)) = &plan.schedule else { return false };
-    let can_open = |task: &Task| calls(task, "device.command") || matches!(task.kind, TaskKind::Run(_) | TaskKind::Call(Call::Http(_)));
     selection.filters().iter().any(|filter| match filter.literal_type().is_some_and(|kind| &**kind == FIRE_EVENT) {
-        true => has_panel && (releases_building(plan) || plan.tasks.iter().any(can_open)),
+        true => opens_for_panel,
         false => releases_building(plan),
     })
+}
+
+/// The commands that hold a door of the site open.
+fn release_commands(mesh: &State, site: &SiteId) -> BTreeSet<Arc<str>> {
+    let profiles: BTreeSet<&str> = mesh.devices_at(site).map(|one| &*one.device.profile).collect();
+    let own = profiles.into_iter().filter_map(|profile| mesh.profiles.get(profile)?.in_mode(DoorModeName::Released).command);
+    own.map(|command| command.name).chain([EVACUATION_COMMAND.into()]).collect()
+}
+
+/// Whether the flow, or one that it runs, releases a building or sends one of `commands`. A computed command or an HTTP call may as well
+/// sound a siren, so neither counts.
+fn holds_doors_open(mesh: &State, plan: &Plan, commands: &BTreeSet<Arc<str>>) -> bool {
+    let holds = |task: &Task| {
+        let command = arguments(task, "device.command").and_then(|with| with.literal_field("command")?.as_str());
+        command.is_some_and(|command| commands.contains(command))
+    };
+    let (mut pending, mut seen) = (vec![plan], BTreeSet::from([&plan.key]));
+    while let Some(plan) = pending.pop() {
+        if releases_building(plan) || plan.tasks.iter().any(holds) {
+            return true;
+        }
+        let started = plan.tasks.iter().filter_map(|task| if let TaskKind::Run(run) = &task.kind { subflow(mesh, run) } else { None });
+        pending.extend(started.filter(|plan| seen.insert(&plan.key)));
+    }
+    false
+}
+
+fn subflow<'a>(mesh: &'a State, run: &RunWorkflow) -> Option<&'a Plan> {
+    let has_name = |plan: &&Plan| plan.key.namespace == run.namespace && plan.key.name == run.name;
+    match &*run.version {
+        "latest" => current_plans(mesh).find(has_name),
+        version => mesh.plans.values().map(AsRef::as_ref).filter(has_name).find(|plan| *plan.key.version == *version),
+    }
 }
 
 /// The setting `panels` of the ready flows and their copies: without a choice, every panel counts.
@@ -56,11 +97,15 @@ fn listens_to(settings: &Value, panel: &DeviceId) -> bool {
 }
 
 fn releases_building(plan: &Plan) -> bool {
-    plan.tasks.iter().any(|task| calls(task, "access.release"))
+    plan.tasks.iter().any(|task| arguments(task, "access.release").is_some())
 }
 
-fn calls(task: &Task, name: &str) -> bool {
-    matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if &**function == name)
+/// `None` unless the task calls the function `name`.
+fn arguments<'a>(task: &'a Task, name: &str) -> Option<&'a Template> {
+    match &task.kind {
+        TaskKind::Call(Call::Function { function, with }) if &**function == name => Some(with),
+        _ => None,
+    }
 }
 
 /// A ready flow that only sends commands to a group of doors, as those of release 0.1.0 do.
