@@ -58,37 +58,36 @@ pub(super) async fn make_current(app: &App) {
     }
 }
 
-/// The people who have left, and whom `resources` declare as active: whether each returns or stays deactivated.
-pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
+/// What happens to the people who have left, and whom resources declare as active.
+#[derive(Default)]
+pub(in crate::api) struct DeclaredReturns {
+    /// For each of them, whether they return or stay deactivated.
+    pub findings: Vec<String>,
+    /// The ids of the new or returning people whom an earlier deactivation keeps out.
+    pub kept_deactivated: Vec<String>,
+}
+
+pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by: &Actor) -> DeclaredReturns {
     let is_meant_active = |person: &&Person| person.active.unwrap_or_else(|| !state.people.contains_key(&person.id));
-    let people = resources.iter().filter_map(Person::of).filter(is_meant_active).filter(|_| state.semantics >= GOVERNANCE);
-    let finding = |person: &Person| {
+    let mut returns = DeclaredReturns::default();
+    for person in resources.iter().filter_map(Person::of).filter(is_meant_active).filter(|_| state.semantics >= GOVERNANCE) {
         let (id, draft) = (&person.id, Draft::of_declaration(state, person, Source::of_declaration(by)));
         if !draft.person().is_active() {
             let cause = if person.active.is_some() { "another source has done that" } else { "they had left before" };
-            return Some(format!(
+            returns.findings.push(format!(
                 "person {id} stays deactivated, because {cause}; to overrule it, give them access again under People, or run \
                  `spalla person reactivate {id}`"
             ));
+            if !state.people.get(id).is_some_and(Person::is_active) {
+                returns.kept_deactivated.push(id.to_string());
+            }
+        } else if draft.is_return() {
+            returns
+                .findings
+                .push(format!("person {id} had left, and is declared as active again; `spalla person deactivate {id}` undoes it"));
         }
-        draft
-            .is_return()
-            .then(|| format!("person {id} had left, and is declared as active again; `spalla person deactivate {id}` undoes it"))
-    };
-    people.filter_map(finding).collect()
-}
-
-/// The ids of the new or returning people in `resources` whom an earlier deactivation keeps out.
-pub(in crate::api) fn kept_deactivated(state: &State, resources: &[Resource], by: &Actor) -> Vec<String> {
-    let comes = |person: &&Person| match state.people.get(&person.id) {
-        Some(known) => !known.is_active() && person.active == Some(true),
-        None => person.is_active(),
-    };
-    let coming = resources.iter().filter_map(Person::of).filter(comes);
-    coming
-        .filter(|person| !Draft::of_declaration(state, person, Source::of_declaration(by)).person().is_active())
-        .map(|person| person.id.to_string())
-        .collect()
+    }
+    returns
 }
 
 async fn change(app: App, principal: Principal, ChangePerson { person, body }: ChangePerson) -> Result<Data<ChangedPerson>, ApiError> {

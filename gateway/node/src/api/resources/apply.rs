@@ -6,7 +6,7 @@ use super::library::not_set_up;
 use crate::api::access::areas;
 use crate::api::devices::declared::door_findings;
 use crate::api::devices::{rewiring, sites};
-use crate::api::people::changes::{declared_returns, kept_deactivated};
+use crate::api::people::changes::{DeclaredReturns, declared_returns};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
@@ -160,6 +160,8 @@ impl Request {
         })?;
         let flows = resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow) } else { None });
         let plans: Vec<Plan> = flows.filter_map(|flow| Plan::compile(&flow.document).ok()).collect();
+        let DeclaredReturns { findings: returns, kept_deactivated } =
+            self.read(copy.as_ref(), |state| declared_returns(state, &resources, &principal.actor));
         let (policies, findings) = self.read(copy.as_ref(), |state| {
             let findings = missing_names(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
             let findings = findings
@@ -168,11 +170,9 @@ impl Request {
                 .chain(equipment::removed_keys(state, &resources));
             let findings =
                 findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));
-            let findings =
-                findings.chain(declared_returns(state, &resources, &principal.actor)).chain(super::conditions::findings(&resources));
+            let findings = findings.chain(returns).chain(super::conditions::findings(&resources));
             (policy_findings(state, &resources), findings.chain(roles_without_building(state, &resources)).collect())
         });
-        let kept_deactivated = self.read(copy.as_ref(), |state| kept_deactivated(state, &resources, &principal.actor));
         let response = AppliedResources {
             kept_deactivated,
             declared: resources.iter().map(title).collect(),
