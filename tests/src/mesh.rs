@@ -23,6 +23,7 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::Duration;
 use tempfile::TempDir;
+use tokio::runtime::{Builder, Runtime};
 
 /// Between two checks for convergence.
 const CONVERGENCE_POLL_INTERVAL: Duration = Duration::from_millis(40);
@@ -37,6 +38,27 @@ pub struct Mesh {
     pub folder: TempDir,
     /// Links by (from, to), as indices into `nodes`; empty unless created by [`Self::init_linked`].
     pub links: BTreeMap<(usize, usize), TcpProxy>,
+    link_thread: LinkThread,
+}
+
+/// Forwards the traffic of the links, also while the test blocks its own thread.
+#[derive(Default)]
+struct LinkThread(Option<Runtime>);
+
+impl LinkThread {
+    async fn open(&mut self, target: SocketAddr) -> TcpProxy {
+        let runtime = self.0.get_or_insert_with(|| Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a thread"));
+        runtime.spawn(TcpProxy::open(target)).await.expect("no panic").expect("a free port")
+    }
+}
+
+impl Drop for LinkThread {
+    fn drop(&mut self) {
+        // The ordinary drop of a runtime panics in an async test.
+        if let Some(runtime) = self.0.take() {
+            runtime.shutdown_background();
+        }
+    }
 }
 
 impl Mesh {
@@ -72,11 +94,11 @@ impl Mesh {
                 Node::new(Path::new(program), site.node.0, site.site.as_str(), site.config, devices_port, api)
             })
             .collect();
-        Self { nodes, program: program.into(), setup_code, folder, links: BTreeMap::new() }
+        Self { nodes, program: program.into(), setup_code, folder, links: BTreeMap::new(), link_thread: LinkThread::default() }
     }
 
     /// Like [`Self::init`], with a separate link for each direction between two gateways, so that tests can cut them. `hq#2` adds a
-    /// second gateway to the site `hq`. Requires a tokio runtime.
+    /// second gateway to the site `hq`.
     pub async fn init_linked(program: &str, sites: &[&str]) -> Self {
         let names: Vec<String> = sites.iter().map(|site| site.replace('#', "-")).collect();
         let mut mesh = Self::init(program, &names.iter().map(String::as_str).collect::<Vec<_>>());
@@ -84,7 +106,7 @@ impl Mesh {
         for from in 0..sites.len() {
             let mut text = std::fs::read_to_string(&mesh.nodes[from].config).expect("a config");
             for (to, address) in listens.iter().enumerate().filter(|(to, _)| *to != from) {
-                let link = TcpProxy::open(*address).await.expect("a free port");
+                let link = mesh.link_thread.open(*address).await;
                 text = text.replace(&format!("\"{address}\""), &format!("\"{}\"", link.address));
                 mesh.links.insert((from, to), link);
             }

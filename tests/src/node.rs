@@ -227,7 +227,7 @@ impl Node {
         self.spawn_cli(arguments).wait_with_output().expect("the command line runs")
     }
 
-    /// Like [`Self::cli`], without blocking the runtime, which the links between the gateways need.
+    /// Like [`Self::cli`], without blocking the runtime, which the devices and mock servers of a test need.
     pub async fn cli_async(&self, arguments: &[&str]) -> Output {
         let child = self.spawn_cli(arguments);
         tokio::task::spawn_blocking(move || child.wait_with_output()).await.expect("no panic").expect("the command line runs")
