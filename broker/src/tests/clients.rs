@@ -7,7 +7,6 @@ use crate::hooks::{AllowAll, Verdict};
 use crate::message::{Message, Qos};
 use crate::server::{Broker, BrokerConfig};
 use std::sync::Arc;
-use std::time::Duration;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_and_subscriptions_survive_a_server_restart() {
@@ -48,9 +47,10 @@ async fn publishes_and_subscriptions_survive_a_server_restart() {
 async fn cancelled_publish_is_not_resent() {
     let mut fixture = start_broker().await;
     let (client, mut events) = fixture.client("c", Version::V5).await;
-    let cancelled = tokio::time::timeout(Duration::from_millis(50), client.publish(text_message("hold/a", "no", Qos::AtLeastOnce)));
-    assert!(cancelled.await.is_err());
-    let (first, verdict) = within(fixture.held.recv()).await.expect("hook called");
+    let (first, verdict) = tokio::select! {
+        result = client.publish(text_message("hold/a", "no", Qos::AtLeastOnce)) => panic!("not held: {result:?}"),
+        held = within(fixture.held.recv()) => held.expect("hook called"),
+    };
     assert_eq!(&first.payload[..], b"no");
     verdict.send(Verdict::RetryLater("no quorum")).expect("hook is waiting");
     disconnect_reason(&mut events).await;

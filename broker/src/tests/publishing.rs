@@ -192,7 +192,7 @@ async fn expired_message_is_not_delivered() {
         offline.subscribe("t/#", Qos::AtLeastOnce).await.expect("subscribed");
         offline.disconnect().await;
         wait_until(|| fixture.broker.stats().connections == 0).await;
-        let expires_at = crate::clock::now().plus(30);
+        let expires_at = crate::clock::now().plus(1_000);
         let short_lived = Message { expires_at: Some(expires_at), ..text_message("t/brief", "brief", Qos::AtLeastOnce) };
         fixture.broker.publish(short_lived.clone()).await.expect("routed");
         fixture.broker.publish(text_message("t/long", "long", Qos::AtLeastOnce)).await.expect("routed");
