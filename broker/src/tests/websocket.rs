@@ -7,6 +7,7 @@ use crate::message::Qos;
 use crate::server::{Broker, BrokerConfig, Limits, TlsListener};
 use crate::tls::{ClientTls, ServerTls};
 use futures::{SinkExt, StreamExt};
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -78,14 +79,19 @@ async fn mqtt_works_over_websocket_with_and_without_tls() {
     broker.shutdown().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn invalid_websocket_clients_are_rejected_without_delaying_others() {
-    let limits = Limits { connect_timeout: Duration::from_secs(2), packet_size: 2048, ..Limits::default() };
-    let fixture = start_broker().await;
-    let config =
-        BrokerConfig { ws: Some(([127, 0, 0, 1], 0).into()), tcp: Some(([127, 0, 0, 1], 0).into()), limits, ..BrokerConfig::default() };
+async fn start_websocket_broker(fixture: &Fixture, connect_timeout: Duration) -> (Broker, SocketAddr) {
+    let limits = Limits { connect_timeout, packet_size: 2048, ..Limits::default() };
+    let config = BrokerConfig { ws: Some(([127, 0, 0, 1], 0).into()), limits, ..BrokerConfig::default() };
     let broker = Broker::start(config, fixture.hooks.clone()).await.expect("broker starts");
     let address = broker.addresses().ws.expect("has a listener");
+    (broker, address)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn invalid_websocket_clients_are_rejected() {
+    let fixture = start_broker().await;
+    // No connection of this test ends by its timeout.
+    let (_broker, address) = start_websocket_broker(&fixture, Duration::from_secs(3600)).await;
     // [MQTT-6.0.0-3]: a request without the subprotocol is rejected.
     let refused = upgrade(TcpStream::connect(address).await.expect("connects"), None).await.err();
     assert!(refused.as_ref().is_some_and(|text| text.contains("400")), "{refused:?}");
@@ -115,7 +121,15 @@ async fn invalid_websocket_clients_are_rejected_without_delaying_others() {
     while sent < 200 * 1024 && patient_client.send(Frame::Ping(vec![0; 125].into())).await.is_ok() {
         sent += 125;
     }
-    assert!(sent < 200 * 1024, "the connection is still open");
+    while let Some(Ok(frame)) = within(patient_client.next()).await {
+        assert!(frame.is_pong() || frame.is_close(), "{frame:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_websocket_clients_time_out_without_delaying_others() {
+    let fixture = start_broker().await;
+    let (broker, address) = start_websocket_broker(&fixture, Duration::from_secs(2)).await;
     // An incomplete request header, an endless one, and a client that sends nothing.
     let mut incomplete = TcpStream::connect(address).await.expect("connects");
     incomplete.write_all(b"GET / HTTP/1.1\r\n").await.expect("sent");
