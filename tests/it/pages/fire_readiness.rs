@@ -1,10 +1,12 @@
 //! The pages promise a release in a fire only if the flows of the building would give it.
 
 use super::emergencies::wait_for;
-use super::{Browser, wait_for_default_flows};
+use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::wait_mirrored;
-use spalla_tests::{Mesh, Node, baseline};
+use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
+use serde_json::json;
+use spalla_broker::client::Version;
+use spalla_tests::{Device, Mesh, Node, baseline, until};
 
 const RESOURCES: &str = "
 { kind: person, id: olga, name: Olga, roles: [ operator ] }
@@ -119,4 +121,42 @@ async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
 
     assert!(olga.page("/setup/fire").await.contains("/doors/modes?site=hq&amp;only=all"));
     wait_for(&olga, "/doors/modes?site=hq&only=all", "Back door").await;
+}
+
+#[tokio::test]
+async fn an_open_fire_alarm_says_whether_its_doors_are_released() {
+    const NOT_RELEASED: &str = "No fire release is in force here.";
+    let mesh = two_buildings().await;
+    let node = &mesh.nodes[0];
+    let login = declare_device(node, json!({ "id": "hq/hall-panel", "profile": "fire-panel" })).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let panel = Device::connect(&login, Version::V5).await;
+    wait_device_online(node, "site:hq", &login).await;
+    let gus = Browser::log_in(&node.api, "gus").await;
+
+    panel.publish_event("fire-confirmed", &json!({ "id": "first" })).await.expect("acknowledged");
+    let alarms = wait_for(&gus, "/alarms?site=hq", NOT_RELEASED).await;
+    let alarm = format!("/alarms/{}?site=hq", between(&alarms, "<article id=\"alarm-", "\""));
+    let pages = ["/doors?site=hq", "/alarms?site=hq", &alarm];
+
+    node.api.declare("{ kind: settings, flow: spalla/fire-release, enabled: true }").await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    for address in pages {
+        assert!(gus.page(address).await.contains(NOT_RELEASED), "{address}");
+    }
+
+    panel.publish_event("fire-confirmed", &json!({ "id": "second" })).await.expect("acknowledged");
+    for address in pages {
+        until("the release ends the warning", async || (!gus.page(address).await.contains(NOT_RELEASED)).then_some(())).await;
+    }
+
+    let item = until("the guard is asked for the all-clear", async || {
+        let items = gus.api.get("/work-items?mine=true").await;
+        let item = items.data().as_array()?.iter().find(|item| item["choices"][0] == "all-clear")?;
+        Some(format!("/my-work/{}", item["id"].as_str()?))
+    })
+    .await;
+    assert!(!gus.page(&item).await.contains("is in force again"));
+    assert!(node.cli_async(&["door-mode", "lockdown", "hq", "--reason", "An intruder"]).await.status.success());
+    wait_for(&gus, &item, "is in force again").await;
 }

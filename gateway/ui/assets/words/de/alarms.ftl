@@ -23,6 +23,7 @@ alarm-jammed = Blockiert
 alarm-lost = Keine Verbindung
 alarm-fire-suspected = Brandverdacht
 alarm-fire-confirmed = Feuer
+alarm-not-released = Hier gilt keine Brandfreigabe. Wenn Menschen hinaus müssen, prüfen Sie, ob sich die Türen öffnen.
 done-alarm-acknowledged = Der Alarm ist quittiert.
 done-alarm-acknowledged-here = Der Alarm ist hier quittiert. Im Gebäude bleibt er offen, wenn er für die dortigen Betreiber bestimmt ist oder die Leitstelle nicht antworten darf.
 camera-picture = Bild der Kamera

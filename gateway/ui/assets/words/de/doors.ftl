@@ -37,6 +37,7 @@ modes-no-doors = Das Gebäude hat keine Türen.
 modes-unconfirmed = Nicht bestätigt:
 modes-more = und { $count } weitere.
 modes-show-all = Alle zeigen
+all-clear-lockdown = Nach der Entwarnung gilt in { $site } wieder die Abriegelung. Sie verhindert den Zutritt, bis sie beendet wird.
 modes-fire-first = Die Brandfreigabe hat Vorrang. Freigegebene Türen sind bis zu ihrem Ende nicht verriegelt.
 modes-release = Brandfreigabe
 modes-partial = Abriegelung eines Teils

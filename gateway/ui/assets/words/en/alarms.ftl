@@ -23,6 +23,7 @@ alarm-jammed = Jammed
 alarm-lost = No connection
 alarm-fire-suspected = Fire suspected
 alarm-fire-confirmed = Fire
+alarm-not-released = No fire release is in force here. If people must get out, check that the doors open.
 done-alarm-acknowledged = The alarm is acknowledged.
 done-alarm-acknowledged-here = The alarm is acknowledged here. In its building, it stays open if it is for the operators there, or if the control centre may not answer.
 camera-picture = Picture of the camera

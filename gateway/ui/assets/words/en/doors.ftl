@@ -37,6 +37,7 @@ modes-no-doors = The building has no doors.
 modes-unconfirmed = Not confirmed:
 modes-more = and { $count } more.
 modes-show-all = Show all
+all-clear-lockdown = After the all-clear, the lockdown at { $site } is in force again and keeps people out until it is ended.
 modes-fire-first = The fire release has priority. Released doors are not locked until it ends.
 modes-release = Fire release
 modes-partial = Lockdown of a part
