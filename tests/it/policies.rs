@@ -1,6 +1,7 @@
 //! Policies and four-eyes control, with real gateways.
 
 use crate::PROGRAM;
+use crate::isolated_site::wait_mirrored;
 use crate::pages::Browser;
 use serde_json::{Value, json};
 use spalla_tests::api::Api;
@@ -47,14 +48,12 @@ async fn a_policy_is_tested_then_enforced_in_the_mesh_and_at_the_site() {
     assert_eq!(api.apply(&policy).await.status, 200);
     let denied = start(api, "it/send", "2").await;
     assert!(denied["incident"].to_string().contains("policy `messages`"), "{denied}");
-    until("the site has the policy too", async || {
-        let denied = start(api, "it/send-here", &format!("{:?}", std::time::Instant::now())).await;
-        denied["incident"].to_string().contains("policy `messages`").then_some(())
-    })
-    .await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let denied = start(api, "it/send-here", "3").await;
+    assert!(denied["incident"].to_string().contains("policy `messages`"), "{denied}");
     until("the decisions are counted", async || {
         let policies = api.try_get("/policies").await?;
-        (policies.data()[0]["would_deny"] == 1 && policies.data()[0]["denied"].as_u64() >= Some(2)).then_some(())
+        (policies.data()[0]["would_deny"] == 1 && policies.data()[0]["denied"] == 2).then_some(())
     })
     .await;
 }
