@@ -109,6 +109,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
   assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "both were safe");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
+  await tablet.locator("#code").waitFor();
   await office.operator.open("/audit");
   await office.operator.open(await office.operator.locator(".visit-case h3 a").first().getAttribute("href"));
   assert.match(await office.operator.innerText("#records"), /invited[^]*marked Zoë O'Neill: safe/i);
@@ -126,8 +127,9 @@ test("a mistyped address loses its link, and no one is told to go in while the e
   await office.operator.fill("side-panel #email", guest);
   await office.operator.click("side-panel button.primary");
   const corrected = await office.mailbox.read(guest, /./);
-  assert.equal((await tablet.goto(mistyped.link)).status(), 404);
-  assert.equal((await tablet.goto(corrected.link)).status(), 200);
+  const phone = await office.page("soho", PHONE);
+  assert.equal((await phone.goto(mistyped.link)).status(), 404);
+  assert.equal((await phone.goto(corrected.link)).status(), 200);
   await tablet.open("/");
   await tablet.fill("#code", corrected.qrCode);
   await tablet.keyboard.press("Enter");

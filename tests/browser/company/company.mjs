@@ -124,7 +124,7 @@ export class Company {
     page.on("pageerror", (error) => this.problems.push(error.message));
     page.on("console", (message) => message.text().includes("Content Security Policy") && this.problems.push(message.text()));
     page.on("response", (response) => response.status() === 500 && this.problems.push(`500: ${response.url()}\n${this.pageErrors()}`));
-    page.open = (path) => page.goto(this.sites[site].url + path);
+    page.open = (path) => open(page, this.sites[site].url + path);
     page.press = (name, within = page) => within.getByRole("button", { name }).first().click();
     page.follow = (name, within = page) => within.getByRole("link", { name }).first().click();
     // Chromium refuses a reload at the moment when the answer to an earlier click replaces the page.
@@ -276,6 +276,19 @@ export class Company {
     await until(`${door} refuses the pass`, async () => (await page.reload(), (await refusals()) > before));
     assert.deepEqual(this.openings, openings);
   }
+}
+
+// A tablet returns to its first page by itself. If it does so at the same moment, `goto` fails or has no response, and is repeated.
+async function open(page, address) {
+  for (let attempt = 1; attempt < 3; attempt++) {
+    const response = await page.goto(address).catch((error) => {
+      if (!/ERR_ABORTED|interrupted by another navigation/.test(error.message)) throw error;
+    });
+    if (response) return response;
+    // An interrupted `goto` can still arrive, and would interrupt the next one.
+    await page.waitForTimeout(500 * attempt);
+  }
+  return page.goto(address);
 }
 
 // The names on the roll call of a building.
