@@ -131,7 +131,9 @@ async fn the_commands_of_the_manuals_work() {
     std::fs::copy(document::repository().join("config/people.yaml"), reader.folder.path().join("people.yaml")).expect("a copy");
     let mut seen = BTreeSet::new();
     let mut not_run = BTreeSet::new();
-    for document in ["people", "sites", "connectors", "writing-connectors", "operations"] {
+    for document in
+        ["people", "reference/people", "sites", "reference/sites", "connectors", "writing-connectors", "operations", "reference/operations"]
+    {
         let is_skipped = |command: &Command| {
             let reason = NOT_RUN.iter().find(|(text, _)| command.text == *text);
             not_run.extend(reason.map(|(text, _)| *text));

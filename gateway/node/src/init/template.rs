@@ -98,7 +98,7 @@ token_file = "api.token"
 # Reverse proxies whose X-Forwarded-For names the client.
 # trusted_proxies = ["127.0.0.1"]
 
-# Login with an identity provider (OpenID Connect): gateway/docs/people.md describes all settings.
+# Login with an identity provider (OpenID Connect): gateway/docs/reference/people.md describes all settings.
 # [single_sign_on]
 # issuer = "https://login.example.com/realms/acme"
 # client_id = "spalla"
@@ -123,7 +123,7 @@ folder = "secrets"
 # offline_lease_h = 72
 
 # How long history is kept, at this gateway: days, and MB of each kind. The defaults fit an SD card of 16 GB and 1,000 visits a day. Expired audit
-# records are deleted only after `spalla history export`, unless delete_unexported_audit is true. gateway/docs/operations.md describes details.
+# records are deleted only after `spalla history export`, unless delete_unexported_audit is true. See gateway/docs/reference/operations.md.
 # [history]
 {history}
 

@@ -1,4 +1,4 @@
-//! The safety rules for conventions, which `gateway/docs/devices.md` lists under Profiles.
+//! The safety rules for conventions, which `gateway/docs/reference/devices.md` lists under Profiles.
 
 use crate::resource::{Resource, read};
 
