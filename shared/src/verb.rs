@@ -1,4 +1,4 @@
-//! What people and tokens can be allowed to do. `spalla_engine::people::permission` decides.
+//! What people and tokens can be allowed to do. `spalla_engine::core::permission` decides.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -2,7 +2,7 @@
 //!
 //! | what must never happen | tests |
 //! |---|---|
-//! | during a partition both buildings admit the same card without a warning in the audit trail | [`anti_passback_during_and_after_a_partition`], `spalla-engine`: `access::presence::tests` |
+//! | during a partition both buildings admit the same card without a warning in the audit trail | [`anti_passback_during_and_after_a_partition`], `spalla-engine`: `doors::presence::tests` |
 //! | after the partition, a person who entered during it is admitted a second time | the same |
 //! | the area stays marked as partitioned and admits no one | [`replacing_the_gateway_of_a_site_ends_the_partition_of_its_areas`] |
 

@@ -3,7 +3,7 @@
 //! | what must never happen | tests |
 //! |---|---|
 //! | a door waits for another building | [`a_building_opens_its_doors_and_blocks_people_while_its_links_deliver_nothing`] |
-//! | a block is lost at the reunion, or shown as confirmed by a building that does not have it | the same, `spalla-engine`: `access::blocks::tests` |
+//! | a block is lost at the reunion, or shown as confirmed by a building that does not have it | the same, `spalla-engine`: `doors::blocks::tests` |
 //! | a pass that was issued a moment ago is denied | [`a_new_pass_opens_a_door_whose_gateway_does_not_know_it_yet`] |
 //! | a door in a lockdown opens through the gateway of another building | [`a_lockdown_holds_at_the_gateway_of_another_building`] |
 

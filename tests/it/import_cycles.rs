@@ -71,6 +71,25 @@ impl Modules {
         all
     }
 
+    /// The imports that do not lead into a lower layer, and the modules that are in no layer. `layers`: the highest first.
+    fn breaches(&self, layers: &[&[&str]]) -> Vec<String> {
+        let layer_of = |name: &String| layers.iter().position(|layer| layer.contains(&name.as_str()));
+        let mut found = Vec::new();
+        for path in self.0.keys() {
+            let Some(subject) = path.first() else { continue };
+            let Some(layer) = layer_of(subject) else {
+                found.push(format!("{subject} is in no layer"));
+                continue;
+            };
+            for target in self.imports_of(path) {
+                if target.first().is_some_and(|other| other != subject && layer_of(other).is_some_and(|other| other <= layer)) {
+                    found.push(format!("{} -> {}", path.join("::"), target.join("::")));
+                }
+            }
+        }
+        found
+    }
+
     /// The imports that form a cycle, one line for each pair of modules.
     fn explain(&self, cycle: &BTreeSet<String>) -> Vec<String> {
         let mut lines = Vec::new();
@@ -207,6 +226,31 @@ fn modules_have_no_import_cycles() {
     assert!(found.is_empty(), "\n{}\nMove what they share into a module below them, or merge them.", found.join("\n"));
 }
 
+/// As in the table in `shared/engine/src/lib.rs`. Modules in one line do not use each other either.
+const ENGINE_LAYERS: &[&[&str]] = &[
+    &["flow_test"],
+    &["apply"],
+    &["mesh"],
+    &["events", "functions", "erasure"],
+    &["declare", "work"],
+    &["provisioning"],
+    &["visits", "emergencies"],
+    &["doors"],
+    &["people", "flows"],
+    &["command_version", "outside_commands"],
+    &["core"],
+    &["command"],
+    &["state"],
+    &["record", "rejection", "entry_budget", "version_order"],
+];
+
+#[test]
+fn each_layer_of_the_engine_uses_only_lower_ones() {
+    let modules = Modules::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/engine/src/lib.rs"));
+    let breaches = modules.breaches(ENGINE_LAYERS);
+    assert!(breaches.is_empty(), "\n{}\nMove the code up, or add a reaction in `apply/reactions.rs`.", breaches.join("\n"));
+}
+
 /// The checker itself finds a cycle through a re-export, and ignores submodules that use their parent.
 #[test]
 fn import_cycles_are_found() {
@@ -218,4 +262,5 @@ fn import_cycles_are_found() {
     write("c.rs", "use crate::a::A; pub struct C(A); #[cfg(test)] mod tests { use crate::b::B; }");
     let modules = Modules::read(&folder.path().join("lib.rs"));
     assert_eq!(modules.cycles(), [BTreeSet::from(["a".to_owned(), "b".to_owned()])]);
+    assert_eq!(modules.breaches(&[&["a"], &["b"]]), ["b -> a", "c is in no layer"]);
 }

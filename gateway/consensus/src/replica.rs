@@ -21,7 +21,7 @@ use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::RpcError;
-use spalla_engine::mesh::semantics;
+use spalla_engine::core::semantics;
 use spalla_engine::{Command, State};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::freshness::Freshness;

@@ -6,7 +6,7 @@ use super::trace_lines;
 use rusqlite::{Connection, OptionalExtension, Row};
 use serde::Serialize;
 use spalla_engine::State;
-use spalla_engine::flows::policy::replay::{Recorded, RecordedInstance, Replay, ReplayResult};
+use spalla_engine::declare::policy_replay::{Recorded, RecordedInstance, Replay, ReplayResult};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::resource::Policy;

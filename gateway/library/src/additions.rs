@@ -1,7 +1,7 @@
 //! What a gateway deploys from the library without being asked for it by name.
 
 use crate::item::{Item, Kind, profile, sub_flows};
-use spalla_engine::mesh::semantics::is_switching_on;
+use spalla_engine::core::semantics::is_switching_on;
 use spalla_engine::{Rejection, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{FlowSettings, Resource};

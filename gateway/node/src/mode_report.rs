@@ -1,7 +1,7 @@
 //! What a building reports about its lockdowns and fire releases: to the other gateways and to the cloud.
 
 use spalla_consensus::GroupRef;
-use spalla_engine::access::modes::summary::{DoorSummary, summary};
+use spalla_engine::doors::modes::summary::{DoorSummary, summary};
 use spalla_engine::state::door_mode::ModeOrder;
 use spalla_shared::cloud_messages::{ModeReport, ReportedMode, UnconfirmedDoor};
 use spalla_shared::outside_text::unmark;

@@ -1,7 +1,7 @@
 //! When the lockdowns that a site has reported to the mesh count in addition to those in this gateway's replica of the site.
 
 use spalla_consensus::GroupRef;
-use spalla_engine::access::modes::mesh_copy::{has_missed, lacks_doors};
+use spalla_engine::doors::modes::mesh_copy::{has_missed, lacks_doors};
 
 /// Whether the replica is enough. One that has just lost its leader still looks current. No state may be locked.
 pub fn knows_lockdowns(replica: &GroupRef, mesh: &GroupRef) -> bool {

@@ -9,13 +9,13 @@
 mod group;
 
 use group::{Group, START};
-use spalla_engine::access::badges::lookup;
-use spalla_engine::access::control::PASSED_EVENT;
-use spalla_engine::access::rules::{self, Decision, preview};
 use spalla_engine::command::Checked;
 use spalla_engine::declare::gains;
 use spalla_engine::declare::validation;
+use spalla_engine::doors::control::PASSED_EVENT;
+use spalla_engine::doors::rules::{self, Decision, preview};
 use spalla_engine::mesh::connectivity::OUTAGES_MAX;
+use spalla_engine::people::badges::lookup;
 use spalla_engine::state::access_rules::MembersChange;
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::relay::{RelayItem, RelayPayload};

@@ -10,9 +10,10 @@ mod group;
 
 use group::{Group, START};
 use peak_alloc::PeakAlloc;
-use spalla_engine::access::visit::recognition::{known_visitor, name_key};
 use spalla_engine::state::journey::{Journey, Step, StepKind};
+use spalla_engine::state::visit::name_key;
 use spalla_engine::state::visit::{Visit, VisitState, Visitor};
+use spalla_engine::visits::recognition::known_visitor;
 use spalla_engine::{Command, State};
 use spalla_shared::envelope;
 use spalla_shared::erasure::Erasure;

@@ -1,21 +1,39 @@
 //! Applies one committed entry: passes the command, or each timer that is due, to its handler, then runs tokens until all of them wait.
 
+mod reactions;
+
 use super::command::{Accepted, Command, Entry, FlowSelector, Reply, WorkItemAction};
-use super::context::ApplyContext;
 use super::state::instance::{NextStep, Wait};
 use super::state::lineage::{Lineage, Reach};
 use super::state::suspect::CurrentWork;
 use super::state::{State, Timer, TimerKind};
-use super::{ApplyOutput, dedupe};
-use crate::access::control::DoorHandling;
-use crate::access::door_control;
-use crate::access::modes;
-use crate::access::{control, muster, presence, provisioning, visit, watch_list};
+use crate::ApplyOutput;
+use crate::core::context::ApplyContext;
+use crate::core::dedupe;
+use crate::core::effect_lifecycle;
+use crate::core::{relay, semantics};
+use crate::declare::sources::{feed, requests, waiting};
 use crate::declare::{change_control, deletion, deploy, pending_change, proposal, secret, staged};
+use crate::doors::door_control;
+use crate::doors::modes;
+use crate::doors::{control, presence};
+use crate::emergencies::evacuation_release;
+use crate::emergencies::lost_modes;
+use crate::emergencies::muster;
+use crate::emergencies::orders;
+use crate::erasure;
+use crate::events;
+use crate::events::DoorHandling;
 use crate::flows::interpreter::{Interpreter, NewInstance, operator_action};
-use crate::flows::{effect_lifecycle, function, policy, reading_changes, schedule, versions, work_item};
-use crate::mesh::{client_audit, connection_alarms, connectivity, relay, roster, semantics, site_group, skipped_entry, uplink};
-use crate::people::{erasure, feed, identity, lifecycle, requests, waiting};
+use crate::flows::{policy, reading_changes, schedule, versions};
+use crate::mesh::receive;
+use crate::mesh::{client_audit, connection_alarms, connectivity, roster, site_group, skipped_entry, uplink};
+use crate::people::credentials;
+use crate::people::{identity, lifecycle};
+use crate::provisioning;
+use crate::visits::{self, watch_list};
+use crate::work::answers;
+use reactions::Subjects;
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
@@ -32,10 +50,10 @@ pub(super) fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
     state.applied = entry.index;
     state.current_work = CurrentWork::default();
     let mut context = ApplyContext::new(state, entry.index, now);
-    let mut interpreter = Interpreter::new(&mut context);
+    let mut interpreter = Interpreter::new(&mut context, &Subjects);
     let reply = dispatch(&mut interpreter, &entry.command);
     lifecycle::end_access_of_leavers(interpreter.context);
-    interpreter.run_until_idle();
+    events::run_until_idle(&mut interpreter);
     waiting::update(&mut context);
     if reply.is_err() {
         context.state.counters.rejected += 1;
@@ -67,7 +85,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
                 () if is_site => DoorHandling::Watch,
                 () => DoorHandling::Decide(None),
             };
-            let reply = interpreter.handle_event(event, *historical, doors);
+            let reply = events::handle(interpreter, event, *historical, doors);
             // Gateways propose the events of their devices to each group that needs them, but those of webhooks only to one.
             if is_from_webhook && matches!(reply, Ok(Accepted::Event { .. })) {
                 relay::enqueue_event(interpreter.context, event, None);
@@ -96,18 +114,18 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
             pending_change::decide(context, id, (choice, comment.as_ref()), *checked, by, key)
         }
         Command::WorkItem { id, action, by, key } => {
-            work_item::handle(context, id, action, by, key).inspect(|reply| modes::evacuation::work_item_answered(context, id, by, reply))
+            answers::handle(context, id, action, by, key).inspect(|reply| evacuation_release::work_item_answered(context, id, by, reply))
         }
         Command::Operator { instance, action, by } => operator_action::handle(interpreter, instance, action, by),
         Command::Flow { flow, action, by } => versions::handle(context, flow, *action, by),
         Command::Uplink(command) => uplink::handle(context, command),
-        Command::Relay(command) => relay::receive::handle(interpreter, command),
+        Command::Relay(command) => receive::handle(interpreter, command),
         Command::Site(command) => site_group::handle(interpreter, command),
         Command::ReportSemantics { node, semantics } => semantics::report(context, *node, *semantics),
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
         Command::EnableSemantics { version } => semantics::enable(context, *version).inspect(|_| {
-            modes::orders::adopt_running(context);
-            modes::lost_modes::end_at_known_doors(context.state);
+            orders::adopt_running(context);
+            lost_modes::end_at_known_doors(context.state);
             policy::adopt_open_questions(context);
             identity::tokens::adopt(context);
             proposal::adopt(context);
@@ -119,23 +137,23 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AntiPassback(command) => presence::handle(context, command),
         Command::ReportOutages { lost, restored } => connectivity::handle_outages(context, lost, restored),
         Command::DoorReports { node, reports } => modes::observation::handle(context, *node, reports),
-        Command::EvacuationReport(report) => modes::evacuation::handle(context, report),
-        Command::VisitorLeft { instance, by } => visit::register::handle_left(context, instance, by),
+        Command::EvacuationReport(report) => evacuation_release::handle(context, report),
+        Command::VisitorLeft { instance, by } => visits::register::handle_left(context, instance, by),
         Command::Muster(command) => muster::handle(context, command),
         Command::People { change, reason, by } => requests::handle(context, change, reason, by),
         Command::Feed(command) => feed::handle(context, command),
         Command::ConnectionAlarm { alarm, is_raised } => connection_alarms::handle(context, alarm, *is_raised),
         Command::SkipEntry(skipped) => skipped_entry::handle(interpreter, skipped),
         Command::Erase { erasure, by } => erasure::handle(context, erasure, by),
-        Command::Sweep => crate::people::retention::sweep(context),
+        Command::Sweep => crate::erasure::retention::sweep(context),
         Command::Delete { resource, checked, by } => deletion::handle(context, resource, *checked, by),
-        Command::Visit(command) => visit::entry::handle(context, command),
-        Command::Block(command) => visit::namesakes::handle_blocks(context, command),
+        Command::Visit(command) => visits::entry::handle(context, command),
+        Command::Block(command) => visits::namesakes::handle_blocks(context, command),
         Command::WatchList(command) => watch_list::handle(context, command),
         Command::GroupMembers { change, checked, by } => pending_change::change_members(context, change, *checked, by),
         Command::Calls(command) => crate::flows::restore::handle(context, command),
         Command::ReportLockdowns { site, lockdowns } => modes::mesh_copy::handle(context, site, lockdowns),
-        Command::TestDevice { device, command, by } => crate::flows::device_test::handle(context, device, command, by),
+        Command::TestDevice { device, command, by } => crate::doors::device_test::handle(context, device, command, by),
         Command::Ledger { connection, command } => provisioning::ledger::handle(context, connection, command),
         Command::Hold(command) => door_control::unlocking::handle(context, command),
         Command::Staged(command) => staged::handle(interpreter, command, dispatch),
@@ -189,7 +207,7 @@ fn fire_due_timers(interpreter: &mut Interpreter) {
         interpreter.context.state.current_work = CurrentWork { instance: None, timer: Some(timer.clone()) };
         fire_timer(interpreter, timer);
         // Complete the consequences of each timer first: they may cancel the next one.
-        interpreter.run_until_idle();
+        events::run_until_idle(interpreter);
     }
     interpreter.context.state.remove_expired_early_events(now);
 }
@@ -208,9 +226,9 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::Timeout { instance, timeout } => interpreter.handle_timeout(&instance, timeout),
         TimerKind::EffectDeadline { effect } => effect_lifecycle::handle_deadline(interpreter.context, effect),
         TimerKind::Schedule { flow } => interpreter.fire_schedule(*flow, timer.due),
-        TimerKind::GrantExpiry { grant } => function::access::handle_grant_end(interpreter.context, &grant),
-        TimerKind::VisitRemoval { instance } => visit::register::handle_removal(interpreter.context, &instance),
-        TimerKind::VisitDue { visit } => visit::clock::handle_due(interpreter.context, &visit),
+        TimerKind::GrantExpiry { grant } => credentials::handle_grant_end(interpreter.context, &grant),
+        TimerKind::VisitRemoval { instance } => visits::register::handle_removal(interpreter.context, &instance),
+        TimerKind::VisitDue { visit } => visits::clock::handle_due(interpreter.context, &visit),
         TimerKind::StagedDeployExpiry { id } => staged::discard(interpreter.context.state, &id),
         TimerKind::DoorUnlocking { door } => door_control::unlocking::handle_due(interpreter.context, &door),
         TimerKind::DoorAlarm { door } => door_control::alarms::handle_due(interpreter.context, &door),

@@ -8,7 +8,7 @@ use super::command::{
 use super::state::State;
 use super::state::pending_change::FlowAction;
 use crate::Rejection;
-use crate::mesh::semantics::require;
+use crate::core::semantics::require;
 use spalla_shared::semantics::{BASELINE, JOURNEYS, MESH_SECRETS, STAGED_DEPLOYS};
 
 /// Commands that the first builds did not know.

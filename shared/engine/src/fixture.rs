@@ -1,11 +1,12 @@
 //! Test support: a state with devices, people and flows, and helpers to call functions and read the results.
 
-use super::context::ApplyContext;
 use super::state::credential::{Credential, Grant};
 use super::state::effect::Owner;
 use super::state::{Attachment, DeviceState, Node, State};
-use crate::flows::caller::Caller;
-use crate::flows::function::{self, CallOutcome};
+use crate::core::caller::CallOutcome;
+use crate::core::caller::Caller;
+use crate::core::context::ApplyContext;
+use crate::functions;
 use spalla_shared::device::{AckSpec, Bound, Capability, CapabilityKind, CommandClass, CommandSpec, EventSpec, FailMode, Profile};
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{FlowKey, InputSpec, OutputSpec, Plan, Scope};
@@ -143,7 +144,7 @@ pub fn call(context: &mut ApplyContext, instance: &str, function: &str, with: &s
 /// Calls a function from `instance` of `flow`: `visit`, `security`, or `fire`, which is a life-safety flow.
 pub fn call_from(context: &mut ApplyContext, flow: &str, instance: &str, function: &str, with: &str) -> CallOutcome {
     let info = Caller { instance: instance.into(), flow: key(flow), reference: "/do/0/it".into(), name: "it".into(), deadline: None };
-    function::call(context, owner(instance), &info, function, &json(with))
+    functions::call(context, owner(instance), &info, function, &json(with))
 }
 
 /// The output as JSON, or the title of the problem.

@@ -6,44 +6,56 @@
 //! ```
 //! `apply` is synchronous and total, and gives the same result on every replica, build and CPU. It performs no I/O and reads no clock.
 //!
-//! | module | subject |
+//! Its modules form layers. Each uses only those in the lines below it, and `tests/it/import_cycles.rs` checks that.
+//!
+//! | layer | subject |
 //! |---|---|
-//! | `state`, `command`, `record` | the data: one file for each part of the state; commands and their replies; what goes to the history |
-//! | `context` | the state and the collected outputs while one entry is applied; every handler receives it |
-//! | `access`, `flows`, `declare`, `people`, `mesh` | the handlers, by subject |
-//! | `apply` | passes each command to its handler |
 //! | `flow_test` | runs flows without a mesh, through `apply` |
+//! | `apply` | passes each command to its handler, and has the reactions between subjects |
+//! | `mesh` | gateways, and what arrives from other groups |
+//! | `events`, `functions`, `erasure` | take an event in; what flows can call; take a person out of everything |
+//! | `declare`, `work` | resources with their validation and four-eyes control; what people do with work items |
+//! | `provisioning` | people and passes in other access control systems |
+//! | `visits`, `emergencies` | visits; lockdown, fire release and roll call |
+//! | `doors` | decisions, rules, blocks, presence, interlocks, modes and device commands |
+//! | `people`, `flows` | people with their logins, badges and credentials; the interpreter and policies |
+//! | `core` | the context of an entry, effects, work items, permissions, outgoing items |
+//! | `state`, `command`, `record` | the data: one file for each part of the state; commands and their replies; what goes to the history |
 
-pub mod access;
 mod apply;
 pub mod command;
 mod command_version;
-pub mod context;
+pub mod core;
 pub mod declare;
-pub mod dedupe;
+pub mod doors;
+pub mod emergencies;
 mod entry_budget;
+pub mod erasure;
+mod events;
 pub mod flow_test;
 pub mod flows;
-pub mod local_time;
+mod functions;
 pub mod mesh;
-mod operator_task;
 mod outside_commands;
 pub mod people;
+pub mod provisioning;
 pub mod record;
 mod rejection;
 pub mod state;
 pub mod version_order;
+pub mod visits;
+pub mod work;
 
 #[cfg(test)]
 pub(crate) mod fixture;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use crate::core::context::ApplyContext;
 pub use command::{
     Accepted, AccessSnapshot, AntiPassbackCommand, ClientAuditAction, ClientAuditEntry, Command, Entry, FeedChange, FeedCommand,
     RelayCommand, Reply, SiteCommand,
 };
-pub use context::ApplyContext;
 pub use record::Record;
 pub use rejection::Rejection;
 pub use state::State;

@@ -1,4 +1,4 @@
-//! An access rule: who may pass where and when, or must not. `spalla_engine::access::rules` decides with them.
+//! An access rule: who may pass where and when, or must not. `spalla_engine::doors::rules` decides with them.
 
 use super::Declaration;
 use crate::flow::Diagnostic;

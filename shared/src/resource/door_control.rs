@@ -1,4 +1,4 @@
-//! The keys `unlock` and `alarms` of a door. `spalla_engine::access::door_control` acts on them.
+//! The keys `unlock` and `alarms` of a door. `spalla_engine::doors::door_control` acts on them.
 
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;

@@ -90,7 +90,7 @@ impl Company {
         let (hq, plant) = (&mesh.nodes[0], &mesh.nodes[1]);
         let api = &plant.api;
         wait_for_default_flows(api).await;
-        let roles = spalla_engine::people::permission::roles(&spalla_engine::State::new(spalla_shared::id::GroupId::mesh()));
+        let roles = spalla_engine::core::permission::roles(&spalla_engine::State::new(spalla_shared::id::GroupId::mesh()));
         let logins = [
             declare_device(hq, json!({ "id": "hq/gate", "profile": "turnstile" })).await,
             declare_device(plant, json!({ "id": "plant/gate", "profile": "turnstile", "title": "Xyzzy gate" })).await,

@@ -2,7 +2,7 @@ use super::*;
 use crate::{Verification, verify_audit};
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
-use spalla_engine::people::erasure::ERASED;
+use spalla_engine::erasure::ERASED;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
 use spalla_shared::flow::plan::FlowKey;
@@ -87,7 +87,7 @@ fn an_expiry_changes_only_the_time_of_its_visits_and_no_byte_of_the_files_keeps_
     };
     // Enough for the index of subjects to split its pages.
     (1..=600).for_each(|index| append(index, "note", &format!("{} Vera Vogel", index * 7919 % 1000)));
-    append(601, spalla_engine::people::retention::EXPIRED, "erased-1");
+    append(601, spalla_engine::erasure::retention::EXPIRED, "erased-1");
     history.flush(&group, 601).unwrap();
     let expiry = |pseudonym: &str, since, until| Erasure { since, ..Erasure::new(pseudonym, "salt", Timestamp(until), "Vera Vogel", []) };
     assert_eq!(history.erase(&expiry("erased-1", Some(Timestamp(101)), 500), Timestamp(700)).unwrap(), 400);

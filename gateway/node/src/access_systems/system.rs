@@ -2,7 +2,8 @@
 
 use crate::effects::Connections;
 use spalla_broker::clock::wall_now;
-use spalla_engine::{State, local_time};
+use spalla_engine::State;
+use spalla_engine::core::local_time;
 use spalla_shared::connector::{CompiledConnector, CompiledSequence, Connection, Next, OutgoingRequest, SequenceRun, StepFailure};
 use spalla_shared::id::SiteId;
 use spalla_shared::problem::Problem;

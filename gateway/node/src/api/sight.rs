@@ -7,7 +7,7 @@ use crate::auth::Principal;
 use spalla_api::ApiError;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::core::permission::{self, Place, Sites};
 use spalla_engine::state::instance::Instance;
 use spalla_engine::state::pending_change::PendingChange;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};

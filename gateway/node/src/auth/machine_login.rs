@@ -7,7 +7,7 @@ use super::{Authenticator, Login, LoginError};
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
 use spalla_engine::command::IdentityCommand;
-use spalla_engine::mesh::semantics;
+use spalla_engine::core::semantics;
 use spalla_engine::people::identity::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
 use spalla_engine::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_service::random_secret::{hash_secret, new_secret};

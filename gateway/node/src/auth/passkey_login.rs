@@ -8,7 +8,7 @@ use serde_json::Value;
 use spalla_broker::connection_quota::network_of;
 use spalla_broker::login_throttle::{LoginAttempt, LoginOrigin};
 use spalla_engine::command::IdentityCommand;
-use spalla_engine::mesh::semantics;
+use spalla_engine::core::semantics;
 use spalla_engine::people::identity;
 use spalla_engine::state::identity::Passkey;
 use spalla_shared::semantics::PASSKEYS;

@@ -3,9 +3,9 @@
 use super::session_token::Session;
 use spalla_api::RESPONDER_VERBS;
 use spalla_engine::State;
+use spalla_engine::core::permission::{self, Place, Sites};
 use spalla_engine::declare::gains::is_approver;
 use spalla_engine::people::identity::{has_standing, is_backed};
-use spalla_engine::people::permission::{self, Place, Sites};
 use spalla_engine::state::identity::{ApiToken, CLOUD_TOKEN};
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::resource::Role;

@@ -1,8 +1,8 @@
 //! Which person a login with the identity provider is. Directories and SCIM often declare people by their principal name, while the ID token
 //! names their address. A login never makes a second person of somebody who is known: it is that person, or it is refused.
 
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::declare::gains::is_approver;
-use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::person_names::{full_names_agree, is_same};
 use spalla_engine::{Rejection, State};
 use spalla_service::single_sign_on::ProvidedIdentity;

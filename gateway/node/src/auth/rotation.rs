@@ -13,7 +13,7 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 use spalla_consensus::ProposeError;
 use spalla_engine::command::IdentityCommand;
-use spalla_engine::mesh::semantics;
+use spalla_engine::core::semantics;
 use spalla_engine::{Command, Rejection};
 use spalla_service::file_replacement::Replacement;
 use spalla_service::random_secret::new_secret;

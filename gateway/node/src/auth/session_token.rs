@@ -7,7 +7,7 @@ use coset::cbor::value::Value as Cbor;
 use coset::cwt::{ClaimName, ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::SigningKey;
 use spalla_engine::State;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 

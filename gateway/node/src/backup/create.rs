@@ -8,7 +8,7 @@ use crate::declare::person_erasure::Erasures;
 use crate::files::{self, Folder};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, GroupSnapshot, Mesh, offline_recovery};
-use spalla_engine::people::erasure::erase_before_restore;
+use spalla_engine::erasure::erase_before_restore;
 use spalla_history::disk::disk_space;
 use spalla_history::{FILE_NAME, History};
 use spalla_shared::erasure::Erasure;

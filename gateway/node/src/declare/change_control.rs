@@ -8,12 +8,12 @@
 
 use crate::declare::deploy::{DeployError, Deployed, copy_of_state, in_background, propose, propose_checked};
 use spalla_consensus::{GroupRef, decides_large_change};
-use spalla_engine::access::rules::members;
 use spalla_engine::command::{ChangeCommand, Checked, FlowAction, IdentityCommand, WorkItemAction};
 use spalla_engine::declare::change_control::{approvals_for, check_proposer};
 use spalla_engine::declare::proposal::{APPROVE, check_current};
 use spalla_engine::declare::validation::{self, Deployment};
 use spalla_engine::declare::{references, staged};
+use spalla_engine::doors::rules::members;
 use spalla_engine::people::edits;
 use spalla_engine::people::identity::tokens;
 use spalla_engine::state::access_rules::MembersChange;

@@ -4,9 +4,9 @@
 use crate::declare::supported_semantics;
 use spalla_api::ApiError;
 use spalla_consensus::{GroupRef, ProposeError, Receipt, is_large_deploy};
+use spalla_engine::core::semantics;
 use spalla_engine::declare::deploy::STALE;
 use spalla_engine::declare::{change_control, staged, validation};
-use spalla_engine::mesh::semantics;
 use spalla_engine::{Accepted, Command, Rejection, State};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Resource;

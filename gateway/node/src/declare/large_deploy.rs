@@ -12,10 +12,10 @@ use super::deploy::{DeployError, Deployed, RETRY_TIME_MAX, copy_of_state, give_w
 use super::staging::{Staging, split};
 use spalla_api::ApiError;
 use spalla_consensus::{COMMAND_LEN_MAX, GroupRef};
+use spalla_engine::core::semantics;
 use spalla_engine::declare::deploy::{ENTRY_RESOURCES_MAX, STALE};
 use spalla_engine::declare::staged;
 use spalla_engine::declare::validation::Deployment;
-use spalla_engine::mesh::semantics;
 use spalla_engine::{Command, Rejection, State};
 use spalla_shared::envelope;
 use spalla_shared::id::Actor;

@@ -12,7 +12,7 @@ use spalla_broker::message::Message;
 use spalla_broker::server::Broker;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::Command;
-use spalla_engine::people::retention;
+use spalla_engine::erasure::retention;
 use spalla_engine::state::retention::DAY_MS;
 use spalla_history::{History, HistoryError, ScopedErasure, UNUSED_SPACE};
 use spalla_shared::erasure::Erasure;

@@ -2,7 +2,8 @@
 
 use crate::ingress::Ingress;
 use spalla_drivers::{DeclaredDevice, Driver};
-use spalla_engine::{State, local_time};
+use spalla_engine::State;
+use spalla_engine::core::local_time;
 use spalla_shared::device::Profile;
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::Device;

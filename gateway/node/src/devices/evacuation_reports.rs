@@ -3,7 +3,7 @@
 use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
-use spalla_engine::access::modes::evacuation;
+use spalla_engine::emergencies::evacuation_release;
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
 use std::time::{Duration, Instant};
@@ -35,9 +35,9 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
             continue;
         }
         // One lock at a time.
-        let mut report = evacuation::report(&mesh.state().read(), &site, is_cut_off);
+        let mut report = evacuation_release::report(&mesh.state().read(), &site, is_cut_off);
         report.offset_ms = LogOffset::of_times(mesh.now().max(mesh_now.unwrap_or_default()), group.now()).significant().millis();
-        let is_news = evacuation::is_news(&group.state().read(), &report);
+        let is_news = evacuation_release::is_news(&group.state().read(), &report);
         if !is_news {
             compared = current;
         } else if let Err(error) = group.propose(Command::EvacuationReport(report)).await {

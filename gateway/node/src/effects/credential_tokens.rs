@@ -9,8 +9,8 @@ use super::{links, short_codes};
 use crate::auth::credential_token::{self, Content};
 use crate::auth::work_item_link::Question;
 use spalla_consensus::GroupRef;
-use spalla_engine::access::badges::changes::CODE_SUFFIX;
-use spalla_engine::flows::work_item;
+use spalla_engine::core::work_items;
+use spalla_engine::people::badges::changes::CODE_SUFFIX;
 use spalla_engine::state::credential::Credential;
 use spalla_engine::state::effect::{HttpRequest, Owner};
 use spalla_engine::{Effect, Outcome, Request};
@@ -191,7 +191,7 @@ impl<'a> TokenInserter<'a> {
         let newest = self.groups().into_iter().find_map(|group| {
             let state = group.state().read();
             let own = state.work_items.values().filter(|item| item.owner.instance().is_some_and(|owner| instances.contains(owner)));
-            let assigned = own.filter(|item| work_item::is_assigned(&state, item, person));
+            let assigned = own.filter(|item| work_items::is_assigned(&state, item, person));
             assigned.max_by_key(|item| (item.created_at, item.id.clone())).map(|item| (group.clone(), Question::of(&state, item)))
         });
         let Some((group, question)) = newest else {

@@ -3,8 +3,8 @@
 use super::audience::{self, Audience};
 use super::context::ExecutorContext;
 use spalla_consensus::GroupRef;
-use spalla_engine::access::muster::MARKS_PER_COMMAND_MAX;
 use spalla_engine::command::MusterCommand;
+use spalla_engine::emergencies::muster::MARKS_PER_COMMAND_MAX;
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, DeviceId, SiteId};

@@ -3,7 +3,7 @@
 use super::context::ExecutorContext;
 use crate::provisioning::survey::{Groups, Survey};
 use spalla_engine::Outcome;
-use spalla_engine::access::provisioning::passes::{grant_output, holder_of};
+use spalla_engine::provisioning::passes::{grant_output, holder_of};
 use spalla_engine::state::ledger::Status;
 use spalla_shared::id::{DeviceId, GrantId};
 use std::collections::{BTreeMap, BTreeSet};

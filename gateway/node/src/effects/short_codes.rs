@@ -2,8 +2,8 @@
 
 use super::context::ExecutorContext;
 use crate::mesh::secrets::badge_key::{Secret, new_seed};
-use spalla_engine::access::badges::changes::{CODE_HASH, CODE_SEED, is_code_in_use};
-use spalla_engine::access::badges::lookup;
+use spalla_engine::people::badges::changes::{CODE_HASH, CODE_SEED, is_code_in_use};
+use spalla_engine::people::badges::lookup;
 use spalla_engine::state::badge::IssuedNumber;
 use spalla_shared::id::CredentialId;
 use spalla_shared::problem::Problem;

@@ -17,7 +17,7 @@ use serde_json::json;
 use spalla_api::access::visits::guests::{GuestView, SystemCode};
 use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
 use spalla_consensus::GroupRef;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::state::work_item::WorkItemKind;

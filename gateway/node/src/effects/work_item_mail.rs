@@ -9,7 +9,7 @@ use lettre::Address;
 use spalla_api::letters::{WorkDraft, WorkLetter};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::State;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
 use spalla_shared::outside_text::unmark;

@@ -4,8 +4,9 @@
 //! neither log knows of the other. Both openings pass through this gateway, so it sends the first one only.
 
 use parking_lot::{Mutex, MutexGuard};
-use spalla_engine::access::control::PRESENTED_EVENT;
-use spalla_engine::{Effect, Owner, Request, State, dedupe};
+use spalla_engine::core::dedupe;
+use spalla_engine::doors::control::PRESENTED_EVENT;
+use spalla_engine::{Effect, Owner, Request, State};
 use spalla_shared::event::Event;
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::value::Value;

@@ -1,6 +1,6 @@
 //! The holders whose records are not as they should be: who is written next, and what needs a person.
 
-use spalla_engine::access::provisioning::standing::{Phase, Standing, Urgency};
+use spalla_engine::provisioning::standing::{Phase, Standing, Urgency};
 use spalla_engine::state::ledger::{Concern, Health, Holder, Status};
 use spalla_shared::connector::OnDrift;
 use spalla_shared::time::Timestamp;

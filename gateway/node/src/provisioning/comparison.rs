@@ -2,9 +2,9 @@
 
 use super::session::{Interrupted, Session, deadline, difference};
 use crate::access_systems::records::{Listed, RecordStore};
-use spalla_engine::access::badges::lookup::{self, Standing};
-use spalla_engine::access::blocks;
 use spalla_engine::command::LedgerCommand;
+use spalla_engine::doors::blocks;
+use spalla_engine::people::badges::lookup::{self, Standing};
 use spalla_engine::state::ledger::{Comparison, Difference, Holder, Status};
 use spalla_shared::connector::AccessRecord;
 use spalla_shared::value::Value;

@@ -21,7 +21,7 @@ pub use session::{Outside, Vendors};
 pub use write::CARD_REFUSED;
 
 use session::Session;
-use spalla_engine::access::provisioning::system::System;
+use spalla_engine::provisioning::system::System;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use survey::Groups;

@@ -1,11 +1,11 @@
 //! Reads how holders stand in a system, from the group of its building and from the mesh group. It holds one lock at a time, and briefly.
 
 use spalla_consensus::GroupRef;
-use spalla_engine::access::blocks;
-use spalla_engine::access::provisioning::passes::{self, Pass};
-use spalla_engine::access::provisioning::standing::Standing;
-use spalla_engine::access::provisioning::system::System;
-use spalla_engine::access::provisioning::wanted::Planner;
+use spalla_engine::doors::blocks;
+use spalla_engine::provisioning::passes::{self, Pass};
+use spalla_engine::provisioning::standing::Standing;
+use spalla_engine::provisioning::system::System;
+use spalla_engine::provisioning::wanted::Planner;
 use spalla_engine::state::ledger::Holder;
 use std::collections::BTreeSet;
 

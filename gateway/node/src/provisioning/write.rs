@@ -6,8 +6,8 @@
 
 use super::session::{Interrupted, Session, deadline, difference, shortened};
 use crate::access_systems::records::{RecordError, RecordStore};
-use spalla_engine::access::provisioning::standing::Standing;
 use spalla_engine::command::LedgerCommand;
+use spalla_engine::provisioning::standing::Standing;
 use spalla_engine::state::ledger::{Content, Difference, Holder, OwnRecord, Status};
 use spalla_shared::card_format::normalise_number;
 use spalla_shared::connector::AccessRecord;

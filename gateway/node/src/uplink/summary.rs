@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::access::modes::summary::locked_since;
+use spalla_engine::doors::modes::summary::locked_since;
 use spalla_engine::record::InstanceStatus;
 use spalla_shared::cloud_messages::{Aggregate, Doors, ModeReport, SiteSummary};
 use spalla_shared::id::{NodeId, SiteId};

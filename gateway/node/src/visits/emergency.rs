@@ -2,8 +2,8 @@
 
 use crate::reported_lockdowns::knows_lockdowns;
 use spalla_consensus::GroupRef;
-use spalla_engine::access::evacuation::evacuations;
-use spalla_engine::access::modes::mesh_copy;
+use spalla_engine::doors::modes::mesh_copy;
+use spalla_engine::emergencies::evacuation::evacuations;
 use spalla_engine::state::door_mode::DoorMode;
 use spalla_shared::id::SiteId;
 

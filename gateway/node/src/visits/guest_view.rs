@@ -10,10 +10,11 @@ use spalla_api::Time;
 use spalla_api::access::visits::guests::{BuildingView, GuestView, SystemCode};
 use spalla_api::access::visits::rows::PassView;
 use spalla_consensus::GroupRef;
-use spalla_engine::access::visit::hours::Hours;
+use spalla_engine::State;
+use spalla_engine::core::local_time;
 use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
 use spalla_engine::state::visit::{Visit, VisitState};
-use spalla_engine::{State, local_time};
+use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::{CredentialId, DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
 

@@ -5,11 +5,11 @@
 use super::screening::BlockedVisitor;
 use super::watch_list::is_match;
 use spalla_consensus::{GroupRef, Mesh};
-use spalla_engine::access::visit::namesakes;
 use spalla_engine::command::VisitCommand;
 use spalla_engine::state::journey::{Journey, StepKind, VisitAction};
 use spalla_engine::state::visit::Visitor;
 use spalla_engine::state::watch_list::WatchEntry;
+use spalla_engine::visits::namesakes;
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::time::Timestamp;

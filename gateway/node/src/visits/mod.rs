@@ -1,4 +1,4 @@
-//! Visits as a gateway reads them, for the API and for messages. The register itself is in `spalla_engine::access::visit`.
+//! Visits as a gateway reads them, for the API and for messages. The register itself is in `spalla_engine::visits`.
 
 mod calendar;
 mod emergency;

@@ -3,10 +3,10 @@
 use spalla_api::access::visits::buildings::VisitRoom;
 use spalla_api::access::visits::guests::AgreementText;
 use spalla_engine::State;
-use spalla_engine::access::visit::register::agreement_hash;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
 use spalla_engine::state::visit::Visit;
+use spalla_engine::visits::register::agreement_hash;
 use spalla_shared::flow::plan::{Call, Plan, TaskKind};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::value::Value;

@@ -3,7 +3,7 @@
 
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::access::blocks;
+use spalla_engine::doors::blocks;
 use spalla_engine::state::journey::{Awaited, StepKind};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{CredentialId, GroupId, InstanceId, SiteId};

@@ -3,11 +3,11 @@
 use super::watch_list::matching_entries;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::access::blocks;
-use spalla_engine::access::visit::namesakes;
+use spalla_engine::doors::blocks;
 use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::journey::Journey;
 use spalla_engine::state::visit::{Visit, Visitor};
+use spalla_engine::visits::namesakes;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

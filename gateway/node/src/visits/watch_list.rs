@@ -1,8 +1,8 @@
 //! Compares a visitor with the watch list. A match only asks a person, so a false one costs less than a missed one.
 
 use spalla_engine::State;
-use spalla_engine::access::visit::recognition::name_key;
 use spalla_engine::state::visit::Visitor;
+use spalla_engine::state::visit::name_key;
 use spalla_engine::state::watch_list::WatchEntry;
 use std::sync::Arc;
 

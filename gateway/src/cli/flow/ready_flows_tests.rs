@@ -3,7 +3,7 @@
 use super::files;
 use super::test::tests::failures;
 use spalla_engine::State;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_library::Kind;
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::Resource;

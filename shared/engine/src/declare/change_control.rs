@@ -8,10 +8,10 @@
 //! forgets to ask is refused.
 
 use super::gains;
-use crate::access::rules::policies;
 use crate::command::{Command, IdentityCommand, SecretCommand};
+use crate::core::permission;
+use crate::doors::rules::policies;
 use crate::people::identity::humans_behind;
-use crate::people::permission;
 use crate::state::gain::{Gain, GainKind, Named};
 use crate::state::identity::TokenChange;
 use crate::state::pending_change::{Change, RequiredApproval};

@@ -7,12 +7,12 @@ use super::deploy::STALE;
 use super::kinds::{Kind, with_kind};
 use super::unused_secrets;
 use crate::Rejection;
-use crate::access::visit;
 use crate::command::{Accepted, Checked, Reply};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::flows::schedule;
-use crate::mesh::semantics;
 use crate::state::State;
+use crate::visits;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::resource::ResourceKey;
 use spalla_shared::semantics::DELETIONS;
@@ -75,7 +75,7 @@ pub(crate) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
         context.audit_resource(by.clone(), "resource.deleted", (resource.kind.as_str(), &resource.name), Value::empty_object());
         context.configuration_changed();
         unused_secrets::remove(context, by);
-        visit::register::renew_removals(context, kept_days);
+        visits::register::renew_removals(context, kept_days);
     }
 }
 

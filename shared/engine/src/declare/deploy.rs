@@ -7,8 +7,8 @@
 use super::kinds::deployable;
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::state::State;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Resource;
@@ -54,8 +54,8 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
         }
     }
     if !changed.is_empty() {
-        crate::access::modes::lost_modes::end_at_known_doors(context.state);
-        crate::access::modes::orders::resources_changed(context);
+        crate::emergencies::lost_modes::end_at_known_doors(context.state);
+        crate::emergencies::orders::resources_changed(context);
     }
     changed.truncate(ENTRY_RESOURCES_MAX);
     Ok(Accepted::Deployed { changed })

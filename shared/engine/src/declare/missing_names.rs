@@ -3,7 +3,7 @@
 //! These are warnings, because the profile or the person can be declared later.
 
 use crate::State;
-use crate::people::permission;
+use crate::core::permission;
 use spalla_shared::device::Profile;
 use spalla_shared::event::DEVICE_EVENTS;
 use spalla_shared::flow::Diagnostic;

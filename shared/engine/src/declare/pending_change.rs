@@ -11,12 +11,14 @@
 use super::deploy::{self, STALE};
 use super::proposal::{self, APPROVE, Proposal, REJECT, title};
 use super::{deletion, gains};
-use crate::access::badges::checks::gives_access;
-use crate::access::rules::members;
 use crate::command::{Accepted, ChangeCommand, Checked, Reply};
-use crate::context::ApplyContext;
-use crate::flows::{schedule, versions, work_item};
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::dedupe;
+use crate::core::semantics;
+use crate::core::work_items;
+use crate::doors::rules::members;
+use crate::flows::{schedule, versions};
+use crate::people::badges::checks::gives_access;
 use crate::people::edits;
 use crate::people::identity::{humans_behind, share_a_login, tokens};
 use crate::state::access_rules::MembersChange;
@@ -24,7 +26,7 @@ use crate::state::approval::Via;
 use crate::state::gain::{Gain, GainKind, Named};
 use crate::state::pending_change::{Change, PendingChange};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
-use crate::{Rejection, State, dedupe};
+use crate::{Rejection, State};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::resource::{AccessRule, BadgeState, Resource, ResourceKey, ResourceKind};
@@ -167,7 +169,7 @@ pub(crate) fn decide(
     let (Some(item), Some((change, pending))) = (state.work_items.get(id), state.change_of(id)) else {
         return Err(Rejection::new("not-found", "there is no such change: it was approved, rejected or withdrawn"));
     };
-    work_item::check_comment(comment)?;
+    work_items::check_comment(comment)?;
     check_vote(state, item, pending, by, choice)?;
     let (change, pending) = (change.clone(), pending.clone());
     let vote = Vote { by: by.clone(), choice: choice.clone(), comment: comment.cloned(), at: context.now, via: Via::default() };
@@ -180,7 +182,7 @@ pub(crate) fn decide(
 fn check_vote(state: &State, item: &WorkItem, pending: &PendingChange, by: &Actor, choice: &Arc<str>) -> Result<(), Rejection> {
     let forbidden = |message: &str| Err(Rejection::new("forbidden", message));
     let (is_proposer, is_governed) = (is_proposer(state, pending, by), state.semantics >= GOVERNANCE);
-    let may_vote = work_item::may_act(state, item, by) && (!is_governed || by.as_str().starts_with("user:"));
+    let may_vote = work_items::may_act(state, item, by) && (!is_governed || by.as_str().starts_with("user:"));
     if !(may_vote || is_proposer && **choice == *REJECT) {
         return forbidden(&format!("the work item is assigned to {}; {by} cannot act on it", item.to));
     }
@@ -227,7 +229,7 @@ fn is_own_access(state: &State, item: &WorkItem, change: &Change, by: &Actor) ->
 
 fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item: &WorkItemId, vote: &Vote, checked: Checked) -> Reply {
     if context.state.semantics >= GOVERNANCE {
-        work_item::drop_lapsed_votes(context.state, item);
+        work_items::drop_lapsed_votes(context.state, item);
     }
     let Some(WorkItem { kind: WorkItemKind::Approval { quorum, .. }, votes, .. }) = context.state.work_items.get(item) else {
         return Err(Rejection::new("invalid", "not an approval"));
@@ -263,7 +265,7 @@ fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item
         }
         return Ok(reply);
     }
-    work_item::close(context, item);
+    work_items::close(context, item);
     if is_last {
         context.state.pending_changes.remove(id);
     } else if let Some(pending) = context.state.pending_changes.get_mut(id) {

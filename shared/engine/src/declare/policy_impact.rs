@@ -4,8 +4,8 @@
 //! the mode `monitor` and the replay of the history show them.
 
 use crate::State;
+use crate::core::permission;
 use crate::flows::policy::matches_pattern;
-use crate::people::permission;
 use crate::state::precedence::is_release;
 use spalla_shared::flow::catalog::connection_call;
 use spalla_shared::flow::plan::{Call, FlowKey, Plan, Task, TaskKind, Template};

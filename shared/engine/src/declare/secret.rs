@@ -3,9 +3,9 @@
 use super::{deploy, unused_secrets};
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply, SecretCommand};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::flows::schedule;
-use crate::mesh::semantics;
 use crate::state::State;
 use crate::state::badge::KEY_SECRET;
 use crate::state::secret::{SealedSecret, StoredSecret};

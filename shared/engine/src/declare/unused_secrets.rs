@@ -1,6 +1,6 @@
 //! A secret exists only while a declared resource sends it to the destination for which it was entered.
 
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::badge::{KEY_DESTINATION, KEY_SECRET};
 use crate::state::secret::{CONNECTION_PREFIX, DEVICE_PREFIX, SealedSecret, WEBHOOK_PREFIX};

@@ -6,11 +6,12 @@
 
 pub mod settings;
 
-use crate::access::badges::checks::check_formats;
 use crate::command::Checked;
+use crate::core::local_time;
 use crate::declare::deploy::check_conflicts;
 use crate::declare::kinds::{AfterDeploy, Kind, deployable, with_kind};
-use crate::{Command, Rejection, State, local_time};
+use crate::people::badges::checks::check_formats;
+use crate::{Command, Rejection, State};
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::{Person, Resource, ResourceKind, Site};

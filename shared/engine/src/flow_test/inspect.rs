@@ -2,7 +2,7 @@
 
 use super::setup::OTHER_HOLDER;
 use crate::State;
-use crate::people::permission;
+use crate::core::permission;
 use crate::state::effect::{Effect, Executor};
 use crate::state::pool::Lease;
 use crate::state::work_item::WorkItem;

@@ -243,7 +243,7 @@ fn devices<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = &'a Devi
 
 /// A door of the building, and the command that opens it.
 fn door<'a>(state: &'a State, site: &SiteId) -> Option<(&'a DeviceId, String)> {
-    let command = |device: &Device| crate::access::control::opening_command(state.profiles.get(&device.profile)?);
+    let command = |device: &Device| crate::doors::control::opening_command(state.profiles.get(&device.profile)?);
     devices(state, site).find_map(|device| Some((&device.id, command(device)?.0.to_string())))
 }
 

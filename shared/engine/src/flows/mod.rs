@@ -1,12 +1,6 @@
-//! Running flows: the interpreter, the functions that flows call, and what they wait for.
+//! Running flows: the interpreter, schedules, pools and policies. Nothing here knows a door, a visit or a fire.
 
-pub mod alarm_handling;
-pub mod all_clear;
-pub mod caller;
 pub mod cron;
-pub mod device_test;
-pub mod effect_lifecycle;
-pub mod function;
 pub(crate) mod interpreter;
 pub mod policy;
 pub mod pool;
@@ -14,7 +8,4 @@ pub(crate) mod reach;
 pub(crate) mod reading_changes;
 pub(crate) mod restore;
 pub mod schedule;
-pub(crate) mod stand_in;
-pub mod trace;
 pub(crate) mod versions;
-pub mod work_item;

@@ -5,18 +5,18 @@
 //! ```
 //! Life-safety flows and evacuation commands are checked and recorded, but never denied: people must always get out.
 
-mod approvals;
-mod decision;
+pub(crate) mod approvals;
+pub(crate) mod decision;
 mod history;
-pub mod replay;
 
-use super::caller::Caller;
-use crate::context::ApplyContext;
+use crate::Rejection;
+use crate::core::caller::Caller;
+use crate::core::context::ApplyContext;
+use crate::core::local_time;
 use crate::record::{RecordBody, TaskRecord};
 use crate::state::State;
 use crate::state::approval::Via;
 use crate::state::work_item::WorkItem;
-use crate::{Rejection, local_time};
 use approvals::{Claim, Offer};
 use history::{requester, root_of};
 use spalla_shared::id::{Actor, InstanceId};

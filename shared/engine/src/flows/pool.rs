@@ -3,7 +3,7 @@
 //!
 //! The queue is strictly FIFO: a request for two units at its head is not overtaken by a later request for one.
 
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::pool::{Lease, Waiter};

@@ -6,7 +6,7 @@
 //! timer   -> `spalla.changed.<property>` with `lastedms`
 //! ```
 
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::entry_budget::EntryBudget;
 use crate::state::watched_reading::{WatchedCondition, WatchedReading};
 use crate::state::{State, Timer, TimerKind};

@@ -7,8 +7,8 @@
 //! Device commands, messages, reads and flows for life safety never wait.
 
 use crate::command::{Accepted, CallsCommand, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::state::State;
 use crate::state::effect::{Effect, HttpRequest, Owner, Request};
 use crate::state::instance::{Instance, NextStep, Wait};

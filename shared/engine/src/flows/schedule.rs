@@ -3,8 +3,8 @@
 
 use super::cron::next_of_cron;
 use super::reading_changes;
-use crate::context::ApplyContext;
-use crate::local_time;
+use crate::core::context::ApplyContext;
+use crate::core::local_time;
 use crate::state::instance::Instance;
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::flow::plan::{FlowKey, Plan, Schedule};

@@ -6,7 +6,7 @@
 use super::schedule;
 use crate::Rejection;
 use crate::command::{Accepted, FlowAction, Reply};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::{RemovedFlow, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;

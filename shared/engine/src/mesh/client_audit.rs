@@ -1,9 +1,10 @@
 //! Records denied requests and direct device commands of MQTT clients in the audit trail. Gateways aggregate equal requests, so that
 //! a flood adds one audit record per minute instead of one per request. Changes nothing but the audit trail.
 
+use crate::Rejection;
 use crate::command::{Accepted, ClientAuditAction, ClientAuditEntry, Reply};
-use crate::context::ApplyContext;
-use crate::{Rejection, dedupe};
+use crate::core::context::ApplyContext;
+use crate::core::dedupe;
 use spalla_shared::id::NodeId;
 use spalla_shared::value::Value;
 use std::sync::Arc;

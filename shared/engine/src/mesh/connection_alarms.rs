@@ -1,9 +1,9 @@
 //! An alarm of a connection is a task for the operators and an event for flows and the cloud, once until it ends.
 
-use super::semantics;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::operator_task;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
+use crate::core::work_items;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::connection_alarm::{Cause, ConnectionAlarm};
@@ -20,7 +20,7 @@ pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_rai
     match context.state.connection_alarms.iter().position(|(known, _)| known == alarm) {
         None if is_raised => {
             let title = text(context.state, alarm);
-            let task = operator_task::create(context, &title);
+            let task = work_items::ask_operators(context, &title, Value::empty_object());
             context.state.connection_alarms.push((alarm.clone(), task));
             if !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }) {
                 publish(context, OutboxClass::Alarm, &format!("spalla.{}", alarm.cause.kind()), alarm);

@@ -6,13 +6,13 @@
 //! A device that stays away is reported as lost, and later as restored. The group of its site decides this, so that a broken link between
 //! two buildings loses no device; how long it waits is up to the leader, which knows whether a gateway of the site is restarting.
 
-use super::relay;
 use crate::Rejection;
-use crate::access::interlock;
-use crate::access::modes;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::flows::effect_lifecycle;
+use crate::core::context::ApplyContext;
+use crate::core::effect_lifecycle;
+use crate::core::relay;
+use crate::doors::interlock;
+use crate::doors::modes;
 use crate::state::changes::Topic;
 use crate::state::effect::{EffectClass, Request};
 use crate::state::relay::RelayPayload;

@@ -9,15 +9,15 @@
 //! and its door openings have expired.
 
 use crate::Rejection;
-use crate::access::door_control::unlocking;
-use crate::access::modes::lost_modes;
-use crate::access::visit::lost_visits;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::doors::door_control::unlocking;
+use crate::emergencies::lost_modes;
 use crate::flows::restore;
 use crate::state::State;
 use crate::state::incarnation::{Incarnation, SwitchPoint};
 use crate::state::presence::LastSeen;
+use crate::visits::lost_visits;
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::semantics::GOVERNANCE;

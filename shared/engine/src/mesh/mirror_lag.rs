@@ -2,7 +2,7 @@
 //! wait for them. Gateways ask this before they propose; `apply` does not.
 
 use super::site_group::presenter;
-use crate::access::rules::{self, Decision};
+use crate::doors::rules::{self, Decision};
 use crate::state::State;
 use spalla_shared::event::Event;
 use spalla_shared::resource::Person;

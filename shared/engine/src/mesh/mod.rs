@@ -5,9 +5,10 @@ pub mod connection_alarms;
 pub mod connectivity;
 pub mod incarnation;
 pub mod mirror_lag;
-pub mod relay;
+pub(crate) mod receive;
+#[cfg(test)]
+pub(crate) mod relay_tests;
 pub mod roster;
-pub mod semantics;
 pub mod site_group;
 pub mod skipped_entry;
 pub mod uplink;

@@ -7,7 +7,7 @@
 use super::{connectivity, incarnation};
 use crate::Rejection;
 use crate::command::{Accepted, InitialMember, MemberCommand, Reply};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::people::identity;
 use crate::state::State;
 use crate::state::roster::{Invitation, Member, Roster, VotingPolicy};

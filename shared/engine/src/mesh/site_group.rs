@@ -4,21 +4,25 @@
 //! What the mesh group knows about a credential comes with each presentation, from the gateway's replica. While the mesh group is unreachable,
 //! its credentials are valid for a limited time (the offline lease).
 
-use super::{connectivity, relay, semantics};
-use crate::access::badges::{PIN_HASH, lookup};
-use crate::access::control::DoorHandling;
-use crate::access::door_control;
-use crate::access::{interlock, presence};
+use super::connectivity;
+use crate::Rejection;
 use crate::command::{Accepted, AccessSnapshot, Reply, SiteCommand};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::dedupe;
+use crate::core::{relay, semantics};
 use crate::declare::{deletion, deploy};
+use crate::doors::door_control;
+use crate::doors::identification::PIN_HASH;
+use crate::doors::{interlock, presence};
+use crate::erasure;
+use crate::events;
+use crate::events::DoorHandling;
 use crate::flows::interpreter::Interpreter;
 use crate::flows::schedule;
-use crate::people::erasure;
+use crate::people::badges::lookup;
 use crate::state::State;
 use crate::state::credential::{Credential, Grant};
 use crate::state::relay::RelayPayload;
-use crate::{Rejection, dedupe};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;
@@ -82,7 +86,7 @@ fn mirror(
     let reply = deploy::declare_all(context, resources, &by)?;
     deleted.iter().for_each(|resource| deletion::delete(context, resource, &by));
     if !deleted.is_empty() {
-        crate::access::modes::orders::resources_changed(context);
+        crate::emergencies::orders::resources_changed(context);
     }
     if let Some(flows) = flows {
         let mirrored: BTreeMap<&FlowKey, bool> = flows.iter().map(|(key, enabled)| (key, *enabled)).collect();
@@ -132,7 +136,7 @@ fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool
         relay::enqueue(interpreter.context, &GroupId::mesh(), RelayPayload::DeviceEvent { event: event.clone(), historical });
     }
     let empty = AccessSnapshot::default();
-    interpreter.handle_event(event, historical, DoorHandling::Decide(Some(known.unwrap_or(&empty))))
+    events::handle(interpreter, event, historical, DoorHandling::Decide(Some(known.unwrap_or(&empty))))
 }
 
 /// Grants per snapshot: far more than a credential has for one door.

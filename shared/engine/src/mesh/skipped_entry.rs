@@ -2,10 +2,11 @@
 //! That also stops what the entry was working on, or the next entry would panic for the same reason.
 
 use crate::command::{Accepted, Command, FlowAction, OperatorAction, Reply, SkippedEntry};
-use crate::context::ApplyContext;
-use crate::dedupe;
+use crate::core::context::ApplyContext;
+use crate::core::dedupe;
+use crate::core::effect_lifecycle;
 use crate::flows::interpreter::{Interpreter, operator_action};
-use crate::flows::{effect_lifecycle, versions};
+use crate::flows::versions;
 use crate::state::suspect::{CurrentWork, Suspect, SuspectEvent};
 use crate::state::{State, TimerKind};
 use spalla_shared::cloud_messages::OutboxClass;

@@ -2,7 +2,7 @@
 
 use crate::Rejection;
 use crate::command::{Accepted, Reply, UplinkCommand};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::outbox::{LeaseHolder, Outbox};
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;

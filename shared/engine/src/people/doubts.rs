@@ -1,9 +1,9 @@
 //! Asks the operators when a badge, a pass, a login or a visit may belong to somebody who has left. Changes no person.
 
+use super::badges::lookup;
 use super::known_leavers;
-use crate::access::badges::lookup;
-use crate::context::ApplyContext;
-use crate::operator_task;
+use crate::core::context::ApplyContext;
+use crate::core::work_items;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::person_names::{full_names_agree, is_same, share_a_word};
@@ -36,12 +36,12 @@ pub fn has_other_name(person: &Person, name: &str) -> bool {
     *person.name != *name && !is_nameless(person) && !full_names_agree(&person.name, name)
 }
 
-pub(super) fn is_nameless(person: &Person) -> bool {
+pub(crate) fn is_nameless(person: &Person) -> bool {
     person.name.trim().is_empty() || person.name.contains('@') && is_same(&person.name, &person.id)
 }
 
 /// The person in the text of a task.
-pub(super) fn label(person: &Person) -> String {
+pub(crate) fn label(person: &Person) -> String {
     if is_nameless(person) { person.id.to_string() } else { format!("{} ({})", person.name, person.id) }
 }
 
@@ -106,12 +106,12 @@ pub(crate) fn check_hosts(context: &mut ApplyContext, is_leaving: impl Fn(&Perso
 }
 
 /// One feed has dropped somebody whom another one still lists.
-pub(super) fn check_unlisted(context: &mut ApplyContext, connection: &str, id: &str) {
+pub(crate) fn check_unlisted(context: &mut ApplyContext, connection: &str, id: &str) {
     let Some(who) = context.state.people.get(id).filter(|person| person.is_active()).map(label) else { return };
     ask_if_left(context, id, &format!("The connection {connection} no longer lists {who}, but another one does"));
 }
 
-pub(super) fn ask_if_left(context: &mut ApplyContext, id: &str, finding: &str) {
+pub(crate) fn ask_if_left(context: &mut ApplyContext, id: &str, finding: &str) {
     ask(context, id, &format!("{finding}. If this person has left, end their access"));
 }
 
@@ -137,7 +137,7 @@ fn withdraw(context: &mut ApplyContext, start: &str) {
 }
 
 /// For a doubt that each full run of a feed finds again.
-pub(super) fn ask_once(context: &mut ApplyContext, id: &str, text: &str) {
+pub(crate) fn ask_once(context: &mut ApplyContext, id: &str, text: &str) {
     let asked = &mut context.state.provenance.asked;
     if asked.len() >= ASKED_MAX {
         asked.clear();
@@ -153,7 +153,7 @@ fn ask(context: &mut ApplyContext, id: &str, text: &str) {
     state.provenance.tasks.retain(|task| state.work_items.contains_key(task));
     let open = state.provenance.tasks.len();
     if open <= TASKS_MAX && open_tasks(state, |title| title == text).is_empty() {
-        let task = operator_task::create(context, if open < TASKS_MAX { text } else { OVERFLOW });
+        let task = work_items::ask_operators(context, if open < TASKS_MAX { text } else { OVERFLOW }, Value::empty_object());
         context.state.provenance.tasks.push(task);
     }
 }

@@ -8,9 +8,9 @@
 //! | feed | what no other feed has set | its own values | itself, and a feed that only misses the person |
 //! | single sign-on | roles | its own roles | none |
 
+use super::badges::{changes as badges, lookup};
 use super::{doubts, known_leavers, last_day, passed_cards};
-use crate::access::badges::{changes as badges, lookup};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
 use crate::state::person_names::{full_names_agree, name_key};

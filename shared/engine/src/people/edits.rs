@@ -1,10 +1,11 @@
 //! Applies changes of single fields of people, and finds the part of a change that only ends access.
 
 use super::draft::Draft;
-use super::{last_day, permission};
+use super::last_day;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission;
 use crate::state::State;
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
 use crate::state::provenance::Source;
@@ -49,12 +50,12 @@ pub fn check(state: &State, change: &PeopleChange) -> Result<(), Rejection> {
 }
 
 /// Returns the titles of the people who have changed.
-pub(super) fn write(context: &mut ApplyContext, change: &PeopleChange, by: &Actor) -> BTreeSet<Arc<str>> {
+pub(crate) fn write(context: &mut ApplyContext, change: &PeopleChange, by: &Actor) -> BTreeSet<Arc<str>> {
     let changed = change.edits.iter().filter(|edit| draft(context.state, &change.source, edit).commit(context, by));
     changed.map(|edit| Arc::from(format!("person {}", edit.id))).collect()
 }
 
-pub(super) fn draft(state: &State, source: &Source, edit: &PersonEdit) -> Draft {
+pub(crate) fn draft(state: &State, source: &Source, edit: &PersonEdit) -> Draft {
     let mut draft = Draft::new(state, &edit.id, source.clone());
     edit.values.iter().for_each(|(field, value)| draft.set(state, field, value.as_ref()));
     draft.recognise_leaver(state);
@@ -79,7 +80,7 @@ pub fn narrowed(state: &State, declared: &Person) -> Option<Person> {
 }
 
 /// What ends with `values`. A move to another department ends the present one. Leaving what a rule denies gives access, and is left out.
-pub(super) fn ending(state: &State, person: &Person, values: &[(Field, Option<Arc<str>>)]) -> Vec<(Field, Option<Arc<str>>)> {
+pub(crate) fn ending(state: &State, person: &Person, values: &[(Field, Option<Arc<str>>)]) -> Vec<(Field, Option<Arc<str>>)> {
     let denials = |person: &Person| {
         let is_denial = |name: &&Arc<str>| state.access_rules.rules.get(*name).is_some_and(|rule| rule.deny);
         state.index.rules.rules_of(person).into_iter().filter(is_denial).count()

@@ -4,14 +4,13 @@ mod machine_login;
 mod passkey;
 mod provided_groups;
 mod provider_login;
-mod standing;
 pub(crate) mod token_expiry;
 pub mod tokens;
 
 use crate::Rejection;
 use crate::command::{Accepted, IdentityCommand, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::state::identity::{LoginCode, MachineLoginAnswer, SigningKey};
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::resource::Person;
@@ -20,11 +19,11 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
+pub(crate) use crate::core::standing::is_active;
+pub use crate::core::standing::{has_standing, humans_behind, is_backed, may_log_in, share_a_login};
 pub use machine_login::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
 pub use passkey::{PASSKEYS_PER_PERSON_MAX, find_passkey};
 pub use provider_login::linked_account;
-pub(crate) use standing::is_active;
-pub use standing::{has_standing, humans_behind, is_backed, may_log_in, share_a_login};
 
 /// Keys per gateway: the current one and earlier ones, which still verify credentials. The oldest is dropped.
 pub const KEYS_PER_NODE_MAX: usize = 4;
@@ -87,7 +86,7 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
     let may_act = match command {
         IdentityCommand::AddLoginCode { by, .. } | IdentityCommand::SetPassword { password_hash: Some(_), by, .. } => has_standing(state, by),
         IdentityCommand::UseLoginCode { code, .. } => {
-            state.identity.login_codes.get(code).is_none_or(|code| standing::is_active(state, &code.person) && has_standing(state, &code.by))
+            state.identity.login_codes.get(code).is_none_or(|code| crate::core::standing::is_active(state, &code.person) && has_standing(state, &code.by))
         }
         IdentityCommand::AnswerMachineLogin { person, allow: true, .. } | IdentityCommand::AddPasskey { person, .. } => {
             may_log_in(state, person)
@@ -119,7 +118,7 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
 pub(crate) fn end_logins(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) {
     tokens::remove_personal(context, person, by);
     let (known, actor) = (context.state.people.get(person), Actor::user(person));
-    let is_own_name = |name: &str| known.map_or(person.eq_ignore_ascii_case(name), |known| standing::is_named(known, name));
+    let is_own_name = |name: &str| known.map_or(person.eq_ignore_ascii_case(name), |known| crate::core::standing::is_named(known, name));
     let is_own = |by: &Actor| *by == actor || by.as_str().strip_prefix("cloud:").is_some_and(is_own_name);
     let identity = &mut context.state.identity;
     identity.login_codes.retain(|_, code| code.person != *person && !is_own(&code.by));
@@ -196,7 +195,7 @@ fn use_login_code(context: &mut ApplyContext, code: &Arc<str>, password_hash: Op
         return Err(Rejection::new("forbidden", "this login code is not valid: it was used or has expired; ask an operator for a new one"));
     };
     if context.state.semantics >= GOVERNANCE {
-        standing::record_holders(context.state, &used, password_hash.is_some());
+        crate::core::standing::record_holders(context.state, &used, password_hash.is_some());
     }
     let actor = Actor::user(&used.person);
     match password_hash {

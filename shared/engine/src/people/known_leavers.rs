@@ -2,8 +2,8 @@
 //!
 //! The same full name is not enough, and neither is the card or the address alone: successors get those.
 
+use super::badges::lookup;
 use super::passed_cards;
-use crate::access::badges::lookup;
 use crate::state::State;
 use crate::state::person_names::{are_namesakes, name_key};
 use crate::state::provenance::{self, Departure};

@@ -1,12 +1,11 @@
 //! People: their declaration and deletion, and what ends when someone leaves.
 
+use super::badges::changes as badges;
+use super::credentials;
 use super::draft::{self, Draft};
-use super::{doubts, identity, known_leavers, last_day, permission};
-use crate::access::badges::changes as badges;
-use crate::access::blocks;
-use crate::access::rules::members;
-use crate::context::ApplyContext;
-use crate::flows::function::access;
+use super::{doubts, identity, known_leavers, last_day};
+use crate::core::context::ApplyContext;
+use crate::core::permission;
 use crate::state::block::Revoked;
 use crate::state::changed_people::Leavers;
 use crate::state::changes::Topic;
@@ -60,7 +59,7 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
         context.people.note(context.state, id, BTreeSet::new(), true);
     }
     context.state.identity.remove_account(id);
-    members::remove_person(context, id, by);
+    context.reactions.person_deleted(context, id, by);
     badges::remove_holder(context.state, id);
     for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id) || !feed.keys.is_empty()) {
         Arc::make_mut(&mut feed.records).remove(id);
@@ -92,9 +91,9 @@ fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
     if leavers.is_empty() {
         return;
     }
-    access::revoke_of_leavers(context, &leavers);
+    credentials::revoke_of_leavers(context, &leavers);
     for (person, (_, by)) in &leavers {
-        blocks::await_confirmation(context.state, Revoked::Person(person.clone()));
+        credentials::await_confirmation(context.state, Revoked::Person(person.clone()));
         if context.state.semantics >= GOVERNANCE {
             identity::end_logins(context, person, by);
             if context.state.group.site().is_none() && Some(person) != deleted {

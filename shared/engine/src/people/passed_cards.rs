@@ -1,7 +1,7 @@
 //! Finds the cards that have passed from a leaver to somebody else. The leaver loses them for good: a return would otherwise lock the new
 //! holder out, or let them in after their own dismissal.
 
-use crate::access::badges::lookup;
+use super::badges::lookup;
 use crate::state::State;
 use crate::state::person_names::are_namesakes;
 use spalla_shared::resource::{BadgeKind, BadgeState, Person};

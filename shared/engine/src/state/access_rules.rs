@@ -1,4 +1,4 @@
-//! Access rules with the schedules, calendars and groups that they name, and their index. `access::rules` decides with them.
+//! Access rules with the schedules, calendars and groups that they name, and their index. `doors::rules` decides with them.
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::DeviceId;

@@ -1,4 +1,4 @@
-//! Badges, the numbers of credentials, and what keypads wait for. `access::badges` reads and changes them.
+//! Badges, the numbers of credentials, and what keypads wait for. `people::badges` reads and changes them.
 
 use super::declared_people::DeclaredPeople;
 use serde::{Deserialize, Serialize};

@@ -68,3 +68,13 @@ impl State {
         self.index.grants_for(credential).filter_map(|id| self.grants.get(id))
     }
 }
+
+/// What the visit says about its pass at a door.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PassRule {
+    /// The visitor leaves, which is possible at any time until the visit has ended.
+    LetOut,
+    /// The grants decide.
+    InHours,
+    OutsideHours,
+}

@@ -1,4 +1,4 @@
-//! What a building has written to an access control system, and what it has read back. `access::provisioning` derives what should be there.
+//! What a building has written to an access control system, and what it has read back. `provisioning` derives what should be there.
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;

@@ -227,3 +227,11 @@ impl Visit {
         self.state == VisitState::Inside && self.until.is_some_and(|until| until < now)
     }
 }
+
+/// The words of a name in lower-case ASCII, sorted: `Müller, Anna-Lena` and `anna lena mueller` have the same key.
+pub fn name_key(name: &str) -> String {
+    let ascii = any_ascii::any_ascii(name).to_ascii_lowercase().replace('\'', "").replace("ae", "a").replace("oe", "o").replace("ue", "u");
+    let mut words: Vec<&str> = ascii.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    words.sort_unstable();
+    words.join(" ")
+}

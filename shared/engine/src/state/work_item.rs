@@ -44,7 +44,29 @@ impl AlarmHandling {
     }
 }
 
+impl WorkItemKind {
+    /// A task without a checklist or a form.
+    pub fn task(title: Arc<str>) -> Self {
+        Self::Task { title, checklist: Vec::new(), form: Value::Null }
+    }
+}
+
 impl WorkItem {
+    pub fn new(id: WorkItemId, owner: Owner, to: Arc<str>, kind: WorkItemKind, data: Value, created_at: Timestamp) -> Self {
+        Self {
+            id,
+            owner,
+            to,
+            kind,
+            data,
+            created_at,
+            claimed_by: None,
+            votes: Vec::new(),
+            handed_links: Vec::new(),
+            handling: Default::default(),
+        }
+    }
+
     /// The program that has received the link of the person.
     pub fn holder_of_link(&self, person: &str) -> Option<&Actor> {
         self.handed_links.iter().find(|(known, _)| **known == *person).map(|(_, program)| program)

@@ -1,7 +1,8 @@
 //! A lockdown keeps people out. It never keeps anybody in, and refuses neither evacuations nor responders.
 
-use crate::access::control::{PRESENTED_EVENT, handle_device_event};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::doors::control::PRESENTED_EVENT;
+use crate::events::doors::handle_device_event;
 use crate::fixture::{add_credentials_for_door_1, audit_actions, call_from, event, outcome_text, test_state};
 use crate::state::State;
 use crate::state::index::Index;

@@ -1,7 +1,7 @@
 use super::harness::{Harness, START};
 use crate::State;
-use crate::access::muster::{CHECKED_IN, MARKS_PER_COMMAND_MAX};
 use crate::command::{Accepted, Command, MusterCommand, NewMark, RelayCommand, Reply};
+use crate::emergencies::muster::{CHECKED_IN, MARKS_PER_COMMAND_MAX};
 use crate::fixture::{event, test_state};
 use crate::record::RecordBody;
 use crate::state::changes::Topic;

@@ -1,10 +1,10 @@
 //! What only a mesh of some years meets.
 
 use super::harness::Harness;
-use crate::access::blocks;
 use crate::command::{BlockCommand, Command};
-use crate::context::ApplyContext;
-use crate::people::erasure::{self, ERASURES_MAX};
+use crate::core::context::ApplyContext;
+use crate::doors::blocks;
+use crate::erasure::{self, ERASURES_MAX};
 use crate::state::State;
 use crate::state::block::{Block, BlockTarget};
 use crate::state::presence::LastSeen;

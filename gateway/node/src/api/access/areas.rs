@@ -4,7 +4,7 @@ use crate::api::{App, Routes, pagination, propose};
 use crate::auth::Principal;
 use spalla_api::access::areas::{AreaDetails, AreaRow, ForgiveInArea, Forgiven, ListAreas, PersonInArea, ShowArea};
 use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
-use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::{Accepted, AntiPassbackCommand, Command, State};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::Area;

@@ -12,8 +12,9 @@ use spalla_api::access::badges::{
 use spalla_api::people::card_list;
 use spalla_api::{ApiError, Data, ErrorCode, Page, Read};
 use spalla_broker::clock::wall_now;
-use spalla_engine::access::badges::lookup::{self, Standing};
-use spalla_engine::{State, local_time};
+use spalla_engine::State;
+use spalla_engine::core::local_time;
+use spalla_engine::people::badges::lookup::{self, Standing};
 use spalla_shared::card_format::NUMBER_LEN_MAX;
 use spalla_shared::device::PRESENTED;
 use spalla_shared::id::DeviceId;

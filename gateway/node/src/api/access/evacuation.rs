@@ -5,9 +5,9 @@
 use crate::ingress::log_offset::{LogOffset, SKEW_MAX_MS};
 use crate::visits::people_inside::Known;
 use spalla_engine::State;
-use spalla_engine::access::evacuation::{evacuations, inside_at_alarm};
-use spalla_engine::access::modes::DoorMode;
-use spalla_engine::access::muster::IDLE_MAX_MS;
+use spalla_engine::doors::modes::DoorMode;
+use spalla_engine::emergencies::evacuation::{evacuations, inside_at_alarm};
+use spalla_engine::emergencies::muster::IDLE_MAX_MS;
 use spalla_engine::state::muster::{EvacuationMessage, RollCall};
 use spalla_engine::state::provenance::{Departure, departures};
 use spalla_shared::id::SiteId;

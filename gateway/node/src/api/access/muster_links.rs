@@ -24,8 +24,8 @@ use spalla_api::access::muster_links::{AnswerSafeLink, SafeLinkView, SafeLinksSe
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_engine::State;
-use spalla_engine::access::muster::IDLE_MAX_MS;
 use spalla_engine::command::{MusterCommand, NewMark};
+use spalla_engine::emergencies::muster::IDLE_MAX_MS;
 use spalla_engine::state::muster::{MarkState, NotReached};
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::outside_text::unmark;

@@ -4,7 +4,7 @@ use super::declared::require_device;
 use crate::api::{App, Routes};
 use spalla_api::devices::activity::{DeviceCurves, DeviceEvent, ListDeviceEvents, ShowDeviceCurves};
 use spalla_api::{ApiError, Read};
-use spalla_engine::flows::device_test::TESTED;
+use spalla_engine::doors::device_test::TESTED;
 use spalla_history::{AuditFilter, AuditRow};
 use spalla_shared::id::GroupId;
 use spalla_shared::value::Value;

@@ -16,7 +16,7 @@ use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{AlarmAction, WorkItemAction};
-use spalla_engine::people::permission::{self, Place};
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId, WorkItemId};

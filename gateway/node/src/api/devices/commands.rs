@@ -6,9 +6,9 @@ use crate::auth::Principal;
 use spalla_api::devices::commands::{CommandTested, DeviceCommandRow, ListDeviceCommands, TestDeviceCommand};
 use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_engine::Command;
-use spalla_engine::access::control::opening_command;
-use spalla_engine::access::evacuation::evacuations;
-use spalla_engine::flows::device_test::{ANSWER_TIME_MAX_MS, is_testable, require_normal_operation};
+use spalla_engine::doors::control::opening_command;
+use spalla_engine::doors::device_test::{ANSWER_TIME_MAX_MS, is_testable, require_normal_operation};
+use spalla_engine::emergencies::evacuation::evacuations;
 use spalla_shared::id::GroupId;
 use std::time::Duration;
 

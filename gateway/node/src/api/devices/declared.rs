@@ -13,7 +13,7 @@ use spalla_api::devices::declared::{
 use spalla_api::devices::drivers::DeviceDriver;
 use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_broker::clock::wall_now;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_shared::device::convention::{Codec, CompiledConvention};
 use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::id::{DeviceId, NodeId};

@@ -4,7 +4,7 @@ use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::devices::installation::{DeviceAuthority, DeviceType, DeviceTypeParameter, ListDeviceTypes, ShowDeviceAuthority};
 use spalla_api::{ApiError, Data, Page};
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_library::Kind;
 use spalla_shared::connector::DoorsSection;
 use spalla_shared::device::{PRESENTED, Profile};

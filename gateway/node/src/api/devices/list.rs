@@ -10,7 +10,7 @@ use spalla_api::flows::GroupQuery;
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_broker::clock::wall_now;
-use spalla_engine::access::control::opening_command;
+use spalla_engine::doors::control::opening_command;
 use spalla_engine::state::DeviceState;
 use spalla_shared::device::Profile;
 use spalla_shared::id::{DeviceId, NodeId, SiteId};

@@ -9,7 +9,7 @@ use serde_json::json;
 use spalla_api::content::Raw;
 use spalla_api::devices::watch::{DeviceWatchEvent, ReceivedMessage, WatchDevices};
 use spalla_api::{ApiError, ErrorCode};
-use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::core::permission::{Place, Sites};
 use spalla_shared::id::{DeviceId, NodeId};
 use spalla_shared::verb::Verb;
 use std::sync::Arc;

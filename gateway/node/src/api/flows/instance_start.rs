@@ -9,7 +9,7 @@ use crate::auth::Principal;
 use spalla_api::flows::instance_start::{InstanceStarted, StartInstance};
 use spalla_api::{ApiError, Data};
 use spalla_engine::command::FlowSelector;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::{Accepted, Command};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::SiteId;

@@ -9,7 +9,7 @@ use serde_json::json;
 use spalla_api::content::Raw;
 use spalla_api::flows::instance_trace::{FollowTrace, ShowTrace, TraceEnd, TraceEntry, TracePage};
 use spalla_api::{ApiError, ErrorCode};
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_history::TaskRow;
 use spalla_shared::id::InstanceId;
 use spalla_shared::verb::Verb;

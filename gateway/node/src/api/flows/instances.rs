@@ -20,7 +20,7 @@ use spalla_api::records::names::id_in;
 use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
 use spalla_engine::Command;
 use spalla_engine::command::OperatorAction;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::instance::Instance;
 use spalla_history::{InstanceFilter, InstanceRow};

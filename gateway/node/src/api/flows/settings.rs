@@ -11,8 +11,8 @@ use spalla_api::flows::settings::{
 };
 use spalla_api::resources::library::ChangeResult;
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::declare::validation::settings::{SettingError, SettingsCheck};
-use spalla_engine::people::permission::{self, Place};
 use spalla_library::{self as library, Kind};
 use spalla_shared::flow::plan::{AttributeMatch, Plan, Schedule};
 use spalla_shared::flow::settings::{Reference, Setting, SettingKind};

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use spalla_api::access::visits::booking::RefusedField;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::State;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_shared::diagram::sentence_case;
 use spalla_shared::flow::input_kinds::{self, InputKind};
 use spalla_shared::id::{CredentialId, SiteId};

@@ -5,7 +5,7 @@ use crate::auth::{Principal, PrincipalKind};
 use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::FlowSelector;
-use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::core::permission::{self, Place, Sites};
 use spalla_engine::state::instance::Instance;
 use spalla_engine::state::lineage::Reach;
 use spalla_engine::{ClientAuditAction, State};

@@ -23,7 +23,7 @@ use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::command::WorkItemAction;
-use spalla_engine::people::permission::{self, Place};
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::people::{identity, lifecycle};
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;
@@ -99,7 +99,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
         choice: choice.map(str::to_owned),
         at: at.into(),
     };
-    let own_zone = spalla_engine::local_time::of_site(&app.group.state().read(), &app.config.site).name.to_string();
+    let own_zone = spalla_engine::core::local_time::of_site(&app.group.state().read(), &app.config.site).name.to_string();
     let data = match open {
         Some((group, Question { item, site, .. })) => {
             let own = item.votes.iter().find(|vote| vote.by == Actor::user(&link.person));

@@ -17,10 +17,11 @@ use spalla_api::flows::work_items::{
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_engine::command::WorkItemAction;
-use spalla_engine::people::permission::{self, Place};
+use spalla_engine::core::permission::{self, Place};
+use spalla_engine::core::{dedupe, local_time};
 use spalla_engine::state::approval::Covers;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_engine::{Accepted, Command, State, dedupe, local_time};
+use spalla_engine::{Accepted, Command, State};
 use spalla_history::AuditFilter;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;

@@ -10,7 +10,7 @@ use spalla_api::content::Raw;
 use spalla_api::mesh::change_stream::{BeatEvent, StreamChanges};
 use spalla_api::mesh::overview::Outages;
 use spalla_api::{ApiError, ErrorCode};
-use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::changes::Topic;
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::verb::Verb;

@@ -2,7 +2,7 @@
 
 use crate::api::App;
 use spalla_api::mesh::overview::Outages;
-use spalla_engine::people::permission::Sites;
+use spalla_engine::core::permission::Sites;
 use spalla_shared::id::{GroupId, SiteId};
 use std::collections::BTreeMap;
 

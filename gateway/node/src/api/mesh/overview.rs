@@ -6,7 +6,7 @@ use crate::api::{App, Routes};
 use crate::auth::Principal;
 use spalla_api::mesh::overview::{BuildingFigures, HourFigures, Overview, ShowOverview};
 use spalla_api::{ApiError, Read};
-use spalla_engine::local_time;
+use spalla_engine::core::local_time;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_history::{HistoryError, PassageCount, QUARTER_MS};
 use spalla_shared::id::{GroupId, SiteId};

@@ -12,7 +12,7 @@ use spalla_api::mesh::status::{
 };
 use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_consensus::GroupRef;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::connection_alarm::Cause;
 use spalla_service::metric::{self, Metric};

@@ -10,11 +10,11 @@ use spalla_api::people::changes::{
 };
 use spalla_api::{ApiError, Data, ErrorCode, Read, Time};
 use spalla_engine::State;
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::declare::{references, validation};
 use spalla_engine::people::draft::Draft;
 use spalla_engine::people::edits;
 use spalla_engine::people::leaver_expiry::{self, Obstacle};
-use spalla_engine::people::permission::{self, Place};
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::provenance::{self, Departure, Source};
 use spalla_shared::id::Actor;

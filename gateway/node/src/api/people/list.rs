@@ -6,7 +6,7 @@ use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow, s
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
-use spalla_engine::people::permission::{self, Place};
+use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::identity::Account;
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;

@@ -11,9 +11,9 @@ use spalla_api::people::personal_data::{
     PersonalHistory, PersonalInstance, PersonalLastPassage, PersonalLogin, PersonalTraceLine, PersonalVisit, PreviewErasure, SharedText,
 };
 use spalla_api::{ApiError, Data, ErrorCode};
-use spalla_engine::people::erasure::plan::{self, Obstacle, Plan};
-use spalla_engine::people::erasure::subject::{Groups, Subject, SubjectKind};
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
+use spalla_engine::erasure::plan::{self, Obstacle, Plan};
+use spalla_engine::erasure::subject::{Groups, Subject, SubjectKind};
 use spalla_engine::{Command, State};
 use spalla_history::{AuditFilter, NamingRow};
 use spalla_shared::erasure::{Erasure, IDENTIFIERS_MAX};

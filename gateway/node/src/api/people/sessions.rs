@@ -16,9 +16,9 @@ use spalla_api::people::sessions::{
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
-use spalla_engine::access::evacuation::evacuations;
 use spalla_engine::command::IdentityCommand;
-use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::core::permission::{self, Place, Sites};
+use spalla_engine::emergencies::evacuation::evacuations;
 use spalla_engine::state::work_item::WorkItem;
 use spalla_service::single_sign_on::SingleSignOnError;
 use spalla_shared::id::SiteId;

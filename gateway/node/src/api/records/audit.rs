@@ -12,7 +12,7 @@ use spalla_api::records::audit::{
     AuditCheck, AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, CheckAudit, ExportAudit, SearchAudit, VerifyAudit,
 };
 use spalla_api::{ApiError, Page, Read, TERMS_MAX, TEXTS_MAX};
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_history::{AuditFilter, AuditRow, CheckStatus, Checkpoint, HistoryError, Verification, is_archived};
 use spalla_shared::id::{GroupId, SiteId};

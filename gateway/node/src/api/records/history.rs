@@ -9,7 +9,7 @@ use spalla_api::records::history::{
 };
 use spalla_api::{ApiError, ErrorCode, Read};
 use spalla_engine::ClientAuditAction;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_history::disk::disk_space;
 use spalla_history::{AuditFilter, HistoryError, Kind, Order, export_text};
 use spalla_shared::id::GroupId;

@@ -8,7 +8,7 @@ use spalla_api::records::audit::AuditRecord;
 use spalla_api::records::names::{AuditName, ListAuditNames, id_in};
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
-use spalla_engine::people::permission::{self, Place};
+use spalla_engine::core::permission::{self, Place};
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 

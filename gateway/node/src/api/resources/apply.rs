@@ -20,17 +20,18 @@ use spalla_api::resources::apply::{
     LeasedUnit, ListResources,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Read, RefusedResource};
-use spalla_engine::access::rules::{equipment, preview};
+use spalla_engine::core::local_time;
+use spalla_engine::core::permission::{self, Place, Sites};
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::export::differing;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::validation::Deployment;
-use spalla_engine::people::permission::{self, Place, Sites};
+use spalla_engine::doors::rules::{equipment, preview};
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
-use spalla_engine::{local_time, version_order};
+use spalla_engine::version_order;
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::{DeviceId, InstanceId, SiteId};

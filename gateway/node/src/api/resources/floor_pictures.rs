@@ -4,7 +4,7 @@ use crate::api::App;
 use bytes::Bytes;
 use spalla_api::ApiError;
 use spalla_engine::State;
-use spalla_engine::mesh::semantics::is_switching_on;
+use spalla_engine::core::semantics::is_switching_on;
 use spalla_shared::resource::{FileId, Picture, Resource};
 use spalla_shared::semantics::STORED_FILES;
 

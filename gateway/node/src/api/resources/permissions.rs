@@ -3,8 +3,8 @@
 use crate::api::App;
 use crate::auth::Principal;
 use spalla_api::ApiError;
+use spalla_engine::core::permission::Place;
 use spalla_engine::declare::kinds::{Permission, permissions_to_declare};
-use spalla_engine::people::permission::Place;
 use spalla_shared::resource::{Resource, Role};
 use spalla_shared::verb::Verb;
 

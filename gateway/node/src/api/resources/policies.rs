@@ -8,9 +8,9 @@ use spalla_api::resources::policies::{
     ListPolicies, PolicyDecision, PolicyDenial, PolicyDetails, PolicyRow, PolicyTest, PolicyTestResult, ShowPolicy, TestPolicies,
 };
 use spalla_api::{ApiError, Page, Read};
+use spalla_engine::core::permission::Place;
 use spalla_engine::declare::policy_impact;
-use spalla_engine::flows::policy::replay::{DeniedAction, ReplayResult};
-use spalla_engine::people::permission::Place;
+use spalla_engine::declare::policy_replay::{DeniedAction, ReplayResult};
 use spalla_shared::resource::{self, Policy, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;

@@ -7,7 +7,7 @@ use crate::api::{App, Routes};
 use spalla_api::resources::setup::{BuildingProgress, SetupProgress, ShowSetup};
 use spalla_api::{ApiError, Read};
 use spalla_engine::State;
-use spalla_engine::people::permission;
+use spalla_engine::core::permission;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::FlowSettings;
 use std::collections::BTreeMap;

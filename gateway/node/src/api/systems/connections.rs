@@ -10,8 +10,8 @@ use spalla_api::systems::connections::{
     ConnectionRow, FeedLoss, FeedProblem, FeedReceipt, FeedStatus, ListConnections, OperationExample, RunFeed, ShowConnection, SkippedRow,
 };
 use spalla_api::{ApiError, Data, Page, Read, Time};
-use spalla_engine::access::provisioning::system::doors_of;
 use spalla_engine::mesh::connection_alarms;
+use spalla_engine::provisioning::system::doors_of;
 use spalla_engine::state::connection_alarm::Cause;
 use spalla_engine::state::feed::feed_key;
 use spalla_engine::state::ledger::{Concern, Ledger, Status};

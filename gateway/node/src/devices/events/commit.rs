@@ -11,10 +11,12 @@ use crate::ingress::{Ingress, RateLimit, propose_with_retry};
 use spalla_consensus::span::Span;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
 use spalla_drivers::{Answer, Reception};
-use spalla_engine::access::control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
-use spalla_engine::access::{control, door_control, interlock, muster, visit};
 use spalla_engine::command::SiteCommand;
+use spalla_engine::doors::control::{ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
+use spalla_engine::doors::{control, door_control, interlock};
+use spalla_engine::emergencies::muster;
 use spalla_engine::mesh::site_group;
+use spalla_engine::visits;
 use spalla_engine::{Command, State};
 use spalla_shared::event::Event;
 use spalla_shared::id::DeviceId;
@@ -81,7 +83,7 @@ impl EventCommitter {
         let site = self.ingress.site.as_ref().filter(|site| !freshness::is_loaded(site) && site.id().site() == Some(device.site()))?;
         let mesh = self.ingress.mesh.state().read();
         let may_need_it = control::needs_event(&mesh, event)
-            || matches!(&*event.kind, muster::CHECKED_IN | visit::doors::DOCUMENT_READ)
+            || matches!(&*event.kind, muster::CHECKED_IN | visits::doors::DOCUMENT_READ)
             || door_control::may_need_event(event)
             || mesh.site_flows_may_need_event(&device.site(), event);
         (mesh.semantics >= DOORS && may_need_it).then_some(site)
@@ -199,7 +201,7 @@ impl EventCommitter {
         let state = &*site_state;
         let is_watched = door_control::needs_event(state, event);
         let site_needs_it =
-            is_watched || state.flows_need_event(event) || muster::needs_event(state, event) || visit::doors::needs_event(state, event);
+            is_watched || state.flows_need_event(event) || muster::needs_event(state, event) || visits::doors::needs_event(state, event);
         let site_decides = is_door_of_site && state.semantics >= DOORS;
         // An exit button must not wait for the mesh group. Alarms reach the cloud through it.
         let is_urgent = concerns_door || control::concerns_door(state, event) || is_watched && mesh_needs_it && !normalized.is_alarm;

@@ -3,7 +3,7 @@
 use crate::auth::credential_token::{self, TokenError};
 use ed25519_dalek::VerifyingKey;
 use spalla_consensus::GroupRef;
-use spalla_engine::access::badges::lookup;
+use spalla_engine::people::badges::lookup;
 use spalla_shared::event::Event;
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;

@@ -2,7 +2,7 @@
 //! happens only if this gateway can see that something is on its way.
 
 use spalla_consensus::GroupRef;
-use spalla_engine::access::control::PRESENTED_EVENT;
+use spalla_engine::doors::control::PRESENTED_EVENT;
 use spalla_engine::mesh::mirror_lag::HolderView;
 use spalla_engine::mesh::site_group;
 use spalla_engine::{Command, State};

@@ -4,7 +4,8 @@
 use crate::ingress::Ingress;
 use crate::mesh::secrets::OpenError;
 use crate::mesh::secrets::badge_key::{Hasher, Secret, is_short_code};
-use spalla_engine::access::badges::{self, BY_NUMBER, CODE_HASH, PIN_HASH, lookup};
+use spalla_engine::doors::identification::{self, BY_NUMBER, CODE_HASH, PIN_HASH};
+use spalla_engine::people::badges::lookup;
 use spalla_engine::state::ledger::Holder;
 use spalla_shared::card_format::{CardFormat, Encoding, NUMBER_LEN_MAX, Notation};
 use spalla_shared::id::{CredentialId, DeviceId};
@@ -87,7 +88,7 @@ pub(super) fn name_credential(ingress: &Ingress, reader: &DeviceId, data: &mut V
         }
         ingress.recent_cards.record(reader, card);
     }
-    let awaited = || ingress.groups().find_map(|group| badges::awaited_credential(&group.state().read(), reader).cloned());
+    let awaited = || ingress.groups().find_map(|group| identification::awaited_credential(&group.state().read(), reader).cloned());
     let (mut awaited_credential, has_plate) = (None, lookup::text(data, "plate").is_some());
     let key = match (&code, &card) {
         (Some(hash), _) => Some(hash.clone()),

@@ -10,7 +10,7 @@ use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::{AuthError, Credentials, Hooks, Principal};
 use spalla_broker::message::Qos;
 use spalla_consensus::{Group, ProposeError};
-use spalla_engine::access::control::PRESENTATION_AGE_MAX_MS;
+use spalla_engine::doors::control::PRESENTATION_AGE_MAX_MS;
 use spalla_engine::state::Attachment;
 use spalla_engine::{Command, State};
 use spalla_shared::device::AckStatus;

@@ -18,8 +18,8 @@ use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, done_outcom
 use spalla_broker::clock::wall_now;
 use spalla_consensus::ProposeError;
 use spalla_drivers::{Delivery, Link, NotSent, Outgoing};
-use spalla_engine::access::device_command_conflict::CommandIntent;
-use spalla_engine::access::modes::controller_holds::{self, Precaution};
+use spalla_engine::doors::device_command_conflict::CommandIntent;
+use spalla_engine::doors::modes::controller_holds::{self, Precaution};
 use spalla_engine::state::door_mode::Switch;
 use spalla_engine::state::effect::AckStage;
 use spalla_engine::{Accepted, Command, Effect, EffectClass, Outcome, Request, State};

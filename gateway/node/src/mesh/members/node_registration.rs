@@ -3,7 +3,7 @@
 
 use spalla_consensus::GroupRef;
 use spalla_engine::command::CallsCommand;
-use spalla_engine::mesh::semantics;
+use spalla_engine::core::semantics;
 use spalla_engine::{Command, State};
 use spalla_shared::id::SiteId;
 use spalla_shared::semantics::GOVERNANCE;

@@ -2,7 +2,7 @@
 
 use spalla_api::mesh::member_status::SiteOverview;
 use spalla_consensus::{GroupRef, Mesh};
-use spalla_engine::access::modes::summary::{count_not_back, locked_since};
+use spalla_engine::doors::modes::summary::{count_not_back, locked_since};
 use spalla_shared::cloud_messages::ModeReport;
 use spalla_shared::id::{GroupId, SiteId};
 

@@ -2,7 +2,7 @@
 //! until they reconnect it is unknown who is inside. Each site reports by itself when all its events have reached the mesh.
 
 use spalla_consensus::{GroupRef, Member};
-use spalla_engine::access::presence;
+use spalla_engine::doors::presence;
 use spalla_engine::{AntiPassbackCommand, Command, State};
 use spalla_shared::id::{NodeId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};

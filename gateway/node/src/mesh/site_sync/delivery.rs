@@ -2,7 +2,7 @@
 
 use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_engine::mesh::relay::{delivery_len_max, needs_relayed_event};
+use spalla_engine::core::relay::{delivery_len_max, needs_relayed_event};
 use spalla_engine::state::relay::{GroupOutbox, RelayItem, RelayPayload};
 use spalla_engine::{Command, RelayCommand, State};
 use spalla_shared::envelope;

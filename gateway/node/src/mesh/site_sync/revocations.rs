@@ -2,8 +2,8 @@
 
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::Command;
-use spalla_engine::access::blocks;
 use spalla_engine::command::BlockCommand;
+use spalla_engine::doors::blocks;
 use spalla_engine::state::block::Blocks;
 use spalla_shared::semantics::DOORS;
 

@@ -3,8 +3,8 @@
 use super::building::{ANNA, ANNA_LEAVES, Building, CONNECTION, stranger, wait};
 use crate::provisioning::passes;
 use spalla_consensus::Group;
-use spalla_engine::access::provisioning::standing::Phase;
 use spalla_engine::declare::references;
+use spalla_engine::provisioning::standing::Phase;
 use spalla_engine::state::ledger::{Difference, Status};
 use spalla_engine::{Command, State};
 use spalla_shared::erasure::Erasure;

@@ -3,10 +3,10 @@
 use super::building::{ANNA, ANNA_LEAVES, Building, CODE, CONNECTION, time, wait};
 use spalla_consensus::Group;
 use spalla_engine::Command;
-use spalla_engine::access::provisioning::wanted::{Obstacle, Planner};
-use spalla_engine::access::rules::{self, Decision};
 use spalla_engine::command::BlockCommand;
 use spalla_engine::declare::gains;
+use spalla_engine::doors::rules::{self, Decision};
+use spalla_engine::provisioning::wanted::{Obstacle, Planner};
 use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::ledger::Holder;
 use spalla_engine::state::pending_change::Change;

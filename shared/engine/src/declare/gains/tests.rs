@@ -1,6 +1,6 @@
 use super::*;
+use crate::core::permission;
 use crate::declare::validation;
-use crate::people::permission;
 use crate::tests::harness::{Harness, named};
 use spalla_shared::id::Actor;
 use spalla_shared::resource;

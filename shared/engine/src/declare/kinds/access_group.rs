@@ -1,9 +1,9 @@
-//! Access groups. `access::rules::members` changes who is in them.
+//! Access groups. `doors::rules::members` changes who is in them.
 
 use super::{Deployable, Kind, Permission, Placement, Stage, check_count, check_rules_of, replace};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
-use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;

@@ -2,11 +2,11 @@
 
 use super::device::{can_open, check_interlocked_door};
 use super::{AfterDeploy, Deployable, Kind, Mirror, Permission, Placement, Stage, replace};
-use crate::access::presence;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
 use crate::declare::running;
-use crate::people::permission::Place;
+use crate::doors::presence;
 use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;

@@ -1,10 +1,10 @@
-//! Badges. `access::badges` says whom they identify.
+//! Badges. `people::badges` says whom they identify.
 
 use super::{Deployable, Export, Kind, Permission, Placement, Stage};
-use crate::access::badges::{changes, checks};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
+use crate::people::badges::{changes, checks};
 use crate::people::draft;
-use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Badge, BadgeKind, Resource, ResourceKey};

@@ -2,8 +2,8 @@
 
 use super::device::{can_open, convention, login_change};
 use super::{AfterDeploy, Deployable, Export, Index, Kind, Permission, Placement, Stage, replace, text_list};
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use spalla_shared::device::Profile;
 use spalla_shared::device::convention::Codec;

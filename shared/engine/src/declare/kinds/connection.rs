@@ -3,12 +3,12 @@
 use super::flow::check_callers;
 use super::{AfterDeploy, Deployable, Kind, Permission, Placement, Stage, replace};
 use super::{connection_access, site};
-use crate::access::provisioning::ledger;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::{self, Place};
 use crate::declare::flow_text::any_text;
+use crate::declare::sources::feed;
 use crate::declare::{running, unused_secrets};
-use crate::people::feed;
-use crate::people::permission::{self, Place};
+use crate::provisioning::ledger;
 use crate::state::State;
 use crate::state::effect::{Effect, Request};
 use spalla_shared::connector::{Connection, Connector};

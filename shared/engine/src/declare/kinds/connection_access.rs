@@ -1,7 +1,7 @@
 //! Refuses what another access control system cannot enforce at its doors. Any kind of resource can cause that, so each deploy is checked.
 
 use super::AfterDeploy;
-use crate::access::rules::policies;
+use crate::doors::rules::policies;
 use spalla_shared::connector::{Connection, ConnectionAccess, Connector};
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode};

@@ -2,9 +2,9 @@
 
 use super::flow::check_callers;
 use super::{AfterDeploy, Deployable, Index, Kind, Permission, Placement, Stage, joined, semantics_of_expressions};
-use crate::context::ApplyContext;
-use crate::people::feed;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
+use crate::declare::sources::feed;
 use crate::state::State;
 use spalla_shared::connector::{CompiledConnector, Connection, Connector};
 use spalla_shared::id::Actor;

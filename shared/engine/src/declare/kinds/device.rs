@@ -3,11 +3,11 @@
 use super::device_control;
 use super::device_wiring;
 use super::{AfterDeploy, Deployable, Export, Index, Kind, Mirror, Permission, Placement, Stage};
-use crate::access::interlock;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::{any_text, contains_word};
 use crate::declare::{held_doors, running};
-use crate::people::permission::Place;
+use crate::doors::interlock;
 use crate::state::effect::{Effect, Request};
 use crate::state::{DeviceState, State};
 use spalla_shared::device::convention::{Codec, CompiledConvention};

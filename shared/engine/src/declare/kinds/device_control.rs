@@ -1,8 +1,8 @@
 //! Checks the keys `unlock` and `alarms` of a door.
 
 use super::{AfterDeploy, Index, Kind, check_declared};
-use crate::access::door_control::{alarms, unlocking};
-use crate::access::interlock::CONTACT_PROPERTY;
+use crate::doors::door_control::{alarms, unlocking};
+use crate::doors::interlock::CONTACT_PROPERTY;
 use crate::state::State;
 use spalla_shared::device::Profile;
 use spalla_shared::id::DeviceId;

@@ -1,7 +1,7 @@
 //! Flows in a deploy. A version never changes; `flows::versions` enables, disables and removes it.
 
 use super::{AfterDeploy, Deployable, Index, Permission, Stage, joined};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::{Flow, State};
 use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::flow::plan::{FlowKey, Plan};

@@ -36,8 +36,8 @@ mod site;
 mod system_door;
 mod webhook;
 
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use serde::Serialize;
 use spalla_shared::expression::Expression;

@@ -1,11 +1,11 @@
 //! The settings of the whole mesh. There is at most one resource of this kind.
 
 use super::{Deployable, Kind, Mirror, Permission, Placement, Stage};
-use crate::access::visit;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::unused_secrets;
-use crate::people::permission::Place;
 use crate::state::State;
+use crate::visits;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Organisation, ResourceKey};
 use spalla_shared::semantics::BASELINE;
@@ -35,7 +35,7 @@ impl Deployable for Organisation {
     fn declare(&self, context: &mut ApplyContext, by: &Actor) -> bool {
         let kept_days = context.state.visits_kept_days();
         let changed = context.state.organisation.replace(Arc::new(self.clone())).as_deref() != Some(self);
-        visit::register::renew_removals(context, kept_days);
+        visits::register::renew_removals(context, kept_days);
         unused_secrets::remove(context, by);
         changed
     }

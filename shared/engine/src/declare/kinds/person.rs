@@ -1,10 +1,10 @@
 //! People. `people::lifecycle` ends what somebody could do when they leave.
 
 use super::{AfterDeploy, Deployable, Export, Kind, Mirror, Permission, Placement, Stage, check_declared, text_list};
-use crate::access::badges::checks;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::{self, Place};
 use crate::declare::flow_text::names_actor;
-use crate::people::permission::{self, Place};
+use crate::people::badges::checks;
 use crate::people::{last_day, lifecycle};
 use crate::state::State;
 use crate::state::feed::FeedState;

@@ -1,8 +1,8 @@
 //! Policies: rules above all flows.
 
 use super::{Deployable, Kind, Permission, Placement, Stage, check_count, joined, replace, semantics_of_expressions};
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Policy, Resource, ResourceKey, ResourceKind};

@@ -1,10 +1,10 @@
 //! Pools: a unit that is leased stays in its pool.
 
 use super::{Deployable, Kind, Permission, Placement, Stage};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
 use crate::flows::pool;
-use crate::people::permission::Place;
 use crate::state::State;
 use crate::state::pool::PoolState;
 use spalla_shared::flow::plan::Plan;

@@ -2,8 +2,8 @@
 
 use super::site;
 use super::{AfterDeploy, Deployable, Kind, Permission, Placement, Stage, check_count, check_rules_of, replace};
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Printer, Resource, ResourceKey, ResourceKind};

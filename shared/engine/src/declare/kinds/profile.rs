@@ -4,8 +4,8 @@ use super::device::check_convention;
 use super::{
     AfterDeploy, Deployable, Export, Index, Kind, Mirror, Permission, Placement, Stage, joined, replace, semantics_of_expressions,
 };
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use spalla_shared::device::Profile;
 use spalla_shared::id::{Actor, DeviceId};

@@ -1,9 +1,9 @@
 //! Roles: what their holders may do.
 
 use super::{Deployable, Kind, Mirror, Permission, Placement, Stage, replace, text_list};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::names_actor;
-use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;

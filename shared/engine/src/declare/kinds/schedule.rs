@@ -1,8 +1,8 @@
 //! Schedules: the weekly hours of access rules and of doors that unlock.
 
 use super::{Deployable, Kind, Permission, Placement, Stage, check_count, check_rules_of, replace};
-use crate::context::ApplyContext;
-use crate::people::permission::Place;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::state::State;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Resource, ResourceKey, Schedule};

@@ -1,9 +1,9 @@
 //! The values of the settings of a flow. `validation::settings` checks them, also for forms.
 
 use super::{AfterDeploy, Deployable, Kind, Mirror, Permission, Placement, Stage, joined, replace};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::flows::schedule;
-use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::flow::plan::Scope;
 use spalla_shared::flow::settings::Reference;

@@ -1,10 +1,10 @@
 //! Sites: buildings with their time zones.
 
 use super::{AfterDeploy, Deployable, Export, Index, Kind, Mirror, Permission, Placement, Stage, check_declared, replace};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
 use crate::flows::schedule;
-use crate::people::permission::Place;
 use crate::state::State;
 use crate::state::visit::VisitState;
 use spalla_shared::flow::plan::Plan;

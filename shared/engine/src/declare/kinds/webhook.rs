@@ -2,10 +2,10 @@
 
 use super::site;
 use super::{AfterDeploy, Deployable, Export, Kind, Permission, Placement, Stage, joined, replace, semantics_of_expressions};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
+use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
 use crate::declare::unused_secrets;
-use crate::people::permission::Place;
 use crate::state::State;
 use spalla_shared::connector::Connection;
 use spalla_shared::flow::plan::Plan;

@@ -1,6 +1,6 @@
 //! Checks the values of settings against the flow that declares them, and against the doors, roles and other things that exist.
 
-use crate::people::permission;
+use crate::core::permission;
 use crate::{State, version_order};
 use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::flow::catalog::connection_call;

@@ -1,11 +1,11 @@
 //! The step `visit` and the expectation `visit`: what hosts, reception and visitors do with the register of visits, and what it then says.
 
-use crate::access::visit::{recognition, register, view};
 use crate::command::{Command, VisitCommand};
 use crate::flow_test::World;
 use crate::record::RecordBody;
 use crate::state::journey::{Car, Proof, Signature, Terms, VisitAction, VisitKind};
 use crate::state::visit::{Booking, Visit, Visitor};
+use crate::visits::{recognition, register, view};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;

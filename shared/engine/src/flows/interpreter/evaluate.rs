@@ -1,7 +1,7 @@
 //! Evaluates expressions and templates with the runtime arguments of the current task, within the budget of the log entry.
 
 use super::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, VALUE_SIZE_MAX};
-use crate::local_time;
+use crate::core::local_time;
 use crate::state::State;
 use crate::state::instance::{Frame, TaskProgress, Token};
 use spalla_shared::expression::Expression;

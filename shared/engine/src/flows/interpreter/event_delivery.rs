@@ -1,21 +1,17 @@
-//! Handles events. Access control at the doors comes first, then the event is delivered to flows: to tokens that listen, and to schedules
-//! that start flows. An event that a later `listen` may need is kept for a while as an *early event*.
+//! Delivers events to flows: to tokens that listen, and to schedules that start flows.
+//! An event that a later `listen` may need is kept for a while as an *early event*.
 
 use super::{Cursor, Interpreter};
-use crate::access::control::DoorHandling;
-use crate::access::{control, door_control, muster, visit};
-use crate::command::{Accepted, Reply};
+use crate::core::relay::audience;
 use crate::entry_budget::EntryBudget;
 use crate::flows::{reach, reading_changes};
-use crate::mesh::relay::audience;
 use crate::state::instance::{Frame, ListenProgress, TaskProgress};
 use crate::state::interests::{attribute_matches, matches_statically, may_match_without_type};
 use crate::state::lineage::Lineage;
 use crate::state::{EarlyEvent, State};
-use crate::{Rejection, dedupe};
-use spalla_shared::event::{CHANGED, DATA_SIZE_MAX, Event};
+use spalla_shared::event::{CHANGED, Event};
 use spalla_shared::flow::plan::{AttributeMatch, EventFilter, FlowKey, Listen, ReadingChange, TaskId, TaskKind};
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::InstanceId;
 use spalla_shared::small_map::SmallMap;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,46 +33,12 @@ struct StaticMatch {
 }
 
 impl Interpreter<'_, '_> {
-    /// Handles `Command::Event`. Rejects with `limit` if the event is too large.
-    pub fn handle_event(&mut self, event: &Event, historical: bool, doors: DoorHandling) -> Reply {
-        if event.data.size() > DATA_SIZE_MAX {
-            return Err(Rejection::new("limit", format!("the event's data is larger than {DATA_SIZE_MAX} bytes")));
-        }
-        if !dedupe::insert_if_new(self.context, dedupe::event_key(event)) {
-            self.context.state.counters.duplicate_events += 1;
-            return Ok(Accepted::Duplicate);
-        }
-        // Recorded before anything that the event causes: once a device receives its acknowledgement, the audit trail has the event.
-        let action = if historical { "event.late" } else { "event.received" };
-        let attributes =
-            [("id", &event.id), ("source", &event.source), ("type", &event.kind)].map(|(name, text)| (name, Value::String(text.clone())));
-        self.context.audit(Actor::system(), action, &*event.source, Value::object(attributes));
-        match doors {
-            DoorHandling::Decide(snapshot) => control::handle_device_event(self.context, event, historical, snapshot),
-            DoorHandling::RecordReport { offset_ms } => control::record_report(self.context, event, None, Some(offset_ms)),
-            DoorHandling::Watch => door_control::handle_device_event(self.context, event, historical),
-            DoorHandling::Ignore => {}
-        }
-        muster::record_check_in(self.context, event);
-        if !historical {
-            visit::doors::record_document(self.context, event);
-        }
-        self.consumers.clear();
-        self.deliver_event(event, !historical);
-        for mut change in reading_changes::record(self.context, &mut self.budget, event, historical) {
-            Lineage::of_event(self.context.state, event).stamp(&mut change);
-            self.deliver_event(&change, !historical);
-        }
-        self.run_until_idle();
-        Ok(Accepted::Event { consumed_by: u32::try_from(self.consumers.len()).unwrap_or(u32::MAX) })
-    }
-
     /// Delivers an event to flows. `starts`: schedules may start flows with it; false for an event that arrives late.
     pub fn deliver_event(&mut self, event: &Event, starts: bool) {
         let Some(retention_ms) = self.context.state.interests.retention_ms(Some(self.context.state), &mut self.budget, event) else {
             return;
         };
-        if self.context.state.group.site().is_some_and(|site| audience::ends_mode_elsewhere(self.context.state, &site, event)) {
+        if self.context.state.group.site().is_some_and(|site| audience::is_for_other_sites(self.context.state, &site, event)) {
             return;
         }
         let mut consumed_by = self.offer_to_listeners(event);

@@ -2,20 +2,20 @@
 
 use super::evaluate::{check_size, check_value};
 use super::{Cursor, INSTANCES_MAX, Interpreter, VALUE_SIZE_MAX, tasks_of};
-use crate::access::evacuation;
-use crate::flows::{alarm_handling, effect_lifecycle, function, reach, schedule};
-use crate::mesh::relay;
+use crate::Rejection;
+use crate::core::effect_lifecycle;
+use crate::core::local_time;
+use crate::core::relay;
+use crate::flows::{reach, schedule};
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::effect::Owner;
 use crate::state::instance::{Frame, Instance, NextStep, PolicyHistory, StepBudget, TaskList, Timeout, TimeoutKind, Token, Wait};
 use crate::state::lineage::Lineage;
 use crate::state::{State, Timer, TimerKind};
-use crate::{Rejection, local_time};
 use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{FlowKey, Plan, Template};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::small_map::SmallMap;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -59,7 +59,7 @@ impl Interpreter<'_, '_> {
         let invalid = |problem: Problem| Rejection::new("invalid", problem.detail.as_deref().unwrap_or(&problem.title));
         check_value(&new.input, plan.input.schema.as_ref(), "input").map_err(invalid)?;
         reach::check_start(self.context.state, &plan, &new.input, &new.lineage.reach)?;
-        check_site_of_lockdown(self.context.state, &new)?;
+        self.host.check_start(self.context.state, &new)?;
         let site = self.context.state.site_of_start(&plan, &new.input, new.site.clone());
         check_building(self.context.state, &plan, site.as_ref())?;
         let site = site.filter(|site| plan.uses_settings || self.context.state.keeps_building(site) && !has_stray_site(&plan, &new));
@@ -73,7 +73,7 @@ impl Interpreter<'_, '_> {
         {
             // A start that a caller asks for is rejected, and must change nothing.
             if new.by == Actor::system() && new.parent.is_none() {
-                alarm_handling::record_repeat(self.context, &running);
+                self.host.start_repeated(self.context, &running);
             }
             return Err(Rejection::new("conflict", format!("{} is already running for `{key}`: instance {running}", new.flow)));
         }
@@ -137,7 +137,7 @@ impl Interpreter<'_, '_> {
             by: new.by.clone(),
         });
         self.context.audit(new.by, "instance.started", id.as_str(), Value::object([("flow", Value::from(new.flow.to_string()))]));
-        crate::access::modes::orders::instance_started(self.context, &id);
+        self.host.instance_started(self.context, &id);
         self.emit_instance_event(&id, "started", Value::Null);
         self.queue.push_back((id.clone(), number));
         Ok(id)
@@ -249,7 +249,7 @@ impl Interpreter<'_, '_> {
                 self.end_frames(&mut cursor, 0, "cancelled", &Value::Null);
             }
         }
-        function::release_instance(self.context, id);
+        self.host.instance_ending(self.context, id);
         let Some(instance) = self.context.state.instances.remove(id) else { return };
         self.context.state.index.remove_instance(&instance);
         if let Some(timeout) = &instance.timeout {
@@ -290,7 +290,7 @@ impl Interpreter<'_, '_> {
             }
         }
         if status == InstanceStatus::Cancelled {
-            evacuation::instance_cancelled(self.context.state, &instance);
+            self.host.instance_cancelled(self.context, &instance);
         }
         schedule::instance_ended(self.context, &instance);
     }
@@ -323,19 +323,6 @@ fn check_building(state: &State, plan: &Plan, site: Option<&SiteId>) -> Result<(
 fn has_stray_site(plan: &Plan, new: &NewInstance) -> bool {
     let is_declared = plan.input.schema.as_ref().is_some_and(|schema| schema.get("properties").and_then(|all| all.get("site")).is_some());
     new.input.get("site").is_some() && !is_declared && !new.by.is_flow()
-}
-
-/// A site flow starts or ends the lockdown of the building in which it runs, whichever one its input names.
-fn check_site_of_lockdown(state: &State, new: &NewInstance) -> Result<(), Rejection> {
-    let is_form = state.flows.get(&new.flow).is_some_and(|flow| matches!(flow.form(), Some("lockdown" | "end-lockdown")));
-    let named = new.input.get("site").and_then(Value::as_str).filter(|_| is_form && state.semantics >= DOORS);
-    match state.group.site().zip(named) {
-        Some((own, named)) if own.as_str() != named => {
-            let message = format!("{} would act on `{own}`, but its input names `{named}`; start it with `--group site:{named}`", new.flow);
-            Err(Rejection::new("invalid", message))
-        }
-        _ => Ok(()),
-    }
 }
 
 fn borrowed<'a>(variables: &'a [(&'static str, Value)]) -> Vec<(&'a str, Value)> {

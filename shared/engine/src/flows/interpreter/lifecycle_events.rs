@@ -4,7 +4,7 @@
 //! most of the uplink traffic.
 
 use super::{Cursor, Interpreter};
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::instance::Instance;
 use crate::state::lineage::Lineage;
 use spalla_shared::cloud_messages::OutboxClass;

@@ -3,12 +3,13 @@
 //! ```text
 //! start / result / timer / event -> queue -> take the token out of its instance -> step … step -> put it back (waiting), or end it
 //! ```
-//! It never blocks, and does not recurse over the document: each token stores its next step. Functions of the catalog are started through
-//! `function`; their results arrive in `ApplyContext::wakeups`.
+//! It never blocks, and does not recurse over the document: each token stores its next step. It knows no door, visit or fire: it calls
+//! functions through its [`Host`], and their results arrive in `ApplyContext::wakeups`.
 
 mod document_function;
 mod evaluate;
 mod event_delivery;
+mod host;
 mod instance_lifecycle;
 mod lifecycle_events;
 pub(crate) mod operator_action;
@@ -16,13 +17,13 @@ mod scheduled_start;
 mod task;
 mod task_lifecycle;
 mod unwind;
-mod visit_start;
 
 pub(crate) use evaluate::check_size;
+pub(crate) use host::Host;
 pub(crate) use instance_lifecycle::NewInstance;
 pub(crate) use task::start_problem;
 
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::entry_budget::EntryBudget;
 use crate::record::{InstanceStatus, RecordBody, TaskRecord};
 use crate::state::effect::Owner;
@@ -57,6 +58,7 @@ pub const INSTANCES_MAX: usize = 200_000;
 
 pub(crate) struct Interpreter<'a, 's> {
     pub context: &'a mut ApplyContext<'s>,
+    host: &'static dyn Host,
     pub budget: EntryBudget,
     /// Tokens that are ready to step.
     pub queue: VecDeque<(InstanceId, u32)>,
@@ -86,10 +88,11 @@ pub(crate) enum Step {
 }
 
 impl<'a, 's> Interpreter<'a, 's> {
-    pub fn new(context: &'a mut ApplyContext<'s>) -> Self {
+    pub fn new(context: &'a mut ApplyContext<'s>, host: &'static dyn Host) -> Self {
         Self {
             budget: EntryBudget::with_reserve(context.state.semantics),
             context,
+            host,
             queue: VecDeque::new(),
             consumers: BTreeSet::new(),
             steps: BTreeMap::new(),
@@ -115,10 +118,6 @@ impl<'a, 's> Interpreter<'a, 's> {
                 self.context.state.current_work.instance = None;
             } else if let Some(event) = self.context.events.pop_front() {
                 self.deliver_event(&event, true);
-            } else if let Some(visit) = self.context.visits_without_flow.pop_front() {
-                self.start_for_visit(&visit);
-            } else if let Some((pass, by)) = self.context.revoked_passes.pop_front() {
-                crate::access::visit::register::record_revocation(self.context, &pass, by);
             } else {
                 return;
             }

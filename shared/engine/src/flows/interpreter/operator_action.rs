@@ -3,7 +3,8 @@
 use super::{CONTEXT_SIZE_MAX, Cursor, Interpreter, VALUE_SIZE_MAX, check_size};
 use crate::Rejection;
 use crate::command::{Accepted, OperatorAction, Reply};
-use crate::flows::{policy, restore, trace};
+use crate::core::trace;
+use crate::flows::{policy, restore};
 use crate::record::InstanceStatus;
 use crate::state::instance::{Frame, NextStep, Wait};
 use spalla_shared::flow::plan::Then;

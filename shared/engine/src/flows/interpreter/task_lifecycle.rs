@@ -6,7 +6,7 @@
 
 use super::evaluate::{RAW_OUTPUT, check_size, check_value};
 use super::{CONTEXT_SIZE_MAX, Cursor, Interpreter, Step, tasks_of};
-use crate::flows::trace::value_or_size;
+use crate::core::trace::value_or_size;
 use crate::state::instance::{FRAMES_MAX, ForkBranch, Frame, NextStep, TaskFrame, TaskList, TaskProgress, Timeout, TimeoutKind, Wait};
 use crate::state::{Timer, TimerKind};
 use spalla_shared::flow::plan::{Call, ExportSpec, OutputSpec, Plan, Task, TaskKind, Then};

@@ -1,7 +1,6 @@
 //! Errors, timeouts and cancellation: finds the `try` that catches an error, and cleans up the tasks that end on the way.
 
 use super::{Cursor, Interpreter, Step};
-use crate::flows::function;
 use crate::record::InstanceStatus;
 use crate::state::effect::Owner;
 use crate::state::instance::{Frame, NextStep, TaskFrame, TaskProgress, Timeout, TimeoutKind, Wait};
@@ -161,7 +160,7 @@ impl Interpreter<'_, '_> {
     pub fn cancel_wait(&mut self, cursor: &Cursor) {
         let owner = Owner::Token { instance: cursor.id.clone(), token: cursor.number, generation: cursor.token.generation };
         match &cursor.token.wait {
-            Wait::External(_) => function::withdraw(self.context, &owner),
+            Wait::External(_) => self.host.call_withdrawn(self.context, &owner),
             Wait::Timer { due, .. } => {
                 let kind = TimerKind::Token { instance: cursor.id.clone(), token: cursor.number, generation: cursor.token.generation };
                 self.context.state.timers.remove(&Timer { due: *due, kind });

@@ -3,7 +3,7 @@
 use crate::command::{Command, VisitCommand, WorkItemAction};
 use crate::declare::validation;
 use crate::fixture::test_state;
-use crate::mesh::relay::tests::GroupPair;
+use crate::mesh::relay_tests::GroupPair;
 use crate::record::RecordBody;
 use crate::state::effect::Request;
 use crate::state::journey::{Proof, Terms, VisitAction, VisitKind};
@@ -46,7 +46,7 @@ fn with_policy(tasks: &str, policy: &str) -> Harness {
 
 fn answer(group: &mut Harness, person: &str, action: WorkItemAction) -> Result<(), String> {
     let mut items = group.state.work_items.values();
-    let id = items.find(|item| crate::flows::work_item::is_assigned(&group.state, item, person)).expect("a question").id.clone();
+    let id = items.find(|item| crate::core::work_items::is_assigned(&group.state, item, person)).expect("a question").id.clone();
     let key = group.state.applied.to_string().into();
     group.apply(Command::WorkItem { id, action, by: Actor::user(person), key }).reply.map_err(|rejection| rejection.message.to_string())?;
     respond(group);

@@ -8,7 +8,7 @@
 //! once. A task that fails can be repeated.
 
 use super::decision::{Decision, Facts, lacks_approval};
-use crate::people::permission;
+use crate::core::permission;
 use crate::state::State;
 use crate::state::approval::{Approval, ApprovalUses, Covers, DecidedApproval, Use, Uses, Via};
 use crate::state::visit::Visit;
@@ -32,7 +32,7 @@ const REPEAT_DELAY_MAX_MS: u64 = 60 * 60 * 1000;
 
 /// The approvals that count for an action under one policy.
 #[derive(Default)]
-pub(super) struct Offer {
+pub(crate) struct Offer {
     approvals: Vec<Arc<DecidedApproval>>,
     pub votes: Vec<Approval>,
     /// Why the newest of the others does not.
@@ -52,7 +52,7 @@ impl Offer {
 }
 
 /// What an action takes from an approval.
-pub(super) struct Claim {
+pub(crate) struct Claim {
     /// An entry of [`Uses::bound`].
     binding: Option<(Arc<str>, Arc<str>)>,
     /// Keys of [`Uses::actions`].
@@ -108,7 +108,7 @@ impl Claim {
 }
 
 /// `decided`: the approvals of the flow, oldest first.
-pub(super) fn offer(
+pub(crate) fn offer(
     decided: &[Arc<DecidedApproval>],
     policy: &Policy,
     (facts, claim): (&Facts, &Claim),
@@ -188,7 +188,7 @@ fn lapsed_vote(vote: &Approval, approval: &DecidedApproval, policy: &Policy, sta
 }
 
 /// Records that the policy has allowed the action with these approvals. `task`: see [`task_digest`].
-pub(super) fn use_up(uses: &mut ApprovalUses, policy: &Policy, offer: &Offer, claim: &Claim, (task, now): (&Arc<str>, Timestamp)) {
+pub(crate) fn use_up(uses: &mut ApprovalUses, policy: &Policy, offer: &Offer, claim: &Claim, (task, now): (&Arc<str>, Timestamp)) {
     let is_needed = |approval: &&Arc<DecidedApproval>| {
         policy.require.approval.as_ref().is_some_and(|required| required.choices.contains(&approval.choice))
             || policy.require.condition.as_ref().is_some_and(|condition| condition.contains("approvals"))
@@ -217,7 +217,7 @@ pub(super) fn confirm(uses: &mut ApprovalUses, approval: &DecidedApproval, task:
 }
 
 /// When an approval that is decided now stops counting for all of these policies.
-pub(super) fn expiry<'a>(policies: impl Iterator<Item = &'a Policy>, now: Timestamp) -> Timestamp {
+pub(crate) fn expiry<'a>(policies: impl Iterator<Item = &'a Policy>, now: Timestamp) -> Timestamp {
     now.plus(policies.map(lifetime_ms).fold(LIFETIME_DEFAULT_MS, u64::max))
 }
 
@@ -247,12 +247,12 @@ pub(super) fn of_earlier_votes(votes: &[Approval]) -> impl Iterator<Item = Arc<D
 }
 
 /// What the data of a question covers, without the names of people.
-pub(super) fn covers(data: &Value) -> Covers {
+pub(crate) fn covers(data: &Value) -> Covers {
     let covers = Covers::of(data);
     Covers { holders: covers.holders.iter().map(|holder| holder_digest(holder)).collect(), ..covers }
 }
 
-pub(super) fn question_digest(text: &str, data: &Value) -> Arc<str> {
+pub(crate) fn question_digest(text: &str, data: &Value) -> Arc<str> {
     digest([text, &data.to_json()])
 }
 

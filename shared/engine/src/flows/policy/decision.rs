@@ -1,8 +1,9 @@
 //! Decides whether a policy allows an action. A pure function, so that recorded actions can be decided again for a new policy.
 
+use crate::core::local_time::{self, AppliedTimeZone};
+use crate::core::permission;
+use crate::core::standing;
 use crate::entry_budget::EntryBudget;
-use crate::local_time::{self, AppliedTimeZone};
-use crate::people::{identity, permission};
 use crate::state::State;
 use crate::state::approval::Approval;
 use crate::state::door_mode::ModeOrder;
@@ -197,7 +198,7 @@ fn missing_certificate(required: &[Arc<str>], facts: &Facts, state: &State) -> O
 
 /// Whether the person started the flow, under whatever name or token.
 fn is_requester(by: &Actor, facts: &Facts, state: &State) -> bool {
-    let is_behind = |person: &str| identity::humans_behind(state, &facts.requester).contains(person);
+    let is_behind = |person: &str| standing::humans_behind(state, &facts.requester).contains(person);
     *by == facts.requester
         || facts.on_behalf_of.as_ref() == Some(by)
         || state.semantics >= GOVERNANCE && by.as_str().strip_prefix("user:").is_some_and(is_behind)

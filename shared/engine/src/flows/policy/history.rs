@@ -2,7 +2,7 @@
 //! all flows that it waits for. Without policies nothing is recorded.
 
 use super::approvals;
-use crate::context::ApplyContext;
+use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::approval::{Approval, DecidedApproval};
 use crate::state::instance::{Instance, PolicyHistory};

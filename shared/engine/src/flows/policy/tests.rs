@@ -1,8 +1,8 @@
 //! The policies in `config/policies.yaml`, enforced.
 
 use crate::command::{Command, WorkItemAction};
+use crate::declare::policy_replay::{Recorded, RecordedInstance, Replay};
 use crate::fixture::test_state;
-use crate::flows::policy::replay::{Recorded, RecordedInstance, Replay};
 use crate::record::RecordBody;
 use crate::tests::harness::{Harness, json, named};
 use spalla_shared::id::{Actor, GroupId, InstanceId};

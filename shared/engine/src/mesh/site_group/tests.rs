@@ -1,8 +1,8 @@
 //! Safety rules for access decisions that a site group makes without the mesh group. Test names begin with the number of the rule, if any.
 
 use super::*;
-use crate::access::control::PRESENTED_EVENT;
 use crate::command::{Command, Entry};
+use crate::doors::control::PRESENTED_EVENT;
 use crate::fixture::{event, test_state};
 use crate::record::RecordBody;
 use crate::state::credential::{Credential, Grant};

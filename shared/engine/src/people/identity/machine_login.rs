@@ -6,8 +6,8 @@
 
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_shared::id::Actor;
 use spalla_shared::semantics::MACHINE_LOGINS;

@@ -2,8 +2,8 @@
 
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::state::State;
 use crate::state::identity::Passkey;
 use spalla_shared::id::Actor;

@@ -2,8 +2,8 @@
 
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
 use crate::people::draft::Draft;
 use crate::state::State;
 use crate::state::identity::ProviderLink;

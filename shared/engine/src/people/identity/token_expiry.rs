@@ -1,14 +1,13 @@
 //! Tells people before an API token ends: a task for the operators, and an alarm a month before, a week before, and at the end. Both end when
 //! the token is renewed or removed.
 
-use crate::context::ApplyContext;
-use crate::state::effect::Owner;
+use crate::core::context::ApplyContext;
+use crate::core::work_items;
 use crate::state::identity::{ApiToken, TOKEN_NOTICE_MS, TOKEN_REMINDER_MS, TokenNotice};
-use crate::state::work_item::{WorkItem, WorkItemKind};
 use crate::state::{Timer, TimerKind};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{Event, TOKEN_EXPIRING, TOKEN_EXPIRY_ENDED};
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::Actor;
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -61,22 +60,7 @@ fn announce(context: &mut ApplyContext, token: &ApiToken) {
     if let Some(earlier) = context.state.identity.token_notices.get(name) {
         context.state.work_items.remove(&earlier.task);
     }
-    let (task, to) = (WorkItemId::new(context.new_id("work-item")), Arc::<str>::from("role:operator"));
-    let record = Value::object([("kind", Value::from("task")), ("to", Value::String(to.clone())), ("text", Value::String(title.clone()))]);
-    context.audit(Actor::system(), "work-item.created", task.as_str(), record);
-    let item = WorkItem {
-        id: task.clone(),
-        owner: Owner::Detached,
-        to,
-        kind: WorkItemKind::Task { title, checklist: Vec::new(), form: Value::Null },
-        data: Value::empty_object(),
-        created_at: context.now,
-        claimed_by: None,
-        votes: Vec::new(),
-        handed_links: Vec::new(),
-        handling: Default::default(),
-    };
-    context.state.work_items.insert(task.clone(), item);
+    let task = work_items::ask_operators(context, &title, Value::empty_object());
     context
         .state
         .identity

@@ -1,11 +1,11 @@
 //! API tokens: their creation, renewal and removal. Whom a token belongs to is derived here, from who asks for it.
 
-use super::standing::{has_standing, humans_behind, is_backed};
 use super::token_expiry;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::context::ApplyContext;
-use crate::mesh::semantics;
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
+use crate::core::standing::{has_standing, humans_behind, is_backed};
 use crate::state::State;
 use crate::state::identity::{ApiToken, CLOUD_TOKEN, TokenChange, TokenKind};
 use spalla_shared::id::Actor;

@@ -4,9 +4,9 @@
 
 use super::{assert_broken_in_release, assert_holds, company, deploy, pick, read};
 use crate::command::{ChangeCommand, Checked, FeedChange, FeedCommand, IdentityCommand, WorkItemAction};
+use crate::core::permission;
 use crate::declare::change_control::approvals_for;
 use crate::declare::{references, validation};
-use crate::people::permission;
 use crate::state::access_rules::MembersChange;
 use crate::state::feed::feed_key;
 use crate::state::identity::ApiToken;

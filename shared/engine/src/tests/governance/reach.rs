@@ -1,10 +1,10 @@
 //! A flow acts in no building in which its starter may not start it, however many flows, events and groups lie between them.
 
 use super::{DOORS, SITES, assert_broken_in_release, assert_holds, company, deploy, group, pick};
-use crate::access::evacuation::evacuation_of;
-use crate::access::modes::mesh_copy;
 use crate::command::{Accepted, Command, FlowSelector, Reply};
-use crate::mesh::relay::tests::relay;
+use crate::doors::modes::mesh_copy;
+use crate::emergencies::evacuation::evacuation_of;
+use crate::mesh::relay_tests::relay;
 use crate::state::effect::Request;
 use crate::state::lineage::Reach;
 use crate::tests::harness::{Harness, json};

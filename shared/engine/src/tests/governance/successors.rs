@@ -3,7 +3,7 @@
 use super::leavers::{FEEDS, request, run_feed};
 use super::{company, deploy, try_delete};
 use crate::FeedChange;
-use crate::access::badges::lookup::{self, Standing};
+use crate::people::badges::lookup::{self, Standing};
 use crate::people::doubts::TASKS_MAX;
 use crate::state::person_change::{Field, PersonEdit};
 use crate::state::provenance::Source;

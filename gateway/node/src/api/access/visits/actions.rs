@@ -15,7 +15,7 @@ use spalla_api::access::visits::guests::GuestResponse;
 use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::command::OperatorAction;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::state::journey::{Proof, Signature, StepKind, VisitAction};
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::{Accepted, Command};

@@ -8,10 +8,10 @@ use jiff::civil::Date;
 use spalla_api::access::visits::documents::{AcceptVisitorId, IdDocumentRow, IdReading, ReadIdDocument, ScanVisitorId};
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_desk::document;
-use spalla_engine::access::visit::hours::Hours;
-use spalla_engine::local_time;
+use spalla_engine::core::local_time;
 use spalla_engine::state::journey::{IdDocument, IdLevel, VisitAction, VisitKind};
 use spalla_engine::state::visit::{Visit, Visitor};
+use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::{InstanceId, SiteId};
 
 /// Visits with one name that are offered.

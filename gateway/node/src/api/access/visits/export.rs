@@ -9,7 +9,7 @@ use spalla_api::access::visits::export::ExportVisits;
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::content::Raw;
 use spalla_api::{ApiError, Time};
-use spalla_engine::people::permission::Sites;
+use spalla_engine::core::permission::Sites;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::verb::Verb;
 use spalla_systems::table_export::{Format, push_csv, workbook};

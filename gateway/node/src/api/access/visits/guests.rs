@@ -10,9 +10,9 @@ use crate::visits::{Reception, emergency_at, guest_view};
 use spalla_api::access::visits::guests::{GuestResponse, GuestView, NewVisitorSignature, ShowGuestVisit, SignAsGuest};
 use spalla_api::access::visits::rows::{PassView, VisitChanged};
 use spalla_api::{ApiError, Data};
-use spalla_engine::access::visit::hours::Hours;
 use spalla_engine::state::journey::{Signature, VisitAction};
 use spalla_engine::state::visit::Visit;
+use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::Actor;
 
 pub fn routes() -> Routes {

@@ -11,8 +11,8 @@ use spalla_api::access::visits::booking::{NewVisit, RefusedField};
 use spalla_api::access::visits::import::{ListedVisit, ListedVisitProblem, PreviewVisitList, VisitListPreview};
 use spalla_api::lists::{Row, Sheet, SheetRow};
 use spalla_api::{ApiError, Data};
-use spalla_engine::access::visit::recognition;
 use spalla_engine::state::visit::{Booking, Visitor};
+use spalla_engine::visits::recognition;
 use spalla_shared::id::SiteId;
 use spalla_systems::workbook::{ListOptions, MomentReader};
 

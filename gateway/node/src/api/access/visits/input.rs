@@ -5,10 +5,10 @@ use spalla_api::access::visits::booking::{NewVisitor, RefusedField, VisitInterva
 use spalla_api::access::visits::buildings::VisitRoom;
 use spalla_api::people::list::suggested_id;
 use spalla_engine::State;
-use spalla_engine::access::visit::entry::SERIES_LEN_MAX;
-use spalla_engine::access::visit::hours::DAYS_MAX;
-use spalla_engine::access::visit::recognition::name_key;
 use spalla_engine::state::visit::Visitor;
+use spalla_engine::state::visit::name_key;
+use spalla_engine::visits::entry::SERIES_LEN_MAX;
+use spalla_engine::visits::hours::DAYS_MAX;
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};

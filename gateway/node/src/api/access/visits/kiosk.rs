@@ -12,10 +12,11 @@ use spalla_api::access::visits::kiosk::{
     CheckInAtKiosk, CheckOutAtKiosk, Kiosk, KioskArrival, KioskDeparted, KioskHost, RegisterAtKiosk, ShowKiosk, SuggestKioskHosts,
 };
 use spalla_api::{ApiError, Data, ErrorCode};
-use spalla_engine::access::visit::recognition::{self, name_key};
-use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
+use spalla_engine::state::visit::name_key;
 use spalla_engine::state::visit::{Booking, Visit, VisitState};
+use spalla_engine::visits::recognition;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::verb::Verb;
 

@@ -11,11 +11,11 @@ use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery, VisitQ
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
-use spalla_engine::access::visit::recognition::name_key;
-use spalla_engine::local_time;
-use spalla_engine::people::permission;
+use spalla_engine::core::local_time;
+use spalla_engine::core::permission;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::journey::VisitKind;
+use spalla_engine::state::visit::name_key;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::{InstanceId, SiteId};

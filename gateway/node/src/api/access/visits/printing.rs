@@ -9,7 +9,7 @@ use spalla_api::access::visits::printing::{PrintResult, PrintVisitorBadge, Print
 use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_desk::printer::Printed;
-use spalla_engine::people::permission::Place;
+use spalla_engine::core::permission::Place;
 use spalla_engine::state::journey::VisitAction;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;

@@ -4,7 +4,7 @@ use crate::api::App;
 use crate::auth::Principal;
 use crate::visits::Register;
 use spalla_api::ApiError;
-use spalla_engine::people::permission::{Place, Sites};
+use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
 use spalla_shared::verb::Verb;

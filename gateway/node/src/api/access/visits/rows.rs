@@ -10,11 +10,11 @@ use spalla_api::access::visits::rows::{
     HostRow, IdCheckRow, JourneyRow, PassView, ReplyRow, SignatureRow, VisitRow, VisitStepRow, VisitorRow,
 };
 use spalla_engine::State;
-use spalla_engine::access::visit::hours::{self, Hours};
+use spalla_engine::core::permission;
 use spalla_engine::people::lifecycle::has_left;
-use spalla_engine::people::permission;
 use spalla_engine::state::journey::{IdDocument, Journey, Step, StepKind};
 use spalla_engine::state::visit::Visit;
+use spalla_engine::visits::hours::{self, Hours};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;

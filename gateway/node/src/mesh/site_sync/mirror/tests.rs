@@ -1,8 +1,8 @@
 use super::super::pace::Pace;
 use super::*;
-use spalla_engine::access::control::PRESENTED_EVENT;
-use spalla_engine::access::rules::{self, Decision};
 use spalla_engine::command::FlowAction;
+use spalla_engine::doors::control::PRESENTED_EVENT;
+use spalla_engine::doors::rules::{self, Decision};
 use spalla_engine::mesh::mirror_lag::HolderView;
 use spalla_engine::{Command, Entry, apply};
 use spalla_shared::event::Event;

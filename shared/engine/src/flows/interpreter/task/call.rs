@@ -1,12 +1,12 @@
 //! `call`: runs a function of the catalog, or sends an HTTP request.
 
-use crate::flows::caller::Caller;
-use crate::flows::function::{self, CallOutcome};
+use crate::core::caller::CallOutcome;
+use crate::core::caller::Caller;
+use crate::core::trace::value_or_size;
 use crate::flows::interpreter::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, Step, check_size};
 use crate::flows::policy::{self, Denial, Subject};
 use crate::flows::reach;
 use crate::flows::restore::{self, Repetition};
-use crate::flows::trace::value_or_size;
 use crate::state::effect::{EffectClass, HttpRequest, Request};
 use crate::state::instance::{NextStep, Wait};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
@@ -39,7 +39,7 @@ impl Interpreter<'_, '_> {
             _ => return cursor.internal_error("a call without a task frame"),
         };
         self.trace(&cursor, "called", Value::object([("function", Value::String(function.clone())), ("with", value_or_size(&with))]));
-        if let Some(problem) = self.held_after_restore(&cursor, function, || function::repetition(self.context.state, &call, function)) {
+        if let Some(problem) = self.held_after_restore(&cursor, function, || self.host.repetition(self.context.state, &call, function)) {
             return self.hold_task(cursor, problem);
         }
         let owner = self.new_owner(&mut cursor);
@@ -47,7 +47,7 @@ impl Interpreter<'_, '_> {
         let wait_count = self.instance(&id).map_or(0, |instance| instance.wait_count);
         // Put the token back first: the function may inspect the instance, which must show the token as waiting.
         self.park(cursor, Wait::External("effect".into()));
-        let started = function::call(self.context, owner.clone(), &call, function, &with);
+        let started = self.host.call(self.context, owner.clone(), &call, function, &with);
         // A result within the same log entry is no wait. Otherwise a loop of such calls would never reach its limit.
         let is_answered = matches!(started, CallOutcome::Done(_)) || self.context.wakeups.iter().any(|(waiting, _)| *waiting == owner);
         let step = self.call_started(&id, number, started);

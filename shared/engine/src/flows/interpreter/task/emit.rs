@@ -1,8 +1,8 @@
 //! `emit`: publishes an event to the cloud and to listening flows. The output of the task is the event, as the specification's conformance
 //! tests require.
 
+use crate::core::relay;
 use crate::flows::interpreter::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, Step, check_size};
-use crate::mesh::relay;
 use crate::state::instance::{NextStep, Wait};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::Event;
@@ -26,7 +26,7 @@ impl Interpreter<'_, '_> {
         if let Some(instance) = self.instance(&cursor.id) {
             instance.lineage_for(None).stamp(&mut event);
         }
-        crate::access::modes::orders::event_emitted(self.context.state, &cursor.id, &event);
+        self.host.event_emitted(self.context, &cursor.id, &event);
         self.events_total += 1;
         let life_safety = cursor.plan.life_safety;
         self.context.send_to_cloud(if life_safety { OutboxClass::Alarm } else { OutboxClass::State }, event.clone());

@@ -3,8 +3,9 @@
 //!
 //! The task receives events from `correlation` until it ends, also while a `foreach` body is running.
 
+use crate::core::trace;
 use crate::flows::interpreter::{Cursor, Interpreter, Step, VALUE_SIZE_MAX, check_size};
-use crate::flows::{reach, trace};
+use crate::flows::reach;
 use crate::state::instance::{ListenProgress, NextStep, TaskList, TaskProgress, Wait};
 use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{EventFilter, EventSelection, Listen, ListenRead, Plan, TaskKind, Until};

@@ -3,9 +3,9 @@
 
 use crate::Rejection;
 use crate::command::FlowSelector;
+use crate::core::relay;
 use crate::flows::interpreter::{CHILD_DEPTH_MAX, Cursor, Interpreter, NewInstance, Step};
 use crate::flows::{policy, reach, versions};
-use crate::mesh::relay;
 use crate::state::instance::{NextStep, Wait};
 use crate::state::lineage::Lineage;
 use crate::state::relay::{FlowRequest, RelayPayload};

@@ -1,0 +1,16 @@
+//! What every subject needs while an entry is applied: the context with its audit trail, effects, work items, outgoing items for other groups,
+//! permissions and local time. It knows no flow, door or visit, and reaches them only through [`reactions`].
+
+pub mod caller;
+pub mod context;
+pub mod dedupe;
+pub mod effect_lifecycle;
+pub(crate) mod fallback_recipient;
+pub mod local_time;
+pub mod permission;
+pub(crate) mod reactions;
+pub mod relay;
+pub mod semantics;
+pub(crate) mod standing;
+pub mod trace;
+pub mod work_items;

@@ -1,0 +1,97 @@
+//! Records an access decision: in the register of visits, in the audit trail, as an event for flows, and later in the mesh group.
+
+use crate::core::context::ApplyContext;
+use crate::core::relay;
+use crate::doors::presence;
+use crate::state::admission::{Denial, Permit, Presentation};
+use spalla_shared::event::{DENIED_EVENT, Event, GRANTED_EVENT};
+use spalla_shared::id::{Actor, DeviceId, GroupId};
+use spalla_shared::semantics::DOORS;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// An old presentation is no news about a visitor, so the caller leaves this out for it.
+pub(super) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, decision: &Result<Permit, Denial>) {
+    let Presentation { reader, door, credential, .. } = presentation;
+    context.reactions.access_decided(context, credential, door, decision.as_ref().err().map(|denial| denial.reason.clone()));
+    // The roll call must rather list one too many: an opened entrance counts at once, an exit only if nothing will report the passage.
+    if let (Ok(permit), Some(enters)) = (decision, presentation.is_entry)
+        && !permit.is_holder_in_doubt
+        && (enters || !presence::reports_passages(context.state, door, reader))
+    {
+        context.reactions.passage_assumed(context, credential, door, enters);
+    }
+}
+
+/// `source`: that of the reader's events.
+pub(super) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, source: Arc<str>, decision: Result<Permit, Denial>) {
+    let Presentation { reader, door, .. } = presentation;
+    let mut fields = vec![
+        ("credentialId", Value::from(presentation.credential.as_str())),
+        ("holder", presentation.holder.clone().map_or(Value::Null, Value::String)),
+        ("reader", Value::from(reader.as_str())),
+        ("door", Value::from(door.as_str())),
+        ("presentedAt", Value::from(presentation.at.to_rfc3339())),
+    ];
+    let mut add = |name: &'static str, text: Option<Arc<str>>| fields.extend(text.map(|text| (name, Value::String(text))));
+    let mut is_holder_in_doubt = false;
+    let (action, kind) = match decision {
+        Ok(permit) => {
+            add("grantId", permit.grant.map(|grant| grant.as_str().into()));
+            add("warning", permit.warning);
+            add("area", permit.area);
+            add("rule", permit.rule);
+            is_holder_in_doubt = permit.is_holder_in_doubt;
+            ("access.granted", GRANTED_EVENT)
+        }
+        Err(denial) => {
+            add("reason", Some(denial.reason));
+            add("area", denial.area);
+            add("rule", denial.rule);
+            ("access.denied", DENIED_EVENT)
+        }
+    };
+    add("badge", presentation.badge.clone());
+    add("numberId", presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)));
+    if context.state.semantics >= DOORS {
+        add("direction", presentation.is_entry.map(|enters| Arc::from(presence::direction_name(enters))));
+    }
+    fields.extend(is_holder_in_doubt.then_some(("holderInDoubt", Value::Bool(true))));
+    let data = Value::object(fields);
+    context.audit(Actor::device(reader), action, door.as_str(), data.clone());
+    let event = Event {
+        id: context.new_id("event").into(),
+        source,
+        kind: kind.into(),
+        subject: Some(door.as_str().into()),
+        time: context.now,
+        data,
+        extensions: Default::default(),
+    };
+    relay::enqueue_event(context, &event, None);
+    context.events.push_back(event);
+}
+
+/// Repeats a decision of a site group in the mesh group: in its audit trail, and in where people are. Flows can emit events of the same type,
+/// but no `reader` sends them.
+pub(crate) fn record_decision_of_site(context: &mut ApplyContext, site: &GroupId, event: &Event, offset_ms: i64) {
+    let reader = event.source_device().filter(|reader| Some(reader.site()) == site.site());
+    let (Some(reader), Some(door), Some(fields)) = (reader, &event.subject, event.data.as_object()) else { return };
+    let mut fields = fields.clone();
+    fields.insert("decidedBy".into(), Value::from(site.as_str()));
+    let is_granted = &*event.kind == GRANTED_EVENT;
+    let action = if is_granted { "access.granted" } else { "access.denied" };
+    context.audit(Actor::device(&reader), action, door, Value::Object(Arc::new(fields)));
+
+    let (door, text) = (DeviceId::new(door), |name: &str| event.data.get(name).and_then(Value::as_str));
+    if !is_granted {
+        // The mesh group may have kept the door for this person.
+        presence::cancel_opening(context, &door, text("badge").or(text("credentialId")).unwrap_or_default());
+    } else if let Some(holder) = text("holder").filter(|_| event.data.get("holderInDoubt").is_none()) {
+        let is_entry = text("direction").map(|direction| direction == presence::direction_name(true));
+        if presence::counts_at_once(context.state, &door, &reader, text("badge").is_some(), is_entry) {
+            let time = presence::PassageTime::new(event.time, offset_ms, context.now);
+            presence::record_last_seen(context, &reader, &holder.into(), is_entry, time);
+        }
+    }
+}

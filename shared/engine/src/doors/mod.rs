@@ -1,0 +1,14 @@
+//! Who may pass which door, what each door is told to do, and who is where.
+
+pub mod blocks;
+pub mod commands;
+pub mod control;
+pub mod device_command_conflict;
+pub mod device_test;
+pub mod door_control;
+pub mod identification;
+pub mod interlock;
+pub mod modes;
+pub mod presence;
+pub mod rules;
+pub mod schedules;

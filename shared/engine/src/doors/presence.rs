@@ -1,0 +1,464 @@
+//! Where people are: the last passage of each person, and who is inside the areas with an anti-passback rule.
+//!
+//! ```text
+//! device event `passed`, or `admitted` by a controller --> last passage per person, and per area and person
+//! device event `presented` -------> anti-passback: allowed | warned (granted, and recorded in the audit trail) | denied
+//!                          -------> door opened: counts as the entry until the passage is reported, or the door is closed again
+//! SiteUnreachable, SiteCaughtUp --> which sites are unreachable: the passages of an area with doors there may be out of date
+//! ```
+//! Passages are ordered by their own time, because events of an isolated site arrive late.
+//!
+//! Anti-passback: a person who is inside an area cannot enter it again, so that two people cannot use one card. Only entries are denied. A
+//! person can always leave, whatever the recorded state.
+
+mod passage_time;
+
+pub(crate) use passage_time::PassageTime;
+
+use super::interlock;
+use crate::Rejection;
+use crate::command::{Accepted, AntiPassbackCommand, Reply};
+use crate::core::context::ApplyContext;
+use crate::people::badges::lookup::{self, Standing};
+use crate::state::State;
+use crate::state::admission::{BadgeOpening, Presentation};
+use crate::state::block::BlockTarget;
+use crate::state::changes::Topic;
+use crate::state::credential::Credential;
+use crate::state::presence::{AreaSnapshot, LastSeen, Opening, Passage};
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::device::PASSED;
+use spalla_shared::event::{DEVICE_EVENTS, Event};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId};
+use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
+use spalla_shared::semantics::DOORS;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Longest name of a person that is accepted from a device, bytes.
+const NAME_LEN_MAX: usize = 256;
+/// People recorded in a group, and in each area. Past the limit, a new person is not added to the group, and an alarm is raised; in an
+/// area, the new person replaces the one whose last passage is the oldest, who can then enter again.
+pub const PEOPLE_MAX: usize = 50_000;
+/// People who left are removed each time the number of people reaches a multiple of this.
+const SWEEP_EVERY: usize = 1024;
+/// Raised when a person is missing from the list of people inside because the list is full.
+pub const LIST_FULL: &str = "spalla.presence.list-full";
+/// Time between two such alarms.
+const LIST_FULL_INTERVAL_MS: u64 = 10 * 60 * 1000;
+/// How long an exit is kept, so that an older passage that arrives late cannot put the person back inside.
+pub(crate) const EXIT_RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
+/// A passage that is older when it is reported belongs to an earlier opening than the last one.
+const PASSAGE_AGE_MAX_MS: u64 = 10_000;
+
+/// Reason of a denial or warning: the person is already inside (or outside) the area.
+pub const REASON_REPEATED: &str = "anti-passback";
+/// Reason of a denial or warning: the area has doors at an unreachable site, so it is unknown who is inside.
+pub const REASON_UNREACHABLE: &str = "anti-passback-unreachable";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EntryCheck {
+    Allowed,
+    /// Granted, with the reason and the area in the audit trail.
+    Warned(&'static str, Arc<str>),
+    Denied(&'static str, Arc<str>),
+}
+
+/// Handles a `spalla.device.passed` or `spalla.device.admitted` event. Its data names the person, see [`person`], and the `direction`, see
+/// [`is_entry`]. `credential`: the credential that the event names, if another group sent it along.
+pub(crate) fn record_passage(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, time: PassageTime) {
+    context.changed(Topic::Areas);
+    let Some(device) = event.source_device() else { return };
+    let Some(person) = person(context, &event.data, credential) else { return };
+    let inside = is_entry(context.state, event);
+    // An unknown direction does not change anti-passback.
+    if inside.is_some() {
+        record_in_areas(context.state, &device, &person, inside, time);
+    }
+    record_last_seen(context, &device, &person, inside, time);
+}
+
+/// Records where a person was seen. If the direction is unknown, the person stays inside or outside, as before.
+pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
+    let now = context.now;
+    let Some(known) = context.state.devices.get(device) else { return };
+    // Whoever leaves a room is in the building, in a zone that the door does not tell.
+    let leaves_room = inside == Some(false) && is_inner(context.state, &known.device);
+    // A reader can open a door of another building, and the person is where the door is.
+    let far_door = known.device.opens.as_ref().filter(|door| context.state.semantics >= DOORS && door.site() != device.site());
+    let device = &far_door.unwrap_or(device).clone();
+    let zone = context.state.devices.get(device).and_then(|known| known.device.zone.clone());
+    let (inside, zone) = if leaves_room { (Some(true), None) } else { (inside, zone) };
+    let all = &mut context.state.presence;
+    let last = all.get(person);
+    if last.is_some_and(|last| !time.follows(last, &device.site(), now)) {
+        return;
+    }
+    let Some(inside) = inside.or(last.map(|last| last.inside)) else { return };
+    if all.len() % SWEEP_EVERY == SWEEP_EVERY - 1 || all.len() >= PEOPLE_MAX {
+        all.retain(|_, person| person.inside || now < person.at.plus(EXIT_RETENTION_MS));
+    }
+    if all.len() < PEOPLE_MAX || all.contains_key(person) {
+        let (at, offset_ms) = (time.reported, time.offset_ms());
+        all.insert(person.clone(), LastSeen { inside, site: device.site(), zone, device: device.clone(), at, offset_ms });
+    } else if inside {
+        raise_list_full(context, device);
+    }
+}
+
+/// Whether the device is an inner door, or opens one.
+pub fn is_inner(state: &State, device: &Device) -> bool {
+    device.inner || device.opens.as_ref().and_then(|door| state.devices.get(door)).is_some_and(|door| door.device.inner)
+}
+
+/// People who are missing from the list would not be searched for in an evacuation, so operators and the cloud must know.
+fn raise_list_full(context: &mut ApplyContext, device: &DeviceId) {
+    let now = context.now;
+    if context.state.presence_full_at.is_some_and(|last| now.since(last) < LIST_FULL_INTERVAL_MS) {
+        return;
+    }
+    context.state.presence_full_at = Some(now);
+    let data = Value::object([("limit", Value::Int(PEOPLE_MAX as i64)), ("device", Value::from(device.as_str()))]);
+    context.audit(Actor::system(), "presence.list-full", device.as_str(), data.clone());
+    let alarm = Event {
+        id: context.new_id("event").into(),
+        source: format!("/groups/{}/presence", context.state.group).into(),
+        kind: LIST_FULL.into(),
+        subject: None,
+        time: now,
+        data,
+        extensions: BTreeMap::new(),
+    };
+    context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
+    context.events.push_back(alarm);
+}
+
+/// Records that a door was opened for somebody. `until`: the door is closed again by then.
+pub(crate) fn record_opening(context: &mut ApplyContext, presentation: &Presentation, is_emergency: bool, until: Timestamp) {
+    let Presentation { reader, door, is_entry, badge, holder: Some(person), .. } = presentation else { return };
+    if !is_emergency {
+        await_entry(context, presentation, until);
+    }
+    if let Some(badge) = badge.clone() {
+        let opening = BadgeOpening { person: person.clone(), badge, is_entry: *is_entry, until };
+        context.state.admissions.badge_openings.insert(door.clone(), opening);
+    }
+    if counts_at_once(context.state, door, reader, badge.is_some(), *is_entry) {
+        record_last_seen(context, reader, person, *is_entry, PassageTime::new(context.now, 0, context.now));
+    }
+}
+
+/// Counts the presentation as the entry into the areas of its door, until the passage is reported or the time is over.
+pub(crate) fn await_entry(context: &mut ApplyContext, presentation: &Presentation, until: Timestamp) {
+    let Some(person) = presentation.holder.as_ref().filter(|_| !presentation.is_exit()) else { return };
+    let (now, door) = (context.now, &presentation.door);
+    let areas: Vec<Arc<str>> = areas_with_rule(context.state, door).map(|(_, area)| area.name.clone()).collect();
+    let openings = &mut context.state.anti_passback.openings;
+    openings.retain(|opening| now < opening.until && !(opening.person == *person && opening.door == *door));
+    let credential = CredentialId::new(presentation.medium());
+    let of_area = |area| Opening { area, person: person.clone(), credential: credential.clone(), door: door.clone(), until };
+    openings.extend(areas.into_iter().map(of_area));
+}
+
+/// Whether an opening already shows where the person is. If neither the door nor its reader reports passages, nothing else would. And the roll
+/// call must rather list one too many, so the entry of a badge always counts.
+pub(crate) fn counts_at_once(state: &State, door: &DeviceId, reader: &DeviceId, has_badge: bool, is_entry: Option<bool>) -> bool {
+    has_badge && is_entry == Some(true) || !reports_passages(state, door, reader)
+}
+
+/// A passage with the holder of the badge that opened the door, if the door names no one, or only the badge.
+pub(crate) fn with_badge_holder(context: &mut ApplyContext, event: &Event) -> Option<Event> {
+    let device = event.source_device().filter(|_| event.kind.strip_prefix(DEVICE_EVENTS) == Some(PASSED))?;
+    let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
+    if context.state.semantics < DOORS || person(context, &event.data, None).is_some() {
+        return None;
+    }
+    let named = event.data.get("credentialId").and_then(Value::as_str);
+    let has_direction = event.data.get("direction").is_some_and(|direction| !direction.is_null());
+    let is_meant = |opening: &&BadgeOpening| {
+        let is_in_time = event.time < opening.until && context.now.since(event.time) <= PASSAGE_AGE_MAX_MS;
+        // Somebody who passes the other way is somebody else.
+        named.map_or(is_in_time && (!has_direction || is_entry(context.state, event) == opening.is_entry), |badge| badge == &*opening.badge)
+    };
+    let mut fields = event.data.as_object().cloned().unwrap_or_default();
+    if let Some(opening) = context.state.admissions.badge_openings.get(&door).filter(is_meant).cloned() {
+        context.state.admissions.badge_openings.remove(&door);
+        fields.insert("holder".into(), Value::String(opening.person));
+        if !has_direction {
+            fields.insert("direction".into(), Value::from(opening.is_entry.map_or("unknown", direction_name)));
+        }
+    } else {
+        // The door has been opened for the next person already. A badge that is not valid may be in other hands.
+        let badge = named.filter(|badge| context.state.blocks.of(BlockTarget::Medium((*badge).into())).next().is_none())?;
+        let claim = lookup::find(context.state, badge, context.now).filter(|claim| claim.standing == Standing::Active)?;
+        fields.insert("holder".into(), Value::String(claim.holder?));
+    }
+    Some(Event { data: Value::Object(Arc::new(fields)), ..event.clone() })
+}
+
+pub(crate) fn direction_name(is_entry: bool) -> &'static str {
+    if is_entry { "in" } else { "out" }
+}
+
+pub(crate) fn reports_passages(state: &State, door: &DeviceId, reader: &DeviceId) -> bool {
+    let profile = |device: &DeviceId| state.profiles.get(&state.devices.get(device)?.device.profile);
+    [door, reader].into_iter().filter_map(profile).any(|profile| profile.declares_event("passed"))
+}
+
+/// The person has left `site` at `left_at`, whether or not a door has seen it. Their next entry is allowed.
+pub(crate) fn record_absence(context: &mut ApplyContext, person: &Arc<str>, site: Option<&SiteId>, left_at: Timestamp) {
+    let at = context.now;
+    if let Some(seen) = context.state.presence.get_mut(person).filter(|seen| site.is_none_or(|site| seen.site == *site)) {
+        // The mesh group may learn of it late, and a later entry that follows must still count.
+        (seen.inside, seen.at) = (false, seen.at.max(left_at));
+    }
+    let passages = context.state.anti_passback.passages.values_mut().filter_map(|people| people.get_mut(person));
+    passages.filter(|passage| passage.inside == Some(true)).for_each(|passage| *passage = Passage { inside: None, at });
+    context.changed(Topic::Areas);
+}
+
+/// The door did not open, so the person can use another one at once.
+pub(crate) fn cancel_opening(context: &mut ApplyContext, door: &DeviceId, credential: &str) {
+    let is_cancelled = |opening: &Opening| opening.door == *door && opening.credential.as_str() == credential;
+    context.state.anti_passback.openings.retain(|opening| !is_cancelled(opening));
+}
+
+/// Records the passage for the areas of the door that `device` is or opens.
+fn record_in_areas(state: &mut State, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
+    let passage = Passage { inside, at: time.reported };
+    let State { areas, devices, anti_passback, .. } = state;
+    let door = devices.get(device).and_then(|known| known.device.opens.as_ref()).unwrap_or(device);
+    for area in areas.values().filter(|area| area.anti_passback.is_some() && area.doors.contains(door)) {
+        if anti_passback.last_passage(&area.name, person).is_some_and(|newer| newer.at > time.reported.max(time.converted)) {
+            continue;
+        }
+        anti_passback.openings.retain(|opening| opening.area != area.name || opening.person != *person);
+        update_passage(anti_passback.passages.entry(area.name.clone()).or_default(), person, passage);
+    }
+}
+
+/// Sets the last passage of a person and returns the previous one.
+fn update_passage(people: &mut BTreeMap<Arc<str>, Passage>, person: &Arc<str>, passage: Passage) -> Option<Passage> {
+    if people.len() % SWEEP_EVERY == SWEEP_EVERY - 1 || people.len() >= PEOPLE_MAX {
+        people.retain(|_, known| known.inside == Some(true) || passage.at < known.at.plus(EXIT_RETENTION_MS));
+    }
+    if people.len() >= PEOPLE_MAX && !people.contains_key(person) {
+        let oldest = people.iter().min_by_key(|(_, known)| known.at).map(|(person, _)| person.clone());
+        oldest.map(|oldest| people.remove(&oldest));
+    }
+    people.insert(person.clone(), passage)
+}
+
+/// Whether the event is an entry (`true`) or an exit. Without a `direction` the one of the device applies, else it is an entry. `None` if the
+/// direction is neither `in` nor `out`.
+pub(crate) fn is_entry(state: &State, event: &Event) -> Option<bool> {
+    match event.data.get("direction") {
+        None | Some(Value::Null) => {
+            let device = event.source_device().and_then(|device| state.devices.get(&device));
+            let door = device.and_then(|reader| state.devices.get(reader.device.opens.as_ref()?));
+            let declared = device.and_then(|device| device.device.direction).or(door.and_then(|door| door.device.direction));
+            Some(declared != Some(Direction::Out))
+        }
+        Some(Value::String(direction)) if direction.eq_ignore_ascii_case("in") => Some(true),
+        Some(Value::String(direction)) if direction.eq_ignore_ascii_case("out") => Some(false),
+        Some(_) => None,
+    }
+}
+
+/// Keys under which a device can name a person, the most reliable one first. Controllers often know only the number of the card or the user.
+const PERSON_KEYS: [&str; 5] = ["holder", "personId", "name", "user", "card"];
+
+/// The holder of the credential `credentialId`, from this group or from `received`, else the person that the device names.
+pub(crate) fn person(context: &ApplyContext, data: &Value, received: Option<&Credential>) -> Option<Arc<str>> {
+    let text = |name: &str| match data.get(name) {
+        Some(Value::String(text)) => Some(text.clone()),
+        Some(Value::Int(number)) => Some(Arc::from(number.to_string())),
+        _ => None,
+    };
+    let holder = text("credentialId").map(|id| CredentialId::new(&*id)).and_then(|id| {
+        let own = context.state.credentials.get(&id);
+        let of_building = || Some(context.state.visit_of_pass(&id)?.1.journey.as_ref()?.visitor_id.clone());
+        own.or(received.filter(|credential| credential.id == id)).map(|credential| credential.holder.clone()).or_else(of_building)
+    });
+    let fits = |name: &Arc<str>| !name.is_empty() && name.len() <= NAME_LEN_MAX;
+    let named = || PERSON_KEYS.iter().filter_map(|key| text(key)).find(fits);
+    holder.or_else(named)
+}
+
+/// People who are inside, optionally only at a site or in a zone, sorted by name.
+pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&str>) -> Vec<Value> {
+    let matches = |present: &LastSeen| {
+        present.inside
+            && site.is_none_or(|site| present.site.as_str() == site)
+            && zone.is_none_or(|zone| present.zone.as_deref() == Some(zone))
+    };
+    let mut people: BTreeSet<&Arc<str>> =
+        context.state.presence.iter().filter(|(_, seen)| matches(seen)).map(|(person, _)| person).collect();
+    // The register knows better than the doors whether a visitor is in the building, but other systems open theirs without it.
+    let visits = || {
+        context
+            .state
+            .open_journeys()
+            .filter(|(_, visit, _)| site.is_none_or(|site| visit.site.as_ref().is_some_and(|own| own.as_str() == site)))
+    };
+    let present: BTreeSet<&Arc<str>> =
+        visits().filter(|(_, visit, _)| visit.state.is_present()).map(|(.., journey)| &journey.visitor_id).collect();
+    let is_at_system = |seen: &LastSeen| context.state.devices.get(&seen.device).is_some_and(|door| door.device.connection.is_some());
+    for (_, visit, journey) in visits().filter(|(.., journey)| !present.contains(&journey.visitor_id)) {
+        if !context.state.presence.get(&journey.visitor_id).is_some_and(|seen| is_at_system(seen) && visit.is_overtaken_by(seen)) {
+            people.remove(&journey.visitor_id);
+        }
+    }
+    people.extend(present.into_iter().filter(|_| zone.is_none()));
+    people.into_iter().cloned().map(Value::String).collect()
+}
+
+/// Rejected with `not-found`, or `invalid` in a site group.
+pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) -> Reply {
+    if context.state.group.site().is_some() {
+        return Err(Rejection::new("invalid", "anti-passback is managed by the mesh group, not by a site group"));
+    }
+    match command {
+        AntiPassbackCommand::SiteUnreachable { site } => {
+            if !context.state.nodes.values().any(|node| node.site == *site) {
+                return Err(Rejection::new("not-found", format!("there is no site `{site}` with a gateway")));
+            }
+            if !context.state.anti_passback.unreachable_sites.insert(site.clone()) {
+                return Ok(Accepted::Duplicate);
+            }
+            context.audit(Actor::system(), "site.unreachable", site.as_str(), Value::Null);
+        }
+        AntiPassbackCommand::SiteCaughtUp { site } => {
+            if !context.state.anti_passback.unreachable_sites.remove(site) {
+                return Ok(Accepted::Duplicate);
+            }
+            interlock::site_caught_up(context, site);
+            context.audit(Actor::system(), "site.caught-up", site.as_str(), Value::Null);
+        }
+        AntiPassbackCommand::Forgive { area, person, by } => {
+            if context.state.areas.get(area).is_none_or(|area| area.anti_passback.is_none()) {
+                return Err(Rejection::new("not-found", format!("there is no area `{area}` with an anti-passback rule")));
+            }
+            let now = context.now;
+            let is_forgiven = |opening: &Opening| opening.area == *area && person.as_ref().is_none_or(|person| opening.person == *person);
+            context.state.anti_passback.openings.retain(|opening| !is_forgiven(opening));
+            let people = context.state.anti_passback.passages.entry(area.clone()).or_default();
+            let had_passage = |known: &Passage| known.inside.is_some();
+            let forgiven = match person {
+                None => {
+                    context.state.anti_passback.forgiven.insert(area.clone(), now);
+                    std::mem::take(people).values().filter(|known| had_passage(known)).count()
+                }
+                // Kept with its time, so that passages before it that arrive later are ignored.
+                Some(person) => {
+                    usize::from(update_passage(people, person, Passage { inside: None, at: now }).as_ref().is_some_and(had_passage))
+                }
+            };
+            let person = person.as_ref().map_or(Value::Null, |person| Value::String(person.clone()));
+            let data = Value::object([("person", person), ("forgiven", Value::from(i64::try_from(forgiven).unwrap_or(i64::MAX)))]);
+            context.audit(by.clone(), "area.forgiven", &**area, data);
+            remove_stale_areas(context.state);
+            return Ok(Accepted::Forgiven { people: forgiven as u64 });
+        }
+    }
+    Ok(Accepted::Applied)
+}
+
+/// Removes areas that no longer have a rule or any people.
+pub(crate) fn remove_stale_areas(state: &mut State) {
+    let State { areas, anti_passback, .. } = state;
+    let has_rule = |name: &Arc<str>| areas.get(name).is_some_and(|area| area.anti_passback.is_some());
+    anti_passback.passages.retain(|name, people| !people.is_empty() && has_rule(name));
+    anti_passback.forgiven.retain(|name, _| has_rule(name));
+    anti_passback.openings.retain(|opening| has_rule(&opening.area));
+}
+
+/// Checks the anti-passback rules for a person who may pass the door. `known`: the areas of the door as last seen by the mesh group, when a site
+/// group decides.
+pub(crate) fn check_entry(context: &ApplyContext, presentation: &Presentation, known: Option<&[AreaSnapshot]>) -> EntryCheck {
+    let Presentation { door, holder: Some(person), .. } = presentation else { return EntryCheck::Allowed };
+    let state = &*context.state;
+    let last_passage = |area: &Arc<str>| state.anti_passback.last_passage(area, person);
+    let entering = !presentation.is_exit();
+    // The door that was opened before may be opened again: the person has not gone through it yet.
+    let enters_elsewhere =
+        |opening: Option<&Opening>| entering && opening.is_some_and(|opening| opening.door != *door && context.now < opening.until);
+    // The result for all areas: a denial in one of them, else a warning.
+    let mut result = EntryCheck::Allowed;
+    let mut check = |area: &Arc<str>, rule: AntiPassback, last: Option<Passage>, known: Option<&Opening>, unreachable: bool| {
+        let own = state.anti_passback.awaited_entry(area, person, context.now);
+        let last =
+            if enters_elsewhere(own) || enters_elsewhere(known) { Some(Passage { inside: Some(true), at: context.now }) } else { last };
+        let of_area = check_area(area, rule, entering, last, unreachable);
+        if !matches!(result, EntryCheck::Denied(..)) && of_area != EntryCheck::Allowed {
+            result = of_area;
+        }
+    };
+    match known {
+        Some(areas) => {
+            for area in areas {
+                let last = last_passage(&area.name).into_iter().chain(area.passage).max_by_key(|passage| passage.at);
+                check(&area.name, area.rule, last, area.opening.as_ref(), area.spans_sites);
+            }
+        }
+        None => {
+            for (rule, area) in areas_with_rule(state, door) {
+                let unreachable = area.doors.iter().any(|door| state.anti_passback.unreachable_sites.contains(&door.site()));
+                check(&area.name, rule, last_passage(&area.name), None, unreachable);
+            }
+        }
+    }
+    result
+}
+
+fn check_area(area: &Arc<str>, rule: AntiPassback, entering: bool, last: Option<Passage>, unreachable: bool) -> EntryCheck {
+    let denies = entering && rule.rule == PassbackRule::Hard;
+    match last.and_then(|last| last.inside) {
+        _ if unreachable && denies && rule.when_unreachable == WhenUnreachable::Deny => {
+            EntryCheck::Denied(REASON_UNREACHABLE, area.clone())
+        }
+        _ if unreachable && entering => EntryCheck::Warned(REASON_UNREACHABLE, area.clone()),
+        // Exits are not recorded as violations while the area's state is unknown.
+        _ if unreachable => EntryCheck::Allowed,
+        Some(inside) if inside == entering && denies => EntryCheck::Denied(REASON_REPEATED, area.clone()),
+        Some(inside) if inside == entering => EntryCheck::Warned(REASON_REPEATED, area.clone()),
+        _ => EntryCheck::Allowed,
+    }
+}
+
+/// The areas of `door` that have a rule, with the last passage of `holder`, from a replica of the mesh group.
+pub(crate) fn area_snapshots(mesh: &State, holder: Option<&Arc<str>>, door: &DeviceId, is_connected: bool) -> Vec<AreaSnapshot> {
+    let has_one_decider = mesh.semantics >= DOORS;
+    let unreachable = &mesh.anti_passback.unreachable_sites;
+    // A question would wait behind all that the site has not delivered yet.
+    let is_connected = is_connected && !(has_one_decider && unreachable.contains(&door.site()));
+    let snapshot = |(rule, area): (AntiPassback, &Area)| {
+        let others: BTreeSet<SiteId> = area.doors.iter().map(DeviceId::site).filter(|other| *other != door.site()).collect();
+        AreaSnapshot {
+            name: area.name.clone(),
+            rule,
+            passage: holder.and_then(|holder| mesh.anti_passback.last_passage(&area.name, holder)),
+            opening: holder.and_then(|holder| mesh.anti_passback.awaited_entry(&area.name, holder, mesh.clock)).cloned(),
+            spans_sites: others.iter().any(|other| !is_connected || unreachable.contains(other)),
+            is_shared: has_one_decider && !others.is_empty(),
+        }
+    };
+    areas_with_rule(mesh, door).map(snapshot).collect()
+}
+
+fn areas_with_rule<'a>(state: &'a State, door: &'a DeviceId) -> impl Iterator<Item = (AntiPassback, &'a Area)> {
+    state.areas.values().filter_map(|area| Some((area.anti_passback?, area))).filter(|(_, area)| area.doors.contains(door))
+}
+
+/// Sites that share an area with an anti-passback rule, and those with doors of an interlock. The mesh group tracks whether these are
+/// reachable.
+pub fn sites_sharing_areas(state: &State) -> BTreeSet<SiteId> {
+    let sites = |area: &Area| area.doors.iter().map(DeviceId::site).collect::<BTreeSet<_>>();
+    let areas = state.areas.values().filter(|area| area.interlock || area.anti_passback.is_some());
+    areas.filter(|area| area.interlock || sites(area).len() > 1).flat_map(sites).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,12 @@
+//! Lockdowns, fire releases, evacuations, roll calls and drills. They order a mode for doors; `doors::modes` carries it out.
+
+pub mod all_clear;
+pub(crate) mod drill;
+pub mod evacuation;
+pub mod evacuation_release;
+pub(crate) mod lost_modes;
+pub mod muster;
+pub(crate) mod orders;
+pub(crate) mod safe_marks;
+#[cfg(test)]
+mod tests;

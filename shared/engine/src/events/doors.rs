@@ -1,0 +1,95 @@
+//! Passes the event of a device on to access control, the other access control systems and the register of visits.
+//!
+//! ```text
+//! device event -> alarm:                         queued for the cloud
+//!              -> presentation:                  `doors::control` decides
+//!              -> passage:                       presence of people, anti-passback, the visit
+//!              -> decision of a door controller: the same, and an audit record
+//! ```
+
+use crate::core::context::ApplyContext;
+use crate::doors::control::{
+    ADMITTED_EVENT, PASSED_EVENT, PRESENTATION_AGE_MAX_MS, PRESENTED_EVENT, REFUSED_EVENT, handle_presentation, is_alarm, number_id,
+};
+use crate::doors::{door_control, interlock, presence};
+use crate::provisioning::{ended_access, system};
+use crate::state::access_snapshot::AccessSnapshot;
+use crate::state::credential::Credential;
+use crate::visits::doors as visit_doors;
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::Event;
+use spalla_shared::id::{Actor, CredentialId, GroupId};
+use spalla_shared::semantics::DOORS;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+
+/// Handles a device event: queues alarms for the cloud, records passages, and decides access when a credential is presented.
+pub fn handle_device_event(context: &mut ApplyContext, event: &Event, historical: bool, snapshot: Option<&AccessSnapshot>) {
+    if is_alarm(context.state, event) {
+        context.send_to_cloud(OutboxClass::Alarm, event.clone());
+    }
+    door_control::handle_device_event(context, event, historical);
+    match &*event.kind {
+        PRESENTED_EVENT => handle_presentation(context, event, historical, snapshot),
+        _ => {
+            let named = presence::with_badge_holder(context, event);
+            record_report(context, named.as_ref().unwrap_or(event), snapshot.and_then(|snapshot| snapshot.credential.as_ref()), None);
+        }
+    }
+}
+
+/// Records what a door reports: who went through it, whom its controller admitted or refused. `credential`: the credential that the event
+/// names, if another group sent it along. `site_offset_ms`: the offset of the site group's log, if that has recorded it already.
+pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, site_offset_ms: Option<i64>) {
+    interlock::record_contact(context, event);
+    let objection = if &*event.kind == ADMITTED_EVENT { ended_access::check(context, event) } else { None };
+    record_decision_of_system(context, event);
+    if matches!(&*event.kind, PASSED_EVENT | ADMITTED_EVENT) {
+        let time = presence::PassageTime::new(event.time, site_offset_ms.unwrap_or(0), context.now);
+        presence::record_passage(context, event, credential, time);
+        record_visitor_passage(context, event, time.reported);
+    }
+    let action = match &*event.kind {
+        ADMITTED_EVENT => "access.admitted",
+        REFUSED_EVENT => "access.refused",
+        _ => return,
+    };
+    let Some(reader) = event.source_device() else { return };
+    let door = context.state.devices.get(&reader).and_then(|known| known.device.opens.clone()).unwrap_or_else(|| reader.clone());
+    let person = presence::person(context, &event.data, credential).map_or(Value::Null, Value::String);
+    let field = |key: &str| event.data.get(key).cloned().unwrap_or_default();
+    let reason = objection.map_or_else(|| field("reason"), Value::from);
+    let reported = [("method", field("method")), ("reason", reason), ("direction", field("direction"))];
+    let fields = [("person", person), ("reader", Value::from(reader.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
+    let number = number_id(context.state, &reader, event).map(|id| ("numberId", Value::String(id)));
+    let origin = (site_offset_ms.is_some() && context.state.semantics >= DOORS).then(|| GroupId::of_site(&reader.site()));
+    let fields = fields.into_iter().chain(number).chain(origin.map(|group| ("decidedBy", Value::from(group.as_str()))));
+    let data = Value::object(fields.chain(reported.into_iter().filter(|(_, value)| value.as_str().is_some())));
+    context.audit(Actor::device(&reader), action, door.as_str(), data);
+}
+
+/// Adds to a visit what another access control system has decided about its pass.
+fn record_decision_of_system(context: &mut ApplyContext, event: &Event) {
+    let text = |key: &str| event.data.get(key).and_then(Value::as_str);
+    let denial = match &*event.kind {
+        ADMITTED_EVENT => None,
+        REFUSED_EVENT => Some(text("reason").unwrap_or("no-grant").into()),
+        _ => return,
+    };
+    if context.state.semantics >= DOORS
+        && let Some((credential, door)) = text("credentialId").zip(event.source_device())
+        && system::has_door(context.state, &door)
+    {
+        // A clock that is seconds behind must not put the step before the check-in.
+        let at = if context.now.since(event.time) > PRESENTATION_AGE_MAX_MS { event.time } else { context.now };
+        visit_doors::record_decision(context, &CredentialId::new(credential), &door, denial, at);
+    }
+}
+
+/// Tells the register of visits that the holder of the credential in the event has passed its door.
+fn record_visitor_passage(context: &mut ApplyContext, event: &Event, at: Timestamp) {
+    let Some(credential) = event.data.get("credentialId").and_then(Value::as_str) else { return };
+    let Some((device, enters)) = event.source_device().zip(presence::is_entry(context.state, event)) else { return };
+    let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
+    visit_doors::record_passage(context, &CredentialId::new(credential), &door, enters, at);
+}

@@ -1,0 +1,133 @@
+//! Calls the guards when another access control system has let somebody in whose access has ended, or anybody during a lockdown.
+
+use super::system;
+use crate::core::context::ApplyContext;
+use crate::core::relay;
+use crate::doors::door_control::openings::new_event;
+use crate::doors::modes::{self, DoorMode};
+use crate::doors::{blocks, presence};
+use crate::people::badges::lookup::{self, Standing};
+use crate::people::last_day;
+use crate::state::State;
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::{DEVICE_EVENTS, Event};
+use spalla_shared::id::{CredentialId, DeviceId};
+use spalla_shared::resource::BadgeState;
+use spalla_shared::semantics::DOORS;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+
+/// For the event `admitted`, before it is recorded. Returns the reason for the audit trail. Only the group of the site raises the alarm.
+pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'static str> {
+    let door = event.source_device().filter(|_| context.state.semantics >= DOORS)?;
+    if presence::is_entry(context.state, event) == Some(false) {
+        return None;
+    }
+    let reason = if system::has_door(context.state, &door) && has_ended(context, &door, event) {
+        "ended-access"
+    } else {
+        is_locked_down(context.state, &door, event.time).then_some("during-lockdown")?
+    };
+    if context.state.group.site().is_some() {
+        let fields = [("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
+        let data = Value::object(fields.into_iter().chain(entrant(context, &door, event)));
+        let alarm = new_event(context, &format!("{DEVICE_EVENTS}{reason}"), &door, &door, data);
+        let alarm = Event { time: event.time.min(context.now), ..alarm };
+        context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
+        relay::enqueue_event(context, &alarm, None);
+        context.events.push_back(alarm);
+    }
+    Some(reason)
+}
+
+fn is_locked_down(state: &State, door: &DeviceId, at: Timestamp) -> bool {
+    let door = state.devices.get(door).and_then(|reader| reader.device.opens.as_ref()).unwrap_or(door);
+    modes::wanted(state, door, at) == DoorMode::LockedDown
+        && state.door_modes.orders_for(door, DoorMode::LockedDown).any(|order| order.since <= at)
+}
+
+/// The field that identifies whose access it was: a declared person, or else a pass.
+fn entrant(context: &ApplyContext, door: &DeviceId, event: &Event) -> Option<(&'static str, Value)> {
+    let state = &*context.state;
+    let named = presence::person(context, &event.data, None).filter(|person| state.people.contains_key(person));
+    let person = named.or_else(|| {
+        let card = lookup::number_id(state, door, &event.data)?;
+        let claim = lookup::find(state, &card, event.time)?;
+        Some(state.people.get(claim.holder.as_ref()?)?.id.clone())
+    });
+    person.map(|person| ("holder", Value::String(person))).or_else(|| Some(("credentialId", event.data.get("credentialId")?.clone())))
+}
+
+/// The state does not know since when a person has left or a card is lost, so these count whenever the entry was. It knows a last day.
+fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
+    let (state, is_earlier) = (&*context.state, |at: Timestamp| at < event.time);
+    let (person, card) = (presence::person(context, &event.data, None), lookup::number_id(state, door, &event.data));
+    let pass = event.data.get("credentialId").and_then(Value::as_str);
+    let is_revoked = pass.map(CredentialId::new).is_some_and(|id| {
+        let visit = state.visit_of_pass(&id).map(|(_, visit)| visit).filter(|visit| visit.state.has_ended());
+        let revoked_at = state.credentials.get(&id).and_then(|credential| credential.revoked_at);
+        revoked_at.or_else(|| visit.map(|visit| visit.left_at.unwrap_or(visit.changed_at))).is_some_and(is_earlier)
+    });
+    let claim = card.as_deref().and_then(|card| lookup::find(state, card, event.time));
+    let holder = person.as_deref().and_then(|person| state.people.get(person));
+    let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
+    let is_out = claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
+        || holder.is_some_and(|holder| !holder.is_active())
+        || card.is_none() && pass.is_none() && holder.is_some_and(|holder| has_only_ended_cards(state, &holder.id, event.time));
+    is_revoked
+        || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, event.time))
+        || blocks::find(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
+}
+
+/// For a system that names the person, but not the card.
+fn has_only_ended_cards(state: &State, person: &str, at: Timestamp) -> bool {
+    let mut cards = lookup::of_person(state, person);
+    cards.retain(|(_, badge)| badge.card.is_some());
+    !cards.is_empty() && cards.iter().all(|(_, badge)| badge.state_at(at) != BadgeState::Active)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::event;
+    use spalla_shared::id::GroupId;
+    use spalla_shared::resource::{Badge, BadgeKind, Person};
+
+    #[test]
+    fn an_entry_without_a_number_is_an_alarm_if_every_card_of_the_person_is_lost() {
+        for (cards, is_alarm) in [(vec!["7"], true), (vec!["7", "8"], false), (vec![], false)] {
+            let (mut state, now) = (State::new(GroupId::mesh()), Timestamp(1_000));
+            (state.semantics, state.clock) = (DOORS, now);
+            let person = Person { id: "kai".into(), cards: cards.iter().map(|card| (*card).into()).collect(), ..Person::default() };
+            if let Some(card) = person.cards.first() {
+                let lost = Badge { state: Some(BadgeState::Lost), ..Badge::of_listed_card(&person.id, card) };
+                state.badges.declared.insert(BadgeKind::Card.id_of(card).unwrap(), lost);
+            }
+            state.index.badges.set_person(&person, true);
+            state.people.insert("kai".into(), person);
+            let admitted = event("spalla.device.admitted", "/devices/hq/door", now, r#"{"holder":"kai"}"#);
+            assert_eq!(has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted), is_alarm, "{cards:?}");
+        }
+    }
+
+    #[test]
+    fn an_entry_on_the_last_day_is_no_alarm_if_it_is_reported_later() {
+        let at = |text: &str| Timestamp::parse_rfc3339(text).unwrap();
+        let now = at("2027-04-01T08:00:00Z");
+        for (last_day, entry, is_alarm) in [
+            ("2027-03-31", "2027-03-31T23:59:59Z", false),
+            ("2027-03-31", "2027-04-01T00:00:00Z", true),
+            // Dismissed before the last day.
+            ("2027-06-30", "2027-03-31T23:59:59Z", true),
+        ] {
+            let mut state = State::new(GroupId::mesh());
+            (state.semantics, state.clock) = (DOORS, now);
+            let (cards, valid_until) = (vec!["7".into()], Some(last_day.into()));
+            let person = Person { id: "kai".into(), cards, valid_until, active: Some(false), ..Person::default() };
+            state.index.badges.set_person(&person, true);
+            state.people.insert("kai".into(), person);
+            let admitted = event("spalla.device.admitted", "/devices/hq/door", at(entry), r#"{"card":"7"}"#);
+            assert_eq!(has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted), is_alarm, "{entry}");
+        }
+    }
+}

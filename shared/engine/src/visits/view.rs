@@ -1,0 +1,54 @@
+//! A visit as flows see it.
+
+use super::hours::Hours;
+use crate::doors::blocks;
+use crate::state::State;
+use crate::state::visit::Visit;
+use spalla_shared::id::InstanceId;
+use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+/// The output of the functions `visit.*`. Without the code for the check-in, which traces must not show.
+pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
+    let Some(journey) = visit.journey.as_deref() else { return Value::Null };
+    let text = |text: &Option<Arc<str>>| text.clone().map_or(Value::Null, Value::String);
+    let time = |at: Option<Timestamp>| at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
+    let visitor = [
+        ("id", Value::String(journey.visitor_id.clone())),
+        ("name", Value::String(visit.visitor.name.clone())),
+        ("company", text(&visit.visitor.company)),
+        ("email", text(&visit.visitor.email)),
+        ("phone", text(&visit.visitor.phone)),
+    ];
+    let vehicle = journey.car.map(|car| Value::object([("plate", text(&visit.visitor.plate)), ("ev", Value::Bool(car.needs_charging))]));
+    let id_check = journey.id_check.as_ref();
+    let id_check = id_check.map(|check| Value::object([("valid", Value::Bool(check.is_valid)), ("by", Value::from(check.by.as_str()))]));
+    let is_on_time = visit.arrived_at.is_some_and(|at| Hours::of(state, visit).is_on_day_of(at)) && !journey.was_late();
+    let blocked = blocks::find(state, Some(&journey.visitor_id), None).map(|_| ("blocked", Value::Bool(true)));
+    let fields = [
+        ("visit", Value::from(id.as_str())),
+        ("reference", Value::String(journey.reference.clone().unwrap_or_else(|| id.as_str().into()))),
+        ("site", visit.site.as_ref().map_or(Value::Null, |site| Value::from(site.as_str()))),
+        ("kind", Value::from(journey.kind.as_str())),
+        ("state", Value::from(visit.state.as_str())),
+        ("ended", Value::Bool(visit.state.has_ended())),
+        ("reason", text(&visit.reason)),
+        ("visitor", Value::object(visitor)),
+        ("host", text(&visit.host)),
+        ("room", text(&visit.room)),
+        ("from", time(visit.from)),
+        ("until", time(visit.until)),
+        ("vehicle", vehicle.unwrap_or_default()),
+        ("space", text(&journey.space)),
+        ("revision", Value::from(journey.revision)),
+        ("arrivedAt", time(visit.arrived_at)),
+        ("leftAt", time(visit.left_at)),
+        ("proof", journey.proof.map_or(Value::Null, |proof| Value::from(proof.as_str()))),
+        ("onTime", Value::Bool(is_on_time)),
+        ("idCheck", id_check.unwrap_or_default()),
+        ("admitted", Value::Bool(journey.is_admitted)),
+        ("credentialId", text(&visit.credential)),
+    ];
+    Value::object(fields.into_iter().chain(blocked))
+}

@@ -1,0 +1,72 @@
+//! What happens to an open alarm before somebody acknowledges it: it repeats, and guards take, forward or snooze it.
+//!
+//! An alarm is a work item of a flow with the tag `form: alarm`. Nothing here changes who may answer it, so it never disappears for a guard.
+
+use crate::Rejection;
+use crate::command::{Accepted, AlarmAction, Reply};
+use crate::core::context::ApplyContext;
+use crate::core::semantics;
+use crate::state::changes::Topic;
+use crate::state::index::OwnedItem;
+use spalla_shared::id::{Actor, InstanceId, WorkItemId};
+use spalla_shared::semantics::DOORS;
+use spalla_shared::value::Value;
+
+/// The longest snooze, in minutes.
+pub const SNOOZE_MINUTES_MAX: u32 = 60;
+/// Repetitions of one alarm that get an audit record. A faulty contact causes thousands, which are only counted.
+const RECORDED_REPEATS_MAX: u32 = 20;
+
+/// The caller has checked that `by`, and whoever the alarm is forwarded to, may act on the work item.
+pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &AlarmAction, by: &Actor) -> Reply {
+    semantics::require(context.state, DOORS)?;
+    let now = context.now;
+    let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
+    let (record, data) = match action {
+        AlarmAction::Take if item.claimed_by.as_ref().is_some_and(|other| other != by) => {
+            return Err(Rejection::new("conflict", "somebody else has taken this alarm in the meantime; take it over if you handle it"));
+        }
+        AlarmAction::Take | AlarmAction::TakeOver => {
+            let previous = item.claimed_by.replace(by.clone()).filter(|previous| previous != by);
+            (item.handling.forwarded_to, item.handling.snoozed_until) = (None, None);
+            ("work-item.claimed", previous.map(|previous| ("previous", Value::from(previous.as_str()))))
+        }
+        AlarmAction::Forward { person } => {
+            let to = Actor::user(person);
+            (item.claimed_by, item.handling.forwarded_to, item.handling.snoozed_until) = (None, Some(to.clone()), None);
+            ("work-item.forwarded", Some(("person", Value::from(to.as_str()))))
+        }
+        AlarmAction::Snooze { minutes } if !(1..=SNOOZE_MINUTES_MAX).contains(minutes) => {
+            return Err(Rejection::new("invalid", format!("an alarm can be snoozed for 1 to {SNOOZE_MINUTES_MAX} minutes")));
+        }
+        AlarmAction::Snooze { minutes } => {
+            let until = now.plus(u64::from(*minutes) * 60_000);
+            // Otherwise it would not interrupt again.
+            (item.claimed_by, item.handling.snoozed_until) = (None, Some(until));
+            ("work-item.snoozed", Some(("until", Value::from(until.to_rfc3339()))))
+        }
+    };
+    context.audit(by.clone(), record, id.as_str(), Value::object(data));
+    Ok(Accepted::Applied)
+}
+
+/// An event would have started a second instance of this singleton. If that is an alarm, it has happened again, which ends a snooze.
+pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
+    let state = &*context.state;
+    let flow = state.instances.get(instance).and_then(|instance| state.flows.get(&instance.flow));
+    if state.semantics < DOORS || flow.and_then(|flow| flow.form()) != Some("alarm") {
+        return;
+    }
+    let work_item = |owned: &OwnedItem| if let OwnedItem::WorkItem(id) = owned { Some(id.clone()) } else { None };
+    let ids: Vec<WorkItemId> = state.index.items_of(instance).filter_map(work_item).collect();
+    for id in ids {
+        let Some(item) = context.state.work_items.get_mut(&id) else { continue };
+        let handling = &mut item.handling;
+        (handling.repeats, handling.repeated_at, handling.snoozed_until) = (handling.repeats.saturating_add(1), Some(context.now), None);
+        if handling.repeats <= RECORDED_REPEATS_MAX {
+            let data = Value::object(["alarm", "device"].into_iter().filter_map(|key| Some((key, item.data.get(key)?.clone()))));
+            context.audit(Actor::system(), "work-item.repeated", id.as_str(), data);
+        }
+        context.changed(Topic::WorkItems);
+    }
+}

@@ -1,0 +1,4 @@
+//! What people do with work items.
+
+pub mod alarm_handling;
+pub mod answers;
