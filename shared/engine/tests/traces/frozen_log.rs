@@ -7,10 +7,12 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_engine::record::RecordBody;
 use spalla_engine::{ApplyOutput, Entry, State, apply};
+use spalla_shared::envelope;
 use spalla_shared::id::GroupId;
 use spalla_shared::semantics::VERSION;
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::path::Path;
 
 #[derive(Serialize, Deserialize)]
 pub struct FrozenLog {
@@ -27,13 +29,22 @@ pub struct Case {
     pub entries: Vec<(GroupId, Entry)>,
 }
 
-type Groups = BTreeMap<GroupId, State>;
+pub type Groups = BTreeMap<GroupId, State>;
 
 impl FrozenLog {
+    pub fn read(file: &Path) -> Self {
+        envelope::decode(&std::fs::read(file).unwrap()).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
+    }
+
+    /// The groups before the first entry.
+    pub fn groups(&self) -> Groups {
+        self.snapshots.iter().map(|state| (state.group.clone(), restored(state))).collect()
+    }
+
     /// Applies all entries and returns their results. The first case continues from snapshots after half of its entries.
     pub fn replay(&self) -> String {
         let mut text = String::new();
-        let mut initial: Groups = self.snapshots.iter().map(|state| (state.group.clone(), restored(state))).collect();
+        let mut initial = self.groups();
         apply_all(&mut initial, &self.setup, &mut text);
         for (number, case) in self.cases.iter().enumerate() {
             writeln!(text, "# {}", case.title).unwrap();

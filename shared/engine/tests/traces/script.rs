@@ -10,7 +10,7 @@
 //! | `continue` | resumes tokens that yielded |
 //! | `attempt`, `answer [JSON]`, `fail STATUS TYPE`, `unknown` | attempts or completes the oldest open effect |
 //! | `complete-all` | completes all effects with typical results |
-//! | `choose TO PERSON CHOICE`, `complete TO PERSON JSON` | acts on the work item assigned to `TO` |
+//! | `choose TO PERSON CHOICE`, `complete TO PERSON JSON`, `act TO PERSON JSON` | acts on the work item assigned to `TO` |
 //! | `suspend`, `resume`, `retry`, `skip JSON`, `set-context JSON`, `cancel` | operator action on the oldest instance |
 //! | `delete KIND NAME` | deletes a resource, without looking for flows that name it |
 //! | `erase PERSON NAME` | erases a person |
@@ -166,6 +166,7 @@ impl Trace {
             "complete-all" => self.complete_all(),
             "choose" => self.work_item(first, second, WorkItemAction::Choose { choice: third.into(), comment: None }),
             "complete" => self.work_item(first, second, WorkItemAction::Complete { answers: json(third), comment: None }),
+            "act" => self.work_item(first, second, serde_json::from_str(third).unwrap_or_else(|error| panic!("{line}: {error}"))),
             "suspend" => self.operate(OperatorAction::Suspend),
             "resume" => self.operate(OperatorAction::Resume),
             "retry" => self.operate(OperatorAction::Retry),
