@@ -9,6 +9,7 @@
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`]; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
+//! | 4 | [`PLANS`] |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
 //! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
@@ -25,7 +26,7 @@ use std::sync::LazyLock;
 /// The version at the start of every log. Never changes: an old log must replay to the same state.
 pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 /// The newest version that a release contains. `shared/engine/tests/golden` has frozen logs of each version up to this one.
 pub const RELEASED: u32 = 3;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
@@ -76,6 +77,8 @@ pub const STAGED_DEPLOYS: u32 = 3;
 pub const STORED_FILES: u32 = 3;
 /// The command `RecordStandIn`.
 pub const STAND_INS: u32 = 3;
+/// Commands carry the result of the guesses about who is the same person.
+pub const PLANS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
