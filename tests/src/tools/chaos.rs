@@ -1,10 +1,9 @@
-//! `cargo run --profile dist -p spalla-tests -- chaos --minutes 60`: injects random faults into three real gateways under load.
-//!
-//! Logs each fault to stderr and prints the result as JSON. If a guarantee was violated, exits with 1 and prints the command that repeats
-//! the run.
+//! Injects random faults into three real gateways under load, and logs each. If a guarantee was violated, it prints the command that
+//! repeats the run.
 
+use super::program::this_program;
+use super::report::Report;
 use crate::chaos::{self, Until};
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Injects random faults into a real mesh under load and checks its guarantees.
@@ -21,19 +20,14 @@ pub struct Args {
     steps: Option<usize>,
 }
 
-pub fn run(args: Args) -> ExitCode {
+pub async fn run(args: Args, report: &mut Report) {
     let seed = args.seed.unwrap_or_else(|| fastrand::u64(..1_000_000));
-    let program = std::env::current_exe().expect("this program has a path");
     let until = args.steps.map_or(Until::Instant(Instant::now() + Duration::from_secs(args.minutes * 60)), Until::Steps);
     let started = Instant::now();
     let log = |line: &str| eprintln!("{:>8.1} s  {line}", started.elapsed().as_secs_f32());
     eprintln!("seed {seed}");
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let verdict = runtime.block_on(chaos::run(&program.display().to_string(), seed, until, log));
-    println!("{}", serde_json::json!({ "seed": seed, "verdict": verdict }));
-    if verdict.violations.is_empty() {
-        return ExitCode::SUCCESS;
-    }
-    eprintln!("to repeat this run: cargo run --profile dist -p spalla-tests -- chaos --seed {seed} --steps {}", verdict.steps);
-    ExitCode::FAILURE
+    let verdict = chaos::run(&this_program(), seed, until, log).await;
+    report.print(serde_json::json!({ "seed": seed, "verdict": verdict }));
+    let repeat = format!("cargo run --profile dist -p spalla-tests -- chaos --seed {seed} --steps {}", verdict.steps);
+    report.require(verdict.violations.is_empty(), &format!("a guarantee was violated; to repeat this run: {repeat}"));
 }

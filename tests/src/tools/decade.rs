@@ -1,9 +1,12 @@
-//! `cargo run --profile dist -p spalla-tests -- decade`: writes ten years of history of a building, with the real files and retention, and
-//! prints after each year the size of the files, the memory, and the times of queries. All must stay the same once retention has set in.
+//! Writes ten years of history of a building, with the real files and retention, and prints after each year the size of the files, the
+//! memory, and the times of queries. All must stay the same once retention has set in.
 //!
 //! Time is virtual: only the times of the records advance. Each visit writes as many rows, of the same sizes, as one of the demo.
 //! A passage is a decision and the result of its opening at the site, and the copy of the decision in the mesh. No engine runs.
 
+use super::block_on;
+use super::company::Company;
+use super::report::Report;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_consensus::RecordSink;
@@ -16,7 +19,6 @@ use spalla_shared::id::{Actor, GroupId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -52,16 +54,15 @@ pub struct Args {
     folder: Option<PathBuf>,
 }
 
-pub fn run(args: Args) -> ExitCode {
+pub fn run(args: Args, report: &mut Report) {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = args.folder.clone().unwrap_or_else(|| temporary.path().to_owned());
     let mut building = Building::load(&folder);
     let passages = args.passages.unwrap_or(20 * args.visits);
     if (building.visit, building.passage) != (building.days * args.visits, building.days * passages) {
-        eprintln!("{} has a run with other `--visits` or `--passages`; repeat them, or choose another folder", folder.display());
-        return ExitCode::FAILURE;
+        let folder = folder.display();
+        return report.refuse(&format!("{folder} has a run with other `--visits` or `--passages`; repeat them, or choose another folder"));
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
     for year in building.days / args.days + 1..=args.years {
         let started_at = Instant::now();
         let history = open(&folder, args.visits);
@@ -75,17 +76,13 @@ pub fn run(args: Args) -> ExitCode {
             slowest_prune = slowest_prune.max(started_at.elapsed());
         }
         history.flush(&GroupId::mesh(), building.index).expect("the history is written");
-        let queries = runtime.block_on(measure_queries(&history.reader(), &building, START.plus((year * args.days - 1) * DAY_MS)));
+        let queries = block_on(measure_queries(&history.reader(), &building, START.plus((year * args.days - 1) * DAY_MS)));
         let size = |name: &str| std::fs::metadata(folder.join(name)).map_or(0, |meta| meta.len() / 1_000_000);
-        println!(
-            "{}",
-            json!({ "year": year, "visits": building.visit, "passages": building.passage,
+        report.print(json!({ "year": year, "visits": building.visit, "passages": building.passage,
                 "memory_mib": crate::node::resident_kib(std::process::id()) / 1_024,
                 "file_mb": size("history.db"), "log_mb": size("history.db-wal"), "open_ms": open_ms,
-                "prune_day_max_ms": slowest_prune.as_millis(), "queries_ms": queries, "seconds": started_at.elapsed().as_secs() })
-        );
+                "prune_day_max_ms": slowest_prune.as_millis(), "queries_ms": queries, "seconds": started_at.elapsed().as_secs() }));
     }
-    ExitCode::SUCCESS
 }
 
 fn open(folder: &Path, visits: u64) -> History {
@@ -115,52 +112,29 @@ async fn measure_queries(reader: &Reader, building: &Building, today: Timestamp)
         reader.audit_and_total(AuditFilter { group: None, decisions, ..own }).await.expect("reads");
     };
     let all = DecisionFilter::default;
-    let timed = async |query: &str| {
-        let started_at = Instant::now();
-        match query {
-            "audit_page" => drop(reader.audit(AuditFilter::default()).await.expect("reads")),
-            "audit_of_subject" => {
-                let filter = AuditFilter { subject: Some(instance(newest_visit - 1).to_string()), ..AuditFilter::default() };
-                drop(reader.audit(filter).await.expect("reads"));
-            }
-            "instances" => drop(reader.instances(InstanceFilter::default()).await.expect("reads")),
-            "audit_of_day" => {
-                drop(reader.audit_and_total(AuditFilter { from: Some(today), ..AuditFilter::default() }).await.expect("reads"))
-            }
-            "audit_of_person" => {
-                drop(reader.audit(AuditFilter { person: Some(holder.clone()), ..AuditFilter::default() }).await.expect("reads"))
-            }
-            "passages" => passages(None, all()).await,
-            "passages_of_door" => passages(Some(door.clone()), all()).await,
-            "passages_of_person" => passages(None, DecisionFilter { holder: Some(holder.clone()), ..all() }).await,
-            "passages_of_day" => passages(None, DecisionFilter { from: Some(today), ..all() }).await,
-            "passages_today" => assert!(!reader.passage_counts(today.millis() / QUARTER_MS).await.expect("reads").is_empty()),
-            "trace" => {
-                let trace = reader.trace(instance(newest_visit - 1), None, 100).await.expect("reads");
-                assert_eq!(trace.rows.len(), TRACE_LINES as usize);
-            }
-            _ => drop(reader.status(Retention::default()).await.expect("reads")),
-        }
-        started_at.elapsed().as_micros() as f64 / 1_000.0
-    };
-    let mut all = serde_json::Map::new();
-    for query in [
-        "audit_page",
-        "audit_of_subject",
-        "audit_of_day",
-        "audit_of_person",
-        "instances",
-        "trace",
-        "passages",
-        "passages_of_door",
-        "passages_of_person",
-        "passages_of_day",
-        "passages_today",
-        "status",
-    ] {
-        all.insert(query.into(), timed(query).await.into());
-    }
-    all.into()
+    let audit = async |filter: AuditFilter| drop(reader.audit(filter).await.expect("reads"));
+    let newest = instance(newest_visit - 1);
+    let of_day = AuditFilter { from: Some(today), ..AuditFilter::default() };
+    json!({
+        "audit_page": time_ms(audit(AuditFilter::default())).await,
+        "audit_of_subject": time_ms(audit(AuditFilter { subject: Some(newest.to_string()), ..AuditFilter::default() })).await,
+        "audit_of_day": time_ms(async { reader.audit_and_total(of_day).await.expect("reads") }).await,
+        "audit_of_person": time_ms(audit(AuditFilter { person: Some(holder.clone()), ..AuditFilter::default() })).await,
+        "instances": time_ms(async { reader.instances(InstanceFilter::default()).await.expect("reads") }).await,
+        "trace": time_ms(async { assert_eq!(reader.trace(newest, None, 100).await.expect("reads").rows.len(), TRACE_LINES as usize) }).await,
+        "passages": time_ms(passages(None, all())).await,
+        "passages_of_door": time_ms(passages(Some(door), all())).await,
+        "passages_of_person": time_ms(passages(None, DecisionFilter { holder: Some(holder), ..all() })).await,
+        "passages_of_day": time_ms(passages(None, DecisionFilter { from: Some(today), ..all() })).await,
+        "passages_today": time_ms(async { assert!(!reader.passage_counts(today.millis() / QUARTER_MS).await.expect("reads").is_empty()) }).await,
+        "status": time_ms(async { reader.status(Retention::default()).await.expect("reads") }).await,
+    })
+}
+
+async fn time_ms(query: impl Future) -> f64 {
+    let started_at = Instant::now();
+    query.await;
+    started_at.elapsed().as_micros() as f64 / 1_000.0
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -180,7 +154,7 @@ fn site_group() -> GroupId {
 }
 
 fn door_and_holder(passage: u64) -> (String, String) {
-    (format!("hq/door-{}", passage % DOORS), format!("person-{}@example.com", passage % PEOPLE))
+    (format!("hq/door-{}", passage % DOORS), Company::person_id((passage % PEOPLE) as usize))
 }
 
 /// The ids of instances are hashes, so their index entries are spread over the whole file.

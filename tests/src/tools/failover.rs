@@ -1,9 +1,8 @@
-//! `cargo run --profile dist -p spalla-tests -- failover`: measures how long writes are unavailable after the leader of three gateways is
-//! lost; if etcd is installed, the same for etcd. Prints one JSON object per measurement; progress goes to stderr. Exits with 1 if an
-//! acknowledged write is missing.
+//! Measures how long writes are unavailable after the leader of three gateways is lost, and the same for etcd if that is installed.
 
-use crate::failover::{Cluster, Etcd, Fault, Report, SpallaCluster, measure};
-use std::process::ExitCode;
+use super::program::this_program;
+use super::report::Report;
+use crate::failover::{Cluster, Etcd, Fault, SpallaCluster, measure};
 
 /// Measures the longest time without an acknowledged write after the loss of a leader.
 #[derive(clap::Args)]
@@ -27,32 +26,23 @@ fn parse_pair(text: &str) -> Result<(u64, u64), String> {
     pair.ok_or_else(|| "expected two numbers separated by a comma, for example 100,1000".into())
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let complete = runtime.block_on(async {
-        let mut complete = true;
-        for (fault, linked) in [(Fault::Kill, false), (Fault::Isolate, true)] {
-            complete &= measure_and_print(&mut SpallaCluster::start(&program, &args.timing, linked).await, fault, args.rounds).await;
-        }
-        if args.no_etcd {
-            return complete;
-        }
-        if !Etcd::is_installed() {
-            eprintln!("skipping etcd: the program `etcd` was not found (apt install etcd-server)");
-            return complete;
-        }
-        for timing in args.etcd {
-            complete &= measure_and_print(&mut Etcd::start(timing).await, Fault::Kill, args.rounds).await;
-        }
-        complete
-    });
-    if complete { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+pub async fn run(args: Args, report: &mut Report) {
+    for (fault, linked) in [(Fault::Kill, false), (Fault::Isolate, true)] {
+        measure_cluster(SpallaCluster::start(&this_program(), &args.timing, linked).await, fault, args.rounds, report).await;
+    }
+    if args.no_etcd {
+        return;
+    }
+    if !Etcd::is_installed() {
+        return eprintln!("skipping etcd: the program `etcd` was not found (apt install etcd-server)");
+    }
+    for timing in args.etcd {
+        measure_cluster(Etcd::start(timing).await, Fault::Kill, args.rounds, report).await;
+    }
 }
 
-/// Returns false if an acknowledged write is missing.
-async fn measure_and_print(cluster: &mut impl Cluster, fault: Fault, rounds: u16) -> bool {
-    let report: Report = measure(cluster, fault, usize::from(rounds), |line| eprintln!("{line}")).await;
-    println!("{}", serde_json::json!(report));
-    report.found == report.acknowledged
+async fn measure_cluster(mut cluster: impl Cluster, fault: Fault, rounds: u16, report: &mut Report) {
+    let measured = measure(&mut cluster, fault, usize::from(rounds), |line| eprintln!("{line}")).await;
+    report.print(serde_json::json!(measured));
+    report.require(measured.found == measured.acknowledged, "an acknowledged write is missing");
 }

@@ -1,8 +1,9 @@
-//! `cargo run --profile dist -p spalla-tests -- fleet`: many simulated buildings at one control plane. Measures the time until events are
-//! acknowledged, and what the control plane needs. Prints one JSON object; progress goes to stderr.
+//! Many simulated buildings at one control plane. Measures the time until events are acknowledged, and what the control plane needs.
 //!
 //! The buildings use only what gateway/docs/cloud.md describes: messages are written here as JSON, without the types of the gateways.
 
+use super::program::Program;
+use super::report::Report;
 use crate::Api;
 use crate::balancer;
 use crate::control_plane::ControlPlane;
@@ -10,15 +11,14 @@ use crate::postgres::Postgres;
 use crate::stats::{LatencySummary, rounded};
 use serde_json::{Value, json};
 use spalla_broker::client::{Client, ClientConfig, ClientEvent, Events};
+use spalla_broker::clock::wall_now;
 use spalla_broker::message::{Message, Qos};
 use spalla_cloud::endpoints::buildings::{BuildingQuery, ListBuildings};
 use spalla_cloud::endpoints::enrolment::{ClaimMesh, ClaimRequest, CodeRequest, CreateCode, ShowMeshTotals};
 use spalla_shared::cloud_messages::MeshLogin;
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tempfile::TempDir;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -65,9 +65,8 @@ pub struct Args {
     /// Commits do not wait for the standby, so acknowledged events get lost.
     #[arg(long, requires = "postgres")]
     asynchronous: bool,
-    /// The control plane to measure, for example that of a package. Default: this build.
-    #[arg(long, value_name = "FILE")]
-    program: Option<PathBuf>,
+    #[command(flatten)]
+    program: Program,
 }
 
 /// What the buildings connect to.
@@ -117,19 +116,11 @@ impl Cloud {
     }
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = args.program.clone().or_else(|| std::env::current_exe().ok()).expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let measured = runtime.block_on(measure(&program, &args));
-    println!("{measured:#}");
-    if measured["missing"] == 0 && measured["stored_twice"] == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-async fn measure(program: &str, args: &Args) -> Value {
-    let mut cloud = Cloud::start(program, args).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let mut cloud = Cloud::start(&args.program.path(), &args).await;
     let api = cloud.last().api.clone();
     let start = Instant::now();
-    let buildings = connect_all(&api, cloud.mqtt, args).await;
+    let buildings = connect_all(&api, cloud.mqtt, &args).await;
     let connected_s = start.elapsed().as_secs_f64();
     eprintln!("{} buildings connected in {connected_s:.1} s", buildings.len());
 
@@ -152,7 +143,7 @@ async fn measure(program: &str, args: &Args) -> Value {
         }
         times
     };
-    let (opened, ()) = tokio::join!(opened, cloud.fail(args));
+    let (opened, ()) = tokio::join!(opened, cloud.fail(&args));
     let cloud = cloud.last();
     let (mut delays, mut resent, mut ended_buildings, mut caught_up) = (Vec::new(), 0, Vec::new(), Vec::new());
     while let Some(ended) = running.join_next().await {
@@ -171,7 +162,7 @@ async fn measure(program: &str, args: &Args) -> Value {
         missing += newest - totals.counts.received.min(newest);
         stored_twice += totals.stored_twice;
     }
-    json!({
+    report.print(json!({
         "buildings": args.buildings,
         "connected_s": rounded(connected_s),
         "events": events,
@@ -186,7 +177,8 @@ async fn measure(program: &str, args: &Args) -> Value {
             "cores": rounded((cloud.cpu_time() - cpu_before).as_secs_f64() / seconds),
             "resident_mib": cloud.resident_kib() / 1024,
         },
-    })
+    }));
+    report.require(missing == 0 && stored_twice == 0, "events are missing, or stored twice");
 }
 
 async fn connect_all(api: &Api, mqtt: SocketAddr, args: &Args) -> Vec<Building> {
@@ -242,7 +234,7 @@ impl Building {
         let (client, events) = connect(mqtt, login, &format!("{root}/node/{number}/state")).await;
         client.subscribe(&format!("{root}/ack"), Qos::AtLeastOnce).await.expect("is granted");
         let summary = json!({
-            "site": format!("site-{number}"), "node": number, "at": now_ms(), "seq": 1, "boot": 1, "occupancy": number % 50,
+            "site": format!("site-{number}"), "node": number, "at": wall_now().millis(), "seq": 1, "boot": 1, "occupancy": number % 50,
             "doors": { "open": 1, "forced": 0, "held": 0 }, "devices_live": 20, "devices_stale": 0, "sensors": {}, "instances_running": 3,
             "instances_with_incident": 0, "work_items_open": 1, "alarms_open": 0, "outbox_depth": 0, "clock_skew_ms": 0,
         });
@@ -310,7 +302,7 @@ impl Building {
         let event = |seq: u64| {
             json!({
                 "id": format!("{}-{seq}", self.group), "source": format!("/sites/site-{}/devices/door-1", self.number),
-                "type": "spalla.device.passed", "subject": format!("site-{}/door-1", self.number), "time": now_ms(),
+                "type": "spalla.device.passed", "subject": format!("site-{}/door-1", self.number), "time": wall_now().millis(),
                 "data": { "credentialId": "c0ffee", "direction": "in", "person": "Vera Visitor" },
             })
         };
@@ -325,7 +317,7 @@ impl Building {
 
 /// Connects with a will and reports the gateway as online, as a gateway does.
 async fn connect(mqtt: SocketAddr, login: &MeshLogin, state_topic: &str) -> (Client, Events) {
-    let state = |online: bool| json!({ "online": online, "at": now_ms(), "role": "leader", "version": "fleet" });
+    let state = |online: bool| json!({ "online": online, "at": wall_now().millis(), "role": "leader", "version": "fleet" });
     let mut config = ClientConfig::new(mqtt.ip().to_string(), mqtt.port(), state_topic.replace('/', "-"));
     (config.username, config.password) = (Some(login.username.clone()), Some(login.password.clone()));
     config.will = Some(message(state_topic, &state(false), true));
@@ -337,8 +329,4 @@ async fn connect(mqtt: SocketAddr, login: &MeshLogin, state_topic: &str) -> (Cli
 fn message(topic: &str, body: &Value, retain: bool) -> Message {
     let content_type = Some("application/json".into());
     Message { topic: topic.into(), payload: body.to_string().into(), qos: Qos::AtLeastOnce, retain, content_type, ..Message::default() }
-}
-
-fn now_ms() -> u64 {
-    u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis()).unwrap_or_default()
 }

@@ -1,8 +1,8 @@
-//! `cargo run --profile dist -p spalla-tests -- idle`: measures the CPU time and memory that idle site groups cost a gateway. Prints one
-//! JSON object; progress goes to stderr. `tests/src/idle/mod.rs` describes what is and is not included.
+//! Measures the CPU time and memory that idle site groups cost a gateway. `tests/src/idle/mod.rs` describes what is included.
 
+use super::program::this_program;
+use super::report::Report;
 use serde_json::json;
-use std::process::ExitCode;
 use std::time::Duration;
 
 /// Measures what idle site groups cost their voter and their learners.
@@ -16,11 +16,7 @@ pub struct Args {
     seconds: u64,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    let duration = Duration::from_secs(args.seconds);
-    let reports = runtime.block_on(crate::idle::measure(&program, &args.groups, duration, |line| eprintln!("{line}")));
-    println!("{}", json!({ "idle": reports }));
-    ExitCode::SUCCESS
+pub async fn run(args: Args, report: &mut Report) {
+    let costs = crate::idle::measure(&this_program(), &args.groups, Duration::from_secs(args.seconds), |line| eprintln!("{line}")).await;
+    report.print(json!({ "idle": costs }));
 }

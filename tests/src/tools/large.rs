@@ -1,7 +1,9 @@
-//! `cargo run --profile dist -p spalla-tests -- large`: a mesh with many devices and running instances. Measures how long joining gateways
-//! take to receive everything, and the requests of users while gateways join, are killed and return. Prints one JSON object; progress goes
-//! to stderr.
+//! A mesh with many devices and running instances. Measures how long joining gateways take to receive everything, and the requests of
+//! users while gateways join, are killed and return.
 
+use super::company::setup::declare_all;
+use super::program::this_program;
+use super::report::Report;
 use super::restart::start_instances;
 use crate::api::start_instance;
 use crate::mesh::{has_complete_history, profile};
@@ -15,12 +17,11 @@ use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::status::ShowGatewayStatus;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Devices in one request.
-const BATCH: u64 = 500;
+const BATCH: usize = 500;
 const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
 /// A history of several gigabytes takes this long on a slow disk.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(3_600);
@@ -38,16 +39,11 @@ pub struct Args {
     seconds: u64,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    println!("{}", runtime.block_on(measure(&program, &args)));
-    ExitCode::SUCCESS
-}
-
-async fn measure(program: &str, args: &Args) -> Value {
-    let mut mesh = Mesh::start(program, &["hq"]).await;
-    declare_devices(&mesh.nodes[0].api, args.devices).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let mut mesh = Mesh::start(&this_program(), &["hq"]).await;
+    mesh.nodes[0].api.declare(&profile("room-lock")).await;
+    let lock = |number| json!({ "kind": "device", "id": format!("hq/door-{number}"), "profile": "room-lock", "egress": "mechanical" });
+    declare_all(&mesh.nodes[0].api, (0..args.devices).map(lock), BATCH).await;
     start_instances(&mesh.nodes[0].api, args.instances).await;
     let users = Users::start(&mesh.nodes[0].api, args.instances);
     let pause = Duration::from_secs(args.seconds);
@@ -83,18 +79,8 @@ async fn measure(program: &str, args: &Args) -> Value {
         mesh.nodes[index].wait_ready().await;
         mesh.wait_converged_within("mesh", JOIN_TIMEOUT).await;
     }
-    json!({ "instances": args.instances, "devices": args.devices, "joins": joins, "elections_without_cause": self::term(&mesh).await - term,
-        "resident_kib": mesh.nodes.iter().map(crate::Node::resident_kib).collect::<Vec<_>>(), "requests": users.summary() })
-}
-
-async fn declare_devices(api: &Api, count: u64) {
-    api.declare(&profile("room-lock")).await;
-    for first in (0..count).step_by(BATCH as usize) {
-        let device = |number| format!("kind: device\nid: hq/door-{number}\nprofile: room-lock\negress: mechanical\n");
-        let batch: Vec<String> = (first..count.min(first + BATCH)).map(device).collect();
-        api.declare(&batch.join("---\n")).await;
-    }
-    eprintln!("{count} devices are declared");
+    report.print(json!({ "instances": args.instances, "devices": args.devices, "joins": joins, "elections_without_cause": self::term(&mesh).await - term,
+        "resident_kib": mesh.nodes.iter().map(crate::Node::resident_kib).collect::<Vec<_>>(), "requests": users.summary() }));
 }
 
 /// Whether `count` gateways have recorded the history of the mesh group up to the log entry `index`.

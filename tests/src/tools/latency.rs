@@ -1,10 +1,10 @@
-//! `cargo run --profile dist -p spalla-tests -- latency`: measures commit latency and throughput between distant sites, also while a gateway
-//! catches up from a snapshot, and the time from a pass to its door.
-//! Prints one JSON object; progress goes to stderr. Exits with 1 if an acknowledged write is missing.
+//! Measures commit latency and throughput between distant sites, also while a gateway catches up from a snapshot, and the time from a pass
+//! to its door.
 
+use super::program::this_program;
+use super::report::Report;
 use crate::latency::{Options, doors, measure};
 use serde_json::json;
-use std::process::ExitCode;
 use std::time::Duration;
 
 /// Measures commits, the catch-up of a gateway and the time from a pass to its door, over links with a delay.
@@ -37,7 +37,7 @@ pub struct Args {
     only_doors: bool,
 }
 
-pub fn run(args: Args) -> ExitCode {
+pub async fn run(args: Args, report: &mut Report) {
     let options = Options {
         writes: args.writes as usize,
         writers: usize::from(args.writers),
@@ -45,16 +45,15 @@ pub fn run(args: Args) -> ExitCode {
         state_mib: usize::from(args.state_mib),
         snapshot_every: args.snapshot_every as usize,
     };
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let (mut reports, mut door_reports) = (Vec::new(), Vec::new());
+    let mut writes = Vec::new();
+    let mut passes = Vec::new();
     for ms in args.round_trips {
         let log = |line: &str| eprintln!("round trip {ms} ms: {line}");
-        door_reports.push(runtime.block_on(doors::measure(&program, Duration::from_millis(ms), usize::from(args.passes))));
+        passes.push(doors::measure(&this_program(), Duration::from_millis(ms), usize::from(args.passes)).await);
         if !args.only_doors {
-            reports.push(runtime.block_on(measure(&program, Duration::from_millis(ms), options, log)));
+            writes.push(measure(&this_program(), Duration::from_millis(ms), options, log).await);
         }
     }
-    println!("{}", json!({ "latency": reports, "pass_to_door": door_reports }));
-    if reports.iter().all(|report| report.found == report.acknowledged) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report.print(json!({ "latency": writes, "pass_to_door": passes }));
+    report.require(writes.iter().all(|measured| measured.found == measured.acknowledged), "an acknowledged write is missing");
 }

@@ -1,26 +1,26 @@
-//! `cargo run --profile dist -p spalla-tests -- lists`: imports a list of people, and finds the last row of a workbook, each at its full size
-//! and at a tenth of it, while cards open a door. Every run has a new gateway.
-//!
-//! Prints one JSON object. Exits with 1 if ten times the size costs more than twelve times the time or the memory.
+//! Imports a list of people, and finds the last row of a workbook, each at its full size and at a tenth of it, while cards open a door.
+//! Every run has a new gateway. Fails if ten times the size costs more than twelve times the time or the memory.
 
-use crate::entrance::{Entrance, card_holder, declare_entrances};
+use super::company::Company;
+use super::company::cards::with_cards;
+use super::company::setup::{declare_all, wait_mirrored};
+use super::program::this_program;
+use super::report::Report;
+use crate::entrance::{Entrance, declare_entrances};
 use crate::mesh::Mesh;
 use crate::node::{Node, resident_kib};
 use crate::stats::{LatencySummary, median, millis, rounded};
-use crate::wait::until_within;
 use serde::Serialize;
-use serde_json::{Value, json};
-use spalla_api::mesh::status::ShowGatewayStatus;
+use serde_json::json;
 use spalla_systems::table_export::workbook;
-use std::cell::Cell;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 const RATIO_MAX: f64 = 12.0;
 /// Different cards, so that none counts as a repeated reading.
 const CARDS: usize = 200;
-const CARD_INTERVAL: Duration = Duration::from_millis(50);
+const HOLDERS_FROM: usize = 100_000;
 const IDLE_TIME: Duration = Duration::from_secs(3);
 const WAIT_MAX: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -60,38 +60,39 @@ struct Cost {
     card_to_door_meanwhile: LatencySummary,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    let (mut report, mut is_linear) = (json!({}), true);
+pub async fn run(args: Args, report: &mut Report) {
+    let mut figures = json!({});
     for (name, work, size) in [("people", Work::Import, args.people), ("rows", Work::FindRow, args.rows)] {
-        let [tenth, full] = [size / 10, size].map(|size| runtime.block_on(measure(work, size, args.runs)));
+        let tenth = measure(work, size / 10, args.runs).await;
+        let full = measure(work, size, args.runs).await;
         let ratio = |of: fn(&Cost) -> u64| rounded(of(&full) as f64 / of(&tenth).max(1) as f64);
         let time = ratio(|cost| cost.ms);
         // Without the idle gateway, which would hide the growth.
         let memory = ratio(|cost| cost.gateway_peak_kib.saturating_sub(cost.gateway_before_kib) + cost.command_peak_kib);
-        is_linear &= time <= RATIO_MAX && memory <= RATIO_MAX;
-        report[name] = json!({ "tenth": tenth, "full": full, "time_ratio": time, "added_memory_ratio": memory });
+        report.require(time <= RATIO_MAX && memory <= RATIO_MAX, &format!("the cost grows faster than the number of {name}"));
+        figures[name] = json!({ "tenth": tenth, "full": full, "time_ratio": time, "added_memory_ratio": memory });
     }
-    println!("{report}");
-    if is_linear { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report.print(figures);
 }
 
 async fn measure(work: Work, size: u32, runs: u8) -> Cost {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
+    let program = this_program();
     let columns = ["Email", "Name", "Phone", "Card", "Plate", "Department", "Status", "Day"];
     let file = workbook("List", &columns, columns.len(), &(1..=size).map(row).collect::<Vec<_>>()).expect("a workbook");
     let (mut figures, mut before, mut meanwhile) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..runs {
         let mesh = Mesh::start(&program, &["hq"]).await;
         let (node, logins) = (&mesh.nodes[0], declare_entrances(&mesh, &[0]).await);
-        let holders = (1..=CARDS).map(|card| card_holder(&format!("p{card}"), card));
-        node.api.declare(&holders.chain([FIND_FLOW.to_owned()]).collect::<Vec<_>>().join("\n---\n")).await;
+        // Their numbers follow those of the list, so that the import finds none of them.
+        let holders = HOLDERS_FROM..HOLDERS_FROM + CARDS;
+        declare_all(&node.api, holders.clone().map(Company::card_holder), CARDS).await;
+        node.api.declare(FIND_FLOW).await;
         let folder = node.config.with_file_name("workbooks");
         let path = folder.join("list.xlsx");
         std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&path, &file)).expect("the workbook is written");
-        wait_mirrored(node).await;
+        wait_mirrored(&mesh.nodes, 1).await;
         let mut entrance = Entrance::connect(&node.api, &logins[0]).await;
-        let mut cards = (1..=CARDS).cycle().map(|card| json!({ "card": card.to_string() }));
+        let mut cards = holders.cycle().map(Company::reading);
         with_cards(&mut entrance, &mut cards, &mut before, tokio::time::sleep(IDLE_TIME)).await;
         let (idle_kib, began) = (node.resident_kib(), Instant::now());
         let timed = async {
@@ -101,7 +102,7 @@ async fn measure(work: Work, size: u32, runs: u8) -> Cost {
                 Work::FindRow => find_last_row(node, size).await,
             }
             let ms = millis(began.elapsed());
-            wait_mirrored(node).await;
+            wait_mirrored(&mesh.nodes, 1).await;
             figures.push([ms, idle_kib, node.peak_resident_kib(), command_kib]);
         };
         with_cards(&mut entrance, &mut cards, &mut meanwhile, timed).await;
@@ -115,41 +116,11 @@ async fn measure(work: Work, size: u32, runs: u8) -> Cost {
     Cost { size, ms, gateway_before_kib, gateway_peak_kib, command_peak_kib, card_to_door_before, card_to_door_meanwhile }
 }
 
-/// The group of the building receives people after their declaration has returned.
-pub(super) async fn wait_mirrored(node: &Node) {
-    until_within(WAIT_MAX, "the building has all people", async || {
-        let groups = node.api.try_call(ShowGatewayStatus {}).await?.data.groups;
-        let declared = groups.iter().find(|group| group.group.site().is_none())?.declared_index;
-        groups.iter().any(|group| group.group.site().is_some() && group.mirrored_index >= Some(declared)).then_some(())
-    })
-    .await;
-}
-
 fn row(n: u32) -> Vec<String> {
-    let (card, team, day) = (1_000_000 + n, n % 40, n % 28 + 1);
-    let line = format!("e{n}@example.com|Zoë Müller {n}|+49 30 {card}|{card}|B-X {n}|Team {team}|Active|{day} Feb 2027");
+    let id = Company::person_id(n as usize);
+    let card = Company::card(n as usize);
+    let line = format!("{id}|Zoë Müller {n}|+49 30 {card}|{card}|B-X {n}|Team {}|Active|{} Feb 2027", n % 40, n % 28 + 1);
     line.split('|').map(Into::into).collect()
-}
-
-/// Presents one card after the other until `work` is done.
-pub(super) async fn with_cards(
-    entrance: &mut Entrance,
-    cards: &mut impl Iterator<Item = Value>,
-    times: &mut Vec<Duration>,
-    work: impl Future<Output = ()>,
-) {
-    let is_done = Cell::new(false);
-    let present = async {
-        for card in cards.take_while(|_| !is_done.get()) {
-            let began = Instant::now();
-            times.push(entrance.enter(&card).await - began);
-            tokio::time::sleep(CARD_INTERVAL).await;
-        }
-    };
-    tokio::join!(present, async {
-        work.await;
-        is_done.set(true);
-    });
 }
 
 /// Returns the most memory that the command was seen with, KiB.

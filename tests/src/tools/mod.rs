@@ -1,8 +1,10 @@
-//! Long checks and measurements: `cargo run -p spalla-tests -- TOOL`. `gateway/docs/testing.md` lists them.
+//! Long checks and measurements: `cargo run --profile dist -p spalla-tests -- TOOL`. `gateway/docs/testing.md` lists them.
 //!
-//! The same program is the gateway that they start, so one build is enough.
+//! The same program is the gateway that they start, so one build is enough. A tool takes its people and doors from [`company`], and gives
+//! its results to a [`Report`].
 
 mod chaos;
+mod company;
 mod decade;
 mod doors;
 mod endurance;
@@ -13,7 +15,9 @@ mod idle;
 mod large;
 mod latency;
 mod lists;
+mod program;
 mod reconcile;
+mod report;
 mod restart;
 mod sites;
 mod speed;
@@ -21,7 +25,9 @@ mod upgrade;
 mod years;
 
 use clap::{CommandFactory, Parser};
+use report::Report;
 use std::process::ExitCode;
+use tokio::runtime::Builder;
 
 #[derive(Parser)]
 #[command(name = "spalla-tests", about = "Long checks and measurements of Spalla")]
@@ -51,23 +57,35 @@ pub fn run() -> Option<ExitCode> {
     if !Tool::command().get_subcommands().any(|tool| tool.get_name() == first) {
         return None;
     }
-    Some(match Tool::parse() {
-        Tool::Chaos(args) => chaos::run(args),
-        Tool::Decade(args) => decade::run(args),
-        Tool::Doors(args) => doors::run(args),
-        Tool::Endurance(args) => endurance::run(args),
-        Tool::Failover(args) => failover::run(args),
-        Tool::Fleet(args) => fleet::run(args),
-        Tool::Freeze(args) => freeze::run(args),
-        Tool::Idle(args) => idle::run(args),
-        Tool::Large(args) => large::run(args),
-        Tool::Latency(args) => latency::run(args),
-        Tool::Lists(args) => lists::run(args),
-        Tool::Reconcile(args) => reconcile::run(args),
-        Tool::Restart(args) => restart::run(args),
-        Tool::Sites(args) => sites::run(args),
-        Tool::Speed(args) => speed::run(args),
-        Tool::Upgrade(args) => upgrade::run(args),
-        Tool::Years(args) => years::run(args),
-    })
+    spalla_service::open_file_limit::raise_limit();
+    let report = &mut Report::default();
+    match Tool::parse() {
+        Tool::Chaos(args) => block_on(chaos::run(args, report)),
+        Tool::Decade(args) => decade::run(args, report),
+        Tool::Doors(args) => block_on_one_thread(doors::run(args, report)),
+        Tool::Endurance(args) => block_on(endurance::run(args, report)),
+        Tool::Failover(args) => block_on(failover::run(args, report)),
+        Tool::Fleet(args) => block_on(fleet::run(args, report)),
+        Tool::Freeze(args) => return Some(freeze::run(args)),
+        Tool::Idle(args) => block_on_one_thread(idle::run(args, report)),
+        Tool::Large(args) => block_on(large::run(args, report)),
+        Tool::Latency(args) => block_on(latency::run(args, report)),
+        Tool::Lists(args) => block_on_one_thread(lists::run(args, report)),
+        Tool::Reconcile(args) => block_on(reconcile::run(args, report)),
+        Tool::Restart(args) => block_on(restart::run(args, report)),
+        Tool::Sites(args) => block_on(sites::run(args, report)),
+        Tool::Speed(args) => speed::run(args, report),
+        Tool::Upgrade(args) => return Some(upgrade::run(args)),
+        Tool::Years(args) => block_on(years::run(args, report)),
+    }
+    Some(report.finish())
+}
+
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    Builder::new_multi_thread().enable_all().build().expect("a runtime").block_on(Box::pin(work))
+}
+
+/// One thread leaves the other cores to the gateways.
+fn block_on_one_thread<T>(work: impl Future<Output = T>) -> T {
+    Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(Box::pin(work))
 }

@@ -1,11 +1,12 @@
-//! `cargo run --profile dist -p spalla-tests -- reconcile`: measures how long a gateway takes to write many people to a simulated Hikvision
-//! controller, and how quickly removals overtake them. Prints one JSON object, and fails if a removal takes more than two seconds.
+//! Measures how long a gateway takes to write many people to a simulated Hikvision controller, and how quickly removals overtake them.
+//! A removal lasts from the request that deactivates a person until the API reports it as confirmed.
 
+use super::program::this_program;
+use super::report::Report;
 use crate::stats::{median, millis};
 use crate::{Mesh, lobby, until_within};
 use serde_json::json;
 use spalla_api::access::systems::{ShowAccessSystem, SystemRecordQuery, SystemRecordState};
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 const REMOVALS: u64 = 10;
@@ -30,15 +31,8 @@ pub struct Args {
     only_removals: bool,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    if runtime.block_on(measure(&program, &args)) <= REMOVAL_MAX_MS { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-/// Returns the longest removal: from the request that deactivates a person until the API reports the removal as confirmed.
-async fn measure(program: &str, args: &Args) -> u64 {
-    let mesh = Mesh::start(program, &["hq"]).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let mesh = Mesh::start(&this_program(), &["hq"]).await;
     let (node, api) = (&mesh.nodes[0], &mesh.nodes[0].api);
     if let Some(concurrent) = args.concurrent {
         let (before, after) = include_str!("../../../config/connectors/hikvision.yaml").split_once("concurrent: ").expect("a limit");
@@ -76,11 +70,8 @@ async fn measure(program: &str, args: &Args) -> u64 {
         })
         .await;
     }
-    println!(
-        "{}",
-        json!({ "people": args.people, "latency_ms": args.latency_ms, "concurrent": args.concurrent, "written": cards(),
+    report.print(json!({ "people": args.people, "latency_ms": args.latency_ms, "concurrent": args.concurrent, "written": cards(),
             "elapsed_s": began.elapsed().as_secs_f64(), "gateway_cpu_s": node.cpu_time().saturating_sub(cpu_before).as_secs_f64(),
-            "resident_kib": node.resident_kib(), "overtaken": overtaken, "removal_median_ms": median(&removals_ms), "removal_max_ms": longest_ms })
-    );
-    longest_ms
+            "resident_kib": node.resident_kib(), "overtaken": overtaken, "removal_median_ms": median(&removals_ms), "removal_max_ms": longest_ms }));
+    report.require(longest_ms <= REMOVAL_MAX_MS, &format!("a removal took more than {REMOVAL_MAX_MS} ms"));
 }

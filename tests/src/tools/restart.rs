@@ -1,13 +1,13 @@
-//! `cargo run --profile dist -p spalla-tests -- restart`: measures how long a gateway with many running instances takes to restart after
-//! SIGKILL, and its memory. Prints one JSON object; progress goes to stderr.
+//! Measures how long a gateway with many running instances takes to restart after SIGKILL, and its memory.
 
+use super::program::this_program;
+use super::report::Report;
 use crate::api::start_instance;
+use crate::stats::millis;
 use crate::{Api, Mesh};
+use futures::StreamExt;
 use serde_json::json;
 use spalla_api::mesh::status::ShowGatewayStatus;
-use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// Instances that are started concurrently.
@@ -30,15 +30,8 @@ pub struct Args {
     restarts: u16,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(measure(&program, &args));
-    ExitCode::SUCCESS
-}
-
-async fn measure(program: &str, args: &Args) {
-    let mut mesh = Mesh::start(program, &["hq"]).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let mut mesh = Mesh::start(&this_program(), &["hq"]).await;
     let began = Instant::now();
     start_instances(&mesh.nodes[0].api, args.instances).await;
     let setup_s = began.elapsed().as_secs_f64();
@@ -53,42 +46,26 @@ async fn measure(program: &str, args: &Args) {
         mesh.nodes[0].wait_ready().await;
         let status = mesh.nodes[0].api.expect(|| ShowGatewayStatus {}).await.data;
         assert_eq!(status.instances.running as u64, args.instances);
-        let took = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let took = millis(began.elapsed());
         resident_after_kib = mesh.nodes[0].resident_kib();
         eprintln!("ready with all instances after {took} ms, {} MiB", resident_after_kib / 1024);
         restarts_ms.push(took);
     }
     restarts_ms.sort_unstable();
-    println!(
-        "{}",
-        json!({ "instances": args.instances, "setup_s": setup_s, "resident_before_kib": resident_before_kib, "restarts_ms": restarts_ms,
-            "resident_after_kib": resident_after_kib })
-    );
+    report.print(json!({ "instances": args.instances, "setup_s": setup_s, "resident_before_kib": resident_before_kib,
+        "restarts_ms": restarts_ms, "resident_after_kib": resident_after_kib }));
 }
 
 /// Deploys the flow `restart/wait` and starts instances of it, which wait for an event.
 pub async fn start_instances(api: &Api, instances: u64) {
     api.declare(FLOW).await;
-    let next = Arc::new(AtomicU64::new(0));
-    let mut tasks = tokio::task::JoinSet::new();
-    for _ in 0..CONCURRENCY {
-        let (api, next) = (api.clone(), next.clone());
-        tasks.spawn(async move {
-            loop {
-                let n = next.fetch_add(1, Ordering::Relaxed);
-                if n >= instances {
-                    return;
-                }
-                while api.try_call(start_instance("restart/wait", json!({ "n": n }), Some(format!("n{n}")))).await.is_none() {
-                    tokio::time::sleep(RETRY_INTERVAL).await;
-                }
-                if n % 10_000 == 0 {
-                    eprintln!("started {n} of {instances} instances");
-                }
-            }
-        });
-    }
-    while let Some(result) = tasks.join_next().await {
-        result.expect("a task does not panic");
-    }
+    let start = async |n: u64| {
+        while api.try_call(start_instance("restart/wait", json!({ "n": n }), Some(format!("n{n}")))).await.is_none() {
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+        if n.is_multiple_of(10_000) {
+            eprintln!("started {n} of {instances} instances");
+        }
+    };
+    futures::stream::iter(0..instances).for_each_concurrent(CONCURRENCY, start).await;
 }

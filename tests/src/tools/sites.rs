@@ -1,7 +1,10 @@
-//! `cargo run --profile dist -p spalla-tests -- sites`: one mesh with many sites, each with a gateway and connected devices. Measures the
-//! start, processor time and memory, requests of users, the loss of the leader, and of all gateways. Prints one JSON object;
-//! progress goes to stderr.
+//! One mesh with many sites, each with a gateway and connected devices. Measures the start, processor time and memory, requests of users,
+//! the loss of the leader, and that of all gateways.
 
+use super::company::setup::{SETUP_TIMEOUT, declare_all, wait_for_ready_flows};
+use super::company::{describe_device, login_at};
+use super::program::this_program;
+use super::report::{Report, measure_cores, measure_mib};
 use crate::api::start_instance;
 use crate::mesh::{config_folder, profile};
 use crate::stats::{LatencySummary, millis, rounded};
@@ -13,12 +16,9 @@ use spalla_broker::client::{ClientConfig, Version};
 use spalla_broker::message::{Message, Qos};
 use spalla_node::init::SITES_MAX;
 use spalla_shared::topic::DeviceTopic;
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// For each of the steps that all gateways take at the same time.
-const STEP_TIMEOUT: Duration = Duration::from_secs(600);
 /// Devices in one request.
 const BATCH: usize = 500;
 /// Interval at which a device reports its state.
@@ -45,13 +45,6 @@ pub struct Args {
     seconds: u64,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let program = std::env::current_exe().expect("this program has a path").display().to_string();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    println!("{:#}", runtime.block_on(measure(&program, &args)));
-    ExitCode::SUCCESS
-}
-
 /// A running mesh with connected devices, and the seconds that each step of its start took.
 pub(super) struct Sites {
     pub mesh: Mesh,
@@ -73,14 +66,16 @@ pub(super) async fn start(program: &str, sites: u16, devices_per_site: u64) -> S
     for text in [&profile("temperature-sensor"), &people[0], &people[1], FLOW] {
         api.declare(text).await;
     }
-    let logins = declare_devices(&mesh.nodes, devices_per_site).await;
+    let sensor = |node: &Node, number| login_at(format!("{}/sensor-{number}", node.site), node);
+    let logins: Vec<Login> = mesh.nodes.iter().flat_map(|node| (0..devices_per_site).map(move |number| sensor(node, number))).collect();
+    declare_all(&api, logins.iter().map(|login| describe_device(&login.id, "temperature-sensor")), BATCH).await;
     let devices: JoinSet<()> = logins.iter().cloned().map(report_states).collect();
     let connecting_s = wait_connected(&mesh.nodes, logins.len()).await;
     Sites { mesh, devices, start_s, joining_s, connecting_s }
 }
 
-async fn measure(program: &str, args: &Args) -> Value {
-    let Sites { mut mesh, devices, start_s, joining_s, connecting_s } = start(program, args.sites, args.devices).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let Sites { mut mesh, devices, start_s, joining_s, connecting_s } = start(&this_program(), args.sites, args.devices).await;
     let usage = usage(&mesh, Duration::from_secs(args.seconds)).await;
     eprintln!("{usage}");
     let leader = mesh.leader().await;
@@ -95,7 +90,7 @@ async fn measure(program: &str, args: &Args) -> Value {
     let other = mesh.nodes[(leader + 1) % mesh.nodes.len()].api.clone();
     let began = Instant::now();
     mesh.nodes[leader].kill();
-    until_within(STEP_TIMEOUT, "another gateway leads", async || start_flow(&other).await).await;
+    until_within(SETUP_TIMEOUT, "another gateway leads", async || start_flow(&other).await).await;
     let without_leader_ms = millis(began.elapsed());
     mesh.nodes[leader].start();
 
@@ -103,9 +98,9 @@ async fn measure(program: &str, args: &Args) -> Value {
     mesh.kill_all();
     let restart_s = start_all(&mut mesh).await;
     let reconnecting_s = wait_connected(&mesh.nodes, devices.len()).await;
-    json!({ "sites": args.sites, "devices": devices.len(), "start_s": start_s, "joining_s": joining_s,
+    report.print(json!({ "sites": args.sites, "devices": devices.len(), "start_s": start_s, "joining_s": joining_s,
         "connecting_devices_s": connecting_s,
-        "usage": usage, "requests": requests, "without_leader_ms": without_leader_ms, "restart_s": restart_s, "reconnecting_devices_s": reconnecting_s })
+        "usage": usage, "requests": requests, "without_leader_ms": without_leader_ms, "restart_s": restart_s, "reconnecting_devices_s": reconnecting_s }));
 }
 
 /// Starts all gateways at the same time. Returns the seconds until all were ready.
@@ -122,7 +117,7 @@ async fn start_all(mesh: &mut Mesh) -> f64 {
 
 async fn wait_ready(node: &mut Node) {
     let site = node.site.clone();
-    until_within(STEP_TIMEOUT, &format!("the gateway of {site} is ready"), async || {
+    until_within(SETUP_TIMEOUT, &format!("the gateway of {site} is ready"), async || {
         assert!(node.is_running(), "the gateway of {site} ended");
         node.api.try_call(CheckReadiness {}).await.map(drop)
     })
@@ -134,8 +129,7 @@ async fn join_all(mesh: &mut Mesh, sites: &[String]) -> f64 {
     let began = Instant::now();
     // The machine is busy until then. The ready flows also show that all gateways support large meshes.
     for node in &mesh.nodes {
-        let has_flows = async || node.api.try_get("/flows").await?.text.contains("end-lockdown").then_some(());
-        until_within(STEP_TIMEOUT, "each gateway has the ready flows", has_flows).await;
+        wait_for_ready_flows(&node.api).await;
     }
     for site in sites {
         let joined = mesh.add_gateway(0, site, &[]).await;
@@ -145,24 +139,6 @@ async fn join_all(mesh: &mut Mesh, sites: &[String]) -> f64 {
     let ready_s = seconds_since(began);
     eprintln!("{} more gateways joined after {ready_s} s", sites.len());
     ready_s
-}
-
-/// Declares `count` devices at each site, all with the same password.
-async fn declare_devices(nodes: &[Node], count: u64) -> Vec<Login> {
-    let password = "2b8c9ad1f06e4c57";
-    let hash = spalla_service::passwords::hash_generated(password).expect("a hash");
-    let logins = nodes.iter().flat_map(|node| {
-        let login = |number| Login { id: format!("{}/sensor-{number}", node.site), password: password.into(), port: node.devices_port };
-        (0..count).map(login)
-    });
-    let logins: Vec<Login> = logins.collect();
-    for batch in logins.chunks(BATCH) {
-        let declare = |login: &Login| format!("kind: device\nid: {}\nprofile: temperature-sensor\npassword_hash: {hash}\n", login.id);
-        let documents = batch.iter().map(declare).collect::<Vec<_>>().join("---\n");
-        nodes[0].api.declare(&documents).await;
-    }
-    eprintln!("{} devices are declared", logins.len());
-    logins
 }
 
 /// A device that stays connected and reports its temperature.
@@ -195,7 +171,7 @@ pub(super) async fn wait_connected(nodes: &[Node], count: usize) -> f64 {
         if connected >= count as u64 {
             return seconds;
         }
-        assert!(began.elapsed() < STEP_TIMEOUT, "not all devices connect");
+        assert!(began.elapsed() < SETUP_TIMEOUT, "not all devices connect");
         tokio::time::sleep(CONNECTIONS_POLL_INTERVAL).await;
     }
 }
@@ -203,12 +179,8 @@ pub(super) async fn wait_connected(nodes: &[Node], count: usize) -> f64 {
 /// Processor time and memory of the gateways: of the leader, and the lowest, median and highest of all.
 pub(super) async fn usage(mesh: &Mesh, duration: Duration) -> Value {
     let leader = mesh.leader().await;
-    let times = || mesh.nodes.iter().map(Node::cpu_time).collect::<Vec<_>>();
-    let before = times();
-    tokio::time::sleep(duration).await;
-    let cores = times().into_iter().zip(before).map(|(after, before)| rounded((after - before).div_duration_f64(duration)));
-    let cores: Vec<f64> = cores.collect();
-    let resident: Vec<f64> = mesh.nodes.iter().map(|node| rounded(node.resident_kib() as f64 / 1024.0)).collect();
+    let cores = measure_cores(&mesh.nodes, tokio::time::sleep(duration)).await;
+    let resident = measure_mib(&mesh.nodes, Node::resident_kib);
     let spread = |mut values: Vec<f64>| {
         let at_leader = values[leader];
         values.sort_by(f64::total_cmp);

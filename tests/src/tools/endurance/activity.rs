@@ -3,7 +3,7 @@
 use super::campus::{Badge, Campus, RETRY_INTERVAL, require, text};
 use super::equipment::{STORE, contractor};
 use super::model::{Check, Employment, Fact};
-use crate::tools::doors::company::{Company, SITES, Verdict};
+use crate::tools::company::{Company, SITES, Verdict};
 use futures::StreamExt;
 use serde_json::{Value, json};
 use std::cell::RefCell;

@@ -1,12 +1,13 @@
 //! The three buildings with their equipment, and the single steps that people take there. Each step is entered in the model.
 
-use super::equipment::{Equipment, Publisher, STORE, State, contractor};
+use super::equipment::{Equipment, STORE, State, contractor};
 use super::model::{Check, Employment, Fact, Mode, OPENING_DELAY_MAX, Presentation, Violation};
 use crate::mesh::profile;
-use crate::tools::doors::company::{Company, SITES};
-use crate::{Api, ApiResponse, Login, Mesh, lobby, until};
+use crate::tools::company::devices::Simulated;
+use crate::tools::company::setup::{declare_all, wait_for_ready_flows};
+use crate::tools::company::{Company, SITES, describe_device, login_at};
+use crate::{Api, ApiResponse, Mesh, lobby, until};
 use serde_json::{Value, json};
-use spalla_api::devices::declared::{AddDevice, NewDevice};
 use spalla_broker::clock::wall_now;
 use spalla_demo::hikvision::Hikvision;
 use spalla_shared::resource::BadgeKind;
@@ -19,7 +20,7 @@ pub const RETRY_INTERVAL: Duration = Duration::from_millis(400);
 const DOOR_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Of each check.
 const LOGGED_VIOLATIONS_MAX: usize = 20;
-const DEPLOY_LEN: usize = 250;
+pub const DEPLOY_LEN: usize = 250;
 
 pub struct Campus {
     pub company: Company,
@@ -38,8 +39,8 @@ pub struct Campus {
     pub done: RefCell<BTreeMap<&'static str, usize>>,
     equipment: Equipment,
     /// Both by door.
-    readers: BTreeMap<String, Publisher>,
-    turnstiles: BTreeMap<String, Publisher>,
+    readers: BTreeMap<String, Simulated>,
+    turnstiles: BTreeMap<String, Simulated>,
     last_id: Cell<u64>,
 }
 
@@ -62,13 +63,11 @@ impl Campus {
     pub async fn connect(mesh: &Mesh, people: usize, doors: usize) -> Self {
         let (api, equipment) = (&mesh.nodes[0].api, Equipment::default());
         let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
-        let of_site = |site: usize| (0..doors).filter(|door| company.sites[*door] == site).collect::<Vec<usize>>();
-        let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(of_site).collect();
-        declare_all(api, company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] == "device")).await;
-        let ports: Vec<u16> = mesh.nodes.iter().map(|node| node.devices_port).collect();
-        wait_for_device(mesh, &company.logins(doors - 1, &ports)[1].id).await;
+        let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(|site| company.doors_at(site)).collect();
+        declare_all(api, company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] == "device"), DEPLOY_LEN).await;
+        wait_for_device(mesh, &company.logins(doors - 1, mesh)[1].id).await;
         let (mut readers, mut turnstiles) = (BTreeMap::new(), BTreeMap::new());
-        for [door, reader] in (0..doors).map(|door| company.logins(door, &ports)) {
+        for [door, reader] in (0..doors).map(|door| company.logins(door, mesh)) {
             equipment.state().modes.insert(door.id.clone(), Mode::Normal);
             readers.insert(door.id.clone(), equipment.connect(reader).await);
             turnstiles.insert(door.id.clone(), equipment.connect(door).await);
@@ -93,9 +92,9 @@ impl Campus {
     /// Declares the rest, which needs the current build at all gateways.
     pub async fn complete(&mut self, mesh: &Mesh, contractors: usize) {
         let (api, equipment) = (&mesh.nodes[0].api, self.equipment.clone());
-        until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+        wait_for_ready_flows(api).await;
         api.declare(&profile("turnstile")).await;
-        declare_all(api, self.company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] != "device")).await;
+        declare_all(api, self.company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] != "device"), DEPLOY_LEN).await;
         equipment.state().hrms = vec![Employment::Active; contractors];
         let ids = (0..self.people).map(Company::person_id).chain((0..contractors).map(|number| contractor(number).0));
         equipment.state().model.people = ids.map(|id| (id, Employment::Active)).collect();
@@ -104,10 +103,11 @@ impl Campus {
         api.declare(&self.resources("resources.yaml").replace("RELAY", &relay).replace("HRMS", &hrms)).await;
 
         let id = format!("{STORE}-reader");
-        let body = NewDevice { id: id.clone(), profile: Some("card-reader".into()), opens: Some(STORE.into()), ..NewDevice::default() };
-        let password = api.expect(|| AddDevice { body: body.clone() }).await.data.password.expect("a password");
+        let mut reader = describe_device(&id, "card-reader");
+        reader["opens"] = json!(STORE);
+        api.declare(&reader.to_string()).await;
         wait_for_device(mesh, &id).await;
-        self.readers.insert(STORE.to_owned(), equipment.connect(Login { id, password, port: mesh.nodes[2].devices_port }).await);
+        self.readers.insert(STORE.to_owned(), equipment.connect(login_at(id, &mesh.nodes[2])).await);
     }
 
     /// A file of this folder, with the entrances filled in.
@@ -230,13 +230,6 @@ impl Campus {
     fn new_id(&self) -> u64 {
         self.last_id.set(self.last_id.get() + 1);
         self.last_id.get()
-    }
-}
-
-pub async fn declare_all(api: &Api, resources: impl Iterator<Item = Value>) {
-    let texts: Vec<String> = resources.map(|resource| resource.to_string()).collect();
-    for chunk in texts.chunks(DEPLOY_LEN) {
-        api.declare(&chunk.join("\n---\n")).await;
     }
 }
 

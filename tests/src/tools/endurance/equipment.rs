@@ -3,11 +3,10 @@
 use super::model::{Employment, Mode, Model};
 use crate::device::{Device, Login};
 use crate::stub_system;
+use crate::tools::company::devices::Simulated;
 use serde_json::{Value, json};
-use spalla_broker::client::{Client, ClientEvent, Version};
-use spalla_broker::message::{Message, Qos};
-use spalla_shared::device::{Ack, AckStatus, CommandPayload, Format};
-use spalla_shared::topic::DeviceTopic;
+use spalla_broker::client::Version;
+use spalla_shared::device::CommandPayload;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
@@ -39,27 +38,9 @@ pub struct State {
 #[derive(Clone, Default)]
 pub struct Equipment(Arc<Mutex<State>>);
 
-pub struct Publisher {
-    login: Login,
-    client: Client,
-}
-
 /// Id and card.
 pub fn contractor(number: usize) -> (String, String) {
     (format!("contractor-{number}@example.com"), (5_000_000 + number).to_string())
-}
-
-impl Publisher {
-    pub async fn publish(&self, event: &str, body: &Value) -> Result<(), String> {
-        self.client
-            .publish(message(self.login.event_topic(event), body.to_string().into_bytes()))
-            .await
-            .map_err(|error| format!("{error:?}"))
-    }
-}
-
-fn message(topic: String, payload: Vec<u8>) -> Message {
-    Message { topic, payload: payload.into(), qos: Qos::AtLeastOnce, ..Message::default() }
 }
 
 impl Equipment {
@@ -67,45 +48,26 @@ impl Equipment {
         self.0.lock().expect("no panic")
     }
 
-    pub async fn connect(&self, login: Login) -> Publisher {
+    /// The device records every opening, also a repeated or expired one, which a careful device would ignore.
+    pub async fn connect(&self, login: Login) -> Simulated {
         let device = Device::connect(&login, Version::V5).await;
         device.subscribe_to_commands().await.expect("the subscription is granted");
-        let client = device.client.clone();
-        client.set_reconnect_delay_max(RECONNECT_DELAY_MAX);
-        tokio::spawn(self.clone().obey(device));
-        Publisher { login, client }
-    }
-
-    /// Records every opening, also a repeated or expired one, which a careful device would ignore.
-    async fn obey(self, mut device: Device) {
+        device.client.set_reconnect_delay_max(RECONNECT_DELAY_MAX);
+        let equipment = self.clone();
         let mut executed = BTreeSet::new();
-        while let Some(event) = device.events.recv().await {
-            let (client, id) = (device.client.clone(), device.login.id.clone());
-            match event {
-                ClientEvent::Connected { .. } => {
-                    let topic = device.login.command_topic();
-                    tokio::spawn(async move { client.subscribe(&topic, Qos::AtLeastOnce).await });
-                }
-                ClientEvent::Message(received) => {
-                    let (format, command) = Format::read::<CommandPayload>(&received.payload).expect("a command");
-                    if command.name == "open" {
-                        let badge = command.args.get("credentialId").and_then(|badge| badge.as_str()).unwrap_or_default().to_owned();
-                        self.state().model.uses.entry((id, badge)).or_default().openings.push(Instant::now());
-                    } else if executed.insert(command.id.clone()) {
-                        let mode = match command.name.as_str() {
-                            "lockdown" => Mode::LockedDown,
-                            "resume" => Mode::Normal,
-                            _ => Mode::Released,
-                        };
-                        self.state().modes.insert(id, mode);
-                    }
-                    let ack = Ack { id: command.id, status: AckStatus::Done, detail: spalla_shared::value::Value::Null };
-                    let ack = message(DeviceTopic::Ack(device.login.device()).to_string(), format.write(&ack));
-                    tokio::spawn(async move { client.publish(ack).await });
-                }
-                ClientEvent::Disconnected { .. } => {}
+        Simulated::run(device, Duration::ZERO, move |command: CommandPayload| {
+            if command.name == "open" {
+                let badge = command.args.get("credentialId").and_then(|badge| badge.as_str()).unwrap_or_default().to_owned();
+                equipment.state().model.uses.entry((login.id.clone(), badge)).or_default().openings.push(Instant::now());
+            } else if executed.insert(command.id) {
+                let mode = match command.name.as_str() {
+                    "lockdown" => Mode::LockedDown,
+                    "resume" => Mode::Normal,
+                    _ => Mode::Released,
+                };
+                equipment.state().modes.insert(login.id.clone(), mode);
             }
-        }
+        })
     }
 
     /// Returns `host:port`.

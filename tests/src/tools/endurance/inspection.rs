@@ -4,7 +4,7 @@ use super::activity::{enter, is_checked_in};
 use super::campus::{Badge, Campus, text};
 use super::equipment::{STORE, contractor};
 use super::model::{Check, Found, Mode, Violation, site_of};
-use crate::tools::doors::company::{Company, SITES, Verdict};
+use crate::tools::company::{Company, SITES, Verdict};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 

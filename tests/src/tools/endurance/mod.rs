@@ -1,11 +1,11 @@
-//! `cargo run --profile dist -p spalla-tests -- endurance`: the work of a month in a large company, under the faults of the chaos run.
+//! The work of a month in a large company, under the faults of the chaos run.
 //!
 //! ```text
 //! Activity -> Campus -> gateways -> Equipment        FaultPlan -> gateways
 //!               '------> Model <-------'             Inspection compares the model with both
 //! ```
 //!
-//! Logs each fault to stderr and prints one JSON object. Exits with 1, and keeps the folders of the gateways, if a check fails.
+//! It logs each fault, and keeps the folders of the gateways if a check fails.
 
 mod activity;
 mod campus;
@@ -14,6 +14,8 @@ mod inspection;
 mod model;
 mod passes;
 
+use super::program::{Program, find_file};
+use super::report::Report;
 use crate::chaos::World;
 use crate::chaos::fault::{Fault, FaultPlan};
 use crate::mesh::profile;
@@ -21,13 +23,11 @@ use activity::{Activity, Plan};
 use campus::{Campus, require};
 use inspection::Inspection;
 use model::Check;
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde_json::json;
 use spalla_cloud::TestCloud;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
@@ -62,25 +62,16 @@ pub struct Args {
     /// Seconds that the mesh gets for each step before the first fault, around an upgrade, and after the last fault.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     settle_s: u64,
-    /// The gateway to test. Default: this build.
-    #[arg(long, value_name = "FILE", value_parser = existing_file)]
-    program: Option<PathBuf>,
+    #[command(flatten)]
+    program: Program,
     /// An older program. The run begins with a rolling upgrade from it, which takes a quarter of `--minutes` more.
-    #[arg(long, value_name = "PROGRAM", value_parser = existing_file)]
-    from: Option<PathBuf>,
+    #[arg(long, value_name = "PROGRAM", value_parser = find_file)]
+    from: Option<String>,
 }
 
-fn existing_file(path: &str) -> Result<PathBuf, String> {
-    Path::new(path).canonicalize().ok().filter(|path| path.is_file()).ok_or_else(|| "no such file".to_owned())
-}
-
-pub fn run(args: Args) -> ExitCode {
-    let (_, open_files_max) = getrlimit(Resource::RLIMIT_NOFILE).expect("a limit of open files");
-    setrlimit(Resource::RLIMIT_NOFILE, open_files_max, open_files_max).expect("the limit can be raised");
-    let program = args.program.clone().unwrap_or_else(|| std::env::current_exe().expect("this program has a path"));
-    let run = Run { seed: args.seed.unwrap_or_else(|| fastrand::u64(..1_000_000)), program, args, started: Instant::now() };
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    if runtime.block_on(Box::pin(run.succeeds())) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+pub async fn run(args: Args, report: &mut Report) {
+    let seed = args.seed.unwrap_or_else(|| fastrand::u64(..1_000_000));
+    Run { seed, program: args.program.path().into(), args, started: Instant::now() }.check(report).await;
 }
 
 struct Run {
@@ -91,9 +82,9 @@ struct Run {
 }
 
 impl Run {
-    async fn succeeds(&self) -> bool {
+    async fn check(&self, report: &mut Report) {
         let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
-        let mut world = World::start(&self.program.display().to_string(), self.args.from.as_deref(), &cloud).await;
+        let mut world = World::start(&self.program.display().to_string(), self.args.from.as_deref().map(Path::new), &cloud).await;
         world.mesh.folder.disable_cleanup(true);
         self.log(&format!("seed {}; the gateways' folders are in {}", self.seed, world.mesh.folder.path().display()));
         let (people, patience) = (self.args.people as usize, Duration::from_secs(self.args.settle_s));
@@ -135,10 +126,10 @@ impl Run {
             by_check.entry(*check).or_default().push(text);
         }
         by_check.values_mut().for_each(|texts| texts.truncate(PRINTED_VIOLATIONS_MAX));
-        println!("{}", json!({ "seed": self.seed, "planned": plan, "done": done, "violations": violations.len(), "first": by_check }));
+        report.print(json!({ "seed": self.seed, "planned": plan, "done": done, "violations": violations.len(), "first": by_check }));
         cloud.stop().await;
         world.mesh.folder.disable_cleanup(!violations.is_empty());
-        violations.is_empty()
+        report.require(violations.is_empty(), "the gateways differ from the model");
     }
 
     async fn set_up(&self, world: &mut World, plan: &Plan) -> Campus {

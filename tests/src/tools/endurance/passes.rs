@@ -1,7 +1,8 @@
 //! The work during a rolling upgrade. The baselines have no access rules, so employees enter with passes that a flow issues.
 
-use super::campus::{Badge, Campus, declare_all, require, text};
-use crate::tools::doors::company::{Company, SITES};
+use super::campus::{Badge, Campus, DEPLOY_LEN, require, text};
+use crate::tools::company::setup::declare_all;
+use crate::tools::company::{Company, SITES};
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::cell::Cell;
@@ -20,9 +21,7 @@ pub struct Pass {
 }
 
 pub async fn declare(campus: &Campus) {
-    let person =
-        |n: usize| json!({ "kind": "person", "id": Company::person_id(n), "name": format!("Employee {n}"), "cards": [Company::card(n)] });
-    declare_all(&campus.apis[0], (0..campus.people).map(person)).await;
+    declare_all(&campus.apis[0], (0..campus.people).map(Company::card_holder), DEPLOY_LEN).await;
     campus.apis[0].declare(&campus.resources("passes.yaml")).await;
 }
 

@@ -3,9 +3,11 @@
 use crate::entrance::{Entrance, declare_entrances};
 use crate::mesh::Mesh;
 use crate::node::Node;
-use crate::tools::doors;
-use crate::tools::doors::company::{Company, SITES};
-use crate::tools::doors::devices::Devices;
+use crate::tools::company::devices::Devices;
+use crate::tools::company::setup::declare_company;
+use crate::tools::company::{Company, SITES};
+use crate::tools::doors::PAUSE;
+use crate::tools::report::measure_mib;
 use spalla_node::config::Timing;
 use std::time::Duration;
 
@@ -15,8 +17,6 @@ const DOORS_AT_FIRST_SITE: usize = 1_200;
 const RULES: usize = 500;
 /// Doors and entrances, each with its reader.
 pub const DEVICES: usize = 2 * (DOORS + SITES.len());
-/// Lets the gateways complete the work of one phase before the next one is measured.
-pub const PAUSE: Duration = Duration::from_secs(3);
 /// Resources in one request.
 const BATCH: usize = 5_000;
 const IDLE_TIME: Duration = Duration::from_secs(15);
@@ -37,15 +37,13 @@ impl Campus {
         }
         eprintln!("declaring {PEOPLE} people, {DOORS} doors and {RULES} rules");
         let company = Company::new(PEOPLE, DOORS, DOORS_AT_FIRST_SITE, RULES);
-        doors::declare(&mesh, &company, BATCH).await;
+        declare_company(&mesh, &company, BATCH).await;
         Self { mesh, company, entrances }
     }
 
     pub async fn connect_devices(&self) -> Devices {
         eprintln!("connecting the doors and readers");
-        let ports: Vec<u16> = self.mesh.nodes.iter().map(|node| node.devices_port).collect();
-        let devices = Devices::connect(&self.company, &ports, Duration::ZERO).await;
-        doors::wait_online(&self.mesh, &self.company).await;
+        let devices = Devices::connect(&self.mesh, &self.company, Duration::ZERO).await;
         tokio::time::sleep(PAUSE).await;
         devices
     }
@@ -62,8 +60,8 @@ pub async fn start_mesh(program: &str) -> Mesh {
 /// Resident memory of the largest gateway, after a time without work.
 pub async fn idle_mib(mesh: &Mesh) -> f64 {
     tokio::time::sleep(IDLE_TIME).await;
-    let resident: Vec<u64> = mesh.nodes.iter().map(Node::resident_kib).collect();
-    eprintln!("resident KiB of {SITES:?}: {resident:?}");
-    assert!(!resident.contains(&0), "a gateway has ended");
-    resident.into_iter().max().unwrap_or_default() as f64 / 1024.0
+    let resident = measure_mib(&mesh.nodes, Node::resident_kib);
+    eprintln!("resident MiB of {SITES:?}: {resident:?}");
+    assert!(!resident.contains(&0.0), "a gateway has ended");
+    resident.into_iter().fold(0.0, f64::max)
 }

@@ -2,13 +2,14 @@
 
 use super::campus::{Campus, PEOPLE};
 use super::floor::CARD_INTERVAL;
-use super::table::Table;
 use crate::node::Node;
 use crate::stats::LatencySummary;
-use crate::tools::doors::company::Company;
-use crate::tools::doors::devices::Devices;
-use crate::tools::doors::present_all;
-use crate::tools::lists::{import, wait_mirrored};
+use crate::tools::company::cards::present_all;
+use crate::tools::company::devices::Devices;
+use crate::tools::company::setup::wait_mirrored;
+use crate::tools::company::{Company, SITES};
+use crate::tools::lists::import;
+use crate::tools::report::Report;
 use anyhow::{Context, Result};
 use jiff::ToSpan;
 use jiff::tz::TimeZone;
@@ -21,7 +22,7 @@ const REPORT_PAUSE: Duration = Duration::from_millis(250);
 /// More than the reports that a gateway keeps, so that each one reads all records.
 const REPORT_PERIODS: i32 = 90;
 
-pub async fn measure(program: &str, campus: &Campus, devices: &mut Devices, floor: &LatencySummary, table: &mut Table) -> Result<()> {
+pub async fn measure(program: &str, campus: &Campus, devices: &mut Devices, floor: &LatencySummary, report: &mut Report) -> Result<()> {
     let (node, folder) = (&campus.mesh.nodes[0], campus.mesh.folder.path());
     let lists = [write_list(folder, 30)?, write_list(folder, 40)?];
     let presentations = campus.company.presentations(CARDS);
@@ -36,9 +37,9 @@ pub async fn measure(program: &str, campus: &Campus, devices: &mut Devices, floo
     let times = &cards.card_to_door;
     for (name, time, base, goal) in [("p50", times.median_ms, floor.median_ms, 3.0), ("p99", times.p99_ms, floor.p99_ms, 10.0)] {
         let (time, base) = time.zip(base).context("no door has opened")?;
-        table.at_most_times(&format!("card to door during imports and reports, {name} against the floor's"), time, base, goal, "ms");
+        report.at_most_times(&format!("card to door during imports and reports, {name} against the floor's"), time, base, goal, "ms");
     }
-    table.add("lost cards, and missing or wrong openings meanwhile", &cards.faults().to_string(), "0", cards.faults() == 0);
+    report.add_goal("lost cards, and missing or wrong openings meanwhile", &cards.faults().to_string(), "0", cards.faults() == 0);
     Ok(())
 }
 
@@ -56,7 +57,7 @@ async fn import_until(is_done: &Cell<bool>, program: &str, node: &Node, lists: &
     let mut count: usize = 0;
     while !is_done.get() {
         import(program, node, &lists[count % lists.len()]).await;
-        wait_mirrored(node).await;
+        wait_mirrored(std::slice::from_ref(node), SITES.len()).await;
         count += 1;
     }
     count
@@ -68,9 +69,9 @@ async fn report_until(is_done: &Cell<bool>, node: &Node) -> i32 {
     let mut count: i32 = 0;
     while !is_done.get() {
         let from = today.saturating_sub((count % REPORT_PERIODS).days());
-        let report = node.api.get(&format!("/audit/report?from={from}")).await;
-        assert!(report.status == 200 || report.is_retryable(), "the report has failed: {}", report.text);
-        count += i32::from(report.status == 200);
+        let answer = node.api.get(&format!("/audit/report?from={from}")).await;
+        assert!(answer.status == 200 || answer.is_retryable(), "the report has failed: {}", answer.text);
+        count += i32::from(answer.status == 200);
         tokio::time::sleep(REPORT_PAUSE).await;
     }
     count

@@ -1,7 +1,7 @@
 //! From a new clone to the running demo, with the command of the README.
 
-use super::table::Table;
 use super::{output_of, repository};
+use crate::tools::report::Report;
 use anyhow::{Context, Result, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -11,7 +11,7 @@ use std::time::Instant;
 
 const GOAL_MINUTES: f64 = 6.0;
 
-pub fn measure(table: &mut Table) -> Result<()> {
+pub fn measure(report: &mut Report) -> Result<()> {
     let (folder, began) = (tempfile::tempdir()?, Instant::now());
     output_of(Command::new("git").args(["clone", "--quiet"]).arg(repository()).arg(folder.path()))?;
     let mut command = Command::new("cargo");
@@ -26,6 +26,6 @@ pub fn measure(table: &mut Table) -> Result<()> {
     kill(Pid::from_raw(i32::try_from(demo.id())?), Signal::SIGINT)?;
     let status = demo.wait()?;
     ensure!(is_running, "`cargo run -- demo` ended with {status} before it printed its address");
-    table.at_most("clone to running demo, with two jobs", minutes, GOAL_MINUTES, "minutes");
+    report.at_most("clone to running demo, with two jobs", minutes, GOAL_MINUTES, "minutes");
     Ok(())
 }

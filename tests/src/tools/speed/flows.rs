@@ -1,7 +1,7 @@
 //! Flows in a second: `spalla demo --measure` against the script in `tests/restate`.
 
-use super::table::Table;
 use super::{output_of, repository};
+use crate::tools::report::Report;
 use anyhow::{Context, Result};
 use std::path::Path;
 use std::process::Command;
@@ -10,7 +10,7 @@ use std::process::Command;
 const ROUNDS: usize = 3;
 const RATIO_GOAL: f64 = 5.0;
 
-pub fn measure(program: &str, table: &mut Table) -> Result<()> {
+pub fn measure(program: &str, report: &mut Report) -> Result<()> {
     let folder = tempfile::tempdir()?;
     install_restate(folder.path())?;
     let (mut spalla, mut restate) = (Vec::new(), Vec::new());
@@ -26,7 +26,7 @@ pub fn measure(program: &str, table: &mut Table) -> Result<()> {
     let ratio = spalla / restate;
     let measured = format!("{ratio:.2} times ({spalla:.0} against {restate:.0} flows/s)");
     let goal = format!("at least {RATIO_GOAL} times");
-    table.add("flows of 10 device commands, 64 in flight, against Restate", &measured, &goal, ratio >= RATIO_GOAL);
+    report.add_goal("flows of 10 device commands, 64 in flight, against Restate", &measured, &goal, ratio >= RATIO_GOAL);
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! What a gateway costs in a large mesh, compared with a small one.
 
-use super::table::Table;
+use crate::tools::report::Report;
 use crate::tools::sites::{PERSON, page_times, start, usage};
 use anyhow::{Context, Result};
 use std::time::Duration;
@@ -19,14 +19,14 @@ struct Cost {
     page_ms: f64,
 }
 
-pub async fn measure(program: &str, sites: u16, table: &mut Table) -> Result<()> {
+pub async fn measure(program: &str, sites: u16, report: &mut Report) -> Result<()> {
     let few = cost(program, FEW_SITES).await.context("a figure of the small mesh is missing")?;
     let many = cost(program, sites).await.context("a figure of the large mesh is missing")?;
-    table.at_most(&format!("{sites} sites: memory of the largest gateway"), many.highest_mib, 60.0, "MiB");
-    table.at_most(&format!("{sites} sites: start page at a gateway without a vote, p50"), many.page_ms, 200.0, "ms");
+    report.at_most(&format!("{sites} sites: memory of the largest gateway"), many.highest_mib, 60.0, "MiB");
+    report.at_most(&format!("{sites} sites: start page at a gateway without a vote, p50"), many.page_ms, 200.0, "ms");
     let growth = |what: &str| format!("{sites} against {FEW_SITES} sites: {what} of the median gateway");
-    table.at_most_times(&growth("memory"), many.median_mib, few.median_mib, GROWTH_GOAL, "MiB");
-    table.at_most_times(&growth("CPU"), many.median_cpu_percent, few.median_cpu_percent, GROWTH_GOAL, "% of a core");
+    report.at_most_times(&growth("memory"), many.median_mib, few.median_mib, GROWTH_GOAL, "MiB");
+    report.at_most_times(&growth("CPU"), many.median_cpu_percent, few.median_cpu_percent, GROWTH_GOAL, "% of a core");
     Ok(())
 }
 

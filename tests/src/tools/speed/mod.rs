@@ -1,6 +1,4 @@
-//! `cargo run --profile dist -p spalla-tests -- speed`: measures each goal for speed and memory, with the parts of the other benchmarks.
-//!
-//! Prints one table; progress goes to stderr. Exits with 1 if a goal is missed or a measurement fails.
+//! Measures each goal for speed and memory, with the parts of the other tools.
 
 mod campus;
 mod cards;
@@ -9,15 +7,15 @@ mod floor;
 mod flows;
 mod many_sites;
 mod outages;
-mod table;
 
+use super::program::Program;
+use super::{block_on, block_on_one_thread};
+use crate::tools::report::Report;
 use anyhow::{Context, Result, ensure};
 use campus::Campus;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
-use table::Table;
-use tokio::runtime::{Builder, Runtime};
+use std::process::{Command, Stdio};
 
 /// Measures the goals for speed and memory, and prints whether each holds.
 #[derive(clap::Args)]
@@ -25,9 +23,8 @@ pub struct Args {
     /// Measure only these rows, separated by commas.
     #[arg(long, value_enum, value_name = "ROW", value_delimiter = ',')]
     only: Vec<Row>,
-    /// Another build of the gateway, from the same source.
-    #[arg(long, value_name = "FILE", value_parser = existing_file)]
-    program: Option<String>,
+    #[command(flatten)]
+    program: Program,
     /// Size of the large mesh in the row `sites`.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u16).range(11..=128))]
     sites: u16,
@@ -50,36 +47,23 @@ impl Args {
     }
 }
 
-fn existing_file(path: &str) -> Result<String, String> {
-    let file = std::fs::canonicalize(path).ok().filter(|file| file.is_file());
-    file.map(|file| file.display().to_string()).ok_or_else(|| "no such file; name a built gateway, such as target/dist/spalla".to_owned())
-}
-
-pub fn run(args: Args) -> ExitCode {
+pub fn run(args: Args, report: &mut Report) {
     if let Err(error) = check_programs(&args) {
-        eprintln!("error: {error}, or select other rows with --only");
-        return ExitCode::from(2);
+        return report.refuse(&format!("{error}, or select other rows with --only"));
     }
-    spalla_service::open_file_limit::raise_limit();
-    let program = args.program.clone().unwrap_or_else(|| std::env::current_exe().expect("this program has a path").display().to_string());
-    let mut table = Table::default();
+    let program = args.program.path();
     if args.wants(Row::Flows) {
-        attempt(&mut table, "flows", |table| flows::measure(&program, table));
+        attempt(report, "flows", |report| flows::measure(&program, report));
     }
     if [Row::Idle, Row::Cards, Row::Restart, Row::Failover].into_iter().any(|row| args.wants(row)) {
-        attempt(&mut table, "remaining rows of the large company", |table| {
-            // One thread leaves the other cores to the gateways.
-            Builder::new_current_thread().enable_all().build()?.block_on(measure_company(&program, &args, table))
-        });
+        attempt(report, "remaining rows of the large company", |report| block_on_one_thread(measure_company(&program, &args, report)));
     }
     if args.wants(Row::Sites) {
-        attempt(&mut table, "sites", |table| Runtime::new()?.block_on(many_sites::measure(&program, args.sites, table)));
+        attempt(report, "sites", |report| block_on(many_sites::measure(&program, args.sites, report)));
     }
     if args.wants(Row::Clone) {
-        attempt(&mut table, "clone", first_build::measure);
+        attempt(report, "clone", first_build::measure);
     }
-    println!("{}", table.markdown());
-    if table.all_hold() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn check_programs(args: &Args) -> Result<()> {
@@ -97,36 +81,36 @@ fn check_programs(args: &Args) -> Result<()> {
 }
 
 /// A failed measurement becomes a row, so that the other results are not lost. The harness reports failures by panicking.
-fn attempt(table: &mut Table, what: &str, measure: impl FnOnce(&mut Table) -> Result<()>) {
-    let outcome = catch_unwind(AssertUnwindSafe(|| measure(&mut *table)));
+fn attempt(report: &mut Report, what: &str, measure: impl FnOnce(&mut Report) -> Result<()>) {
+    let outcome = catch_unwind(AssertUnwindSafe(|| measure(&mut *report)));
     match outcome {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => table.add(what, &format!("not measured: {error:#}"), "", false),
-        Err(_) => table.add(what, "not measured: see the error above", "", false),
+        Ok(Err(error)) => report.add_goal(what, &format!("not measured: {error:#}"), "", false),
+        Err(_) => report.add_goal(what, "not measured: see the error above", "", false),
     }
 }
 
-async fn measure_company(program: &str, args: &Args, table: &mut Table) -> Result<()> {
+async fn measure_company(program: &str, args: &Args, report: &mut Report) -> Result<()> {
     let floor = if args.wants(Row::Cards) { Some(floor::measure().await?) } else { None };
     let mesh = campus::start_mesh(program).await;
     if args.wants(Row::Idle) {
-        table.at_most("idle gateway, new", campus::idle_mib(&mesh).await, 35.0, "MiB");
+        report.at_most("idle gateway, new", campus::idle_mib(&mesh).await, 35.0, "MiB");
     }
     let mut campus = Campus::declare(mesh).await;
     let mut devices = campus.connect_devices().await;
     if args.wants(Row::Idle) {
-        table.at_most("idle gateway of a large company", campus::idle_mib(&campus.mesh).await, 150.0, "MiB");
+        report.at_most("idle gateway of a large company", campus::idle_mib(&campus.mesh).await, 150.0, "MiB");
     }
     if let Some(floor) = &floor {
-        cards::measure(program, &campus, &mut devices, floor, table).await?;
+        cards::measure(program, &campus, &mut devices, floor, report).await?;
     }
     if args.wants(Row::Restart) {
-        outages::measure_restart(&mut campus, table).await;
+        outages::measure_restart(&mut campus, report).await;
     }
     // Their attempts to reconnect would delay this thread, which takes the times.
     drop(devices);
     if args.wants(Row::Failover) {
-        outages::measure_failover(&mut campus, table).await?;
+        outages::measure_failover(&mut campus, report).await?;
     }
     Ok(())
 }

@@ -1,18 +1,19 @@
 //! What doors and writes wait for when a gateway of the large company is killed.
 
-use super::campus::{Campus, DEVICES, PAUSE, PEOPLE};
-use super::table::Table;
+use super::campus::{Campus, DEVICES, PEOPLE};
 use crate::device::Device;
 use crate::entrance::Entrance;
 use crate::failover::{ApiWriter, FLOW, write_until_acknowledged};
 use crate::mesh::Mesh;
 use crate::stats::{LatencySummary, median, millis};
-use crate::tools::doors::company::Company;
-use crate::tools::lists::with_cards;
+use crate::tools::company::Company;
+use crate::tools::company::cards::{CARD_INTERVAL, with_cards};
+use crate::tools::doors::PAUSE;
+use crate::tools::report::Report;
 use crate::tools::sites::wait_connected;
 use crate::wait::STEP_TIMEOUT;
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::Value;
 use spalla_shared::device::{CommandPayload, Format};
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
@@ -22,9 +23,8 @@ const RESTART_GOAL_MS: u64 = 2_000;
 const WRITE_GOAL_MS: u64 = 500;
 /// Well below the time of an election, so that a door that waits for one misses the goal.
 const DOOR_GOAL_MS: f64 = 100.0;
-const CARD_INTERVAL: Duration = Duration::from_millis(50);
 
-pub async fn measure_restart(campus: &mut Campus, table: &mut Table) {
+pub async fn measure_restart(campus: &mut Campus, report: &mut Report) {
     let mut times = Vec::new();
     for _ in 0..ROUNDS {
         campus.mesh.nodes[0].kill();
@@ -32,10 +32,10 @@ pub async fn measure_restart(campus: &mut Campus, table: &mut Table) {
         wait_connected(&campus.mesh.nodes, DEVICES).await;
         sleep(PAUSE).await;
     }
-    add_median(table, "restart in a large company, until the entrance opens", times, RESTART_GOAL_MS);
+    add_median(report, "restart in a large company, until the entrance opens", times, RESTART_GOAL_MS);
 }
 
-pub async fn measure_failover(campus: &mut Campus, table: &mut Table) -> Result<()> {
+pub async fn measure_failover(campus: &mut Campus, report: &mut Report) -> Result<()> {
     campus.mesh.nodes[0].api.declare(FLOW).await;
     let mut gaps: Vec<u64> = Vec::new();
     let (mut first_times, mut second_times) = (Vec::<Duration>::new(), Vec::<Duration>::new());
@@ -55,8 +55,8 @@ pub async fn measure_failover(campus: &mut Campus, table: &mut Table) -> Result<
         start_until_open(campus, leader).await;
     }
     let longest_ms = LatencySummary::of([first_times, second_times].concat()).max_ms.context("no door has opened")?;
-    table.at_most("mesh leader killed: longest card to door in another building", longest_ms, DOOR_GOAL_MS, "ms");
-    add_median(table, "mesh leader killed: until writes resume", gaps, WRITE_GOAL_MS);
+    report.at_most("mesh leader killed: longest card to door in another building", longest_ms, DOOR_GOAL_MS, "ms");
+    add_median(report, "mesh leader killed: until writes resume", gaps, WRITE_GOAL_MS);
     Ok(())
 }
 
@@ -112,11 +112,11 @@ async fn next_opening(door: &mut Device) -> Instant {
 /// The cards of all people, from a random one on, so that none counts as a repeated reading.
 fn cards() -> impl Iterator<Item = Value> {
     let first = fastrand::usize(..PEOPLE);
-    (first..PEOPLE).chain(0..first).map(|person| json!({ "card": Company::card(person) }))
+    (first..PEOPLE).chain(0..first).map(Company::reading)
 }
 
-fn add_median(table: &mut Table, what: &str, mut times_ms: Vec<u64>, goal_ms: u64) {
+fn add_median(report: &mut Report, what: &str, mut times_ms: Vec<u64>, goal_ms: u64) {
     times_ms.sort_unstable();
     let median_ms = median(&times_ms);
-    table.add(what, &format!("{median_ms} ms, the median of {times_ms:?}"), &format!("at most {goal_ms} ms"), median_ms <= goal_ms);
+    report.add_goal(what, &format!("{median_ms} ms, the median of {times_ms:?}"), &format!("at most {goal_ms} ms"), median_ms <= goal_ms);
 }

@@ -1,15 +1,16 @@
-//! `cargo run -p spalla-tests -- years`: a real gateway lives through ten years without a restart. Its clock jumps from one working day to
-//! the next, so that retention, timers and expiries take their real periods. `decade` has the full load, but only the history.
+//! A real gateway lives through ten years without a restart. Its clock jumps from one working day to the next, so that retention, timers
+//! and expiries take their real periods. `decade` has the full load, but only the history.
 //!
-//! Prints the sizes after each year. Exits with 1 if something has grown in the second half of the run that no limit bounds.
+//! Prints the sizes after each year. Fails if something has grown in the second half of the run that no limit bounds.
 
 mod office;
 mod sizes;
 
+use super::program::this_program;
+use super::report::Report;
 use office::{CLOSED_DAYS, Office};
 use serde_json::json;
 use sizes::Sizes;
-use std::process::ExitCode;
 use std::time::Instant;
 
 const YEAR_DAYS: u64 = 365;
@@ -30,19 +31,8 @@ pub struct Args {
     leavers_kept_days: u32,
 }
 
-pub fn run(args: Args) -> ExitCode {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime");
-    let years = runtime.block_on(Box::pin(live(&args)));
-    let (middle, last) = (&years[years.len() / 2 - 1], &years[years.len() - 1]);
-    let (bounded, unbounded): (Vec<_>, Vec<_>) =
-        last.grown_since(middle).into_iter().partition(|(name, ..)| BOUNDED.iter().any(|field| name.ends_with(&format!(" {field}"))));
-    println!("{}", json!({ "grown_within_a_limit": bounded, "grown": unbounded }));
-    if unbounded.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-async fn live(args: &Args) -> Vec<Sizes> {
-    let program = std::env::current_exe().expect("this program has a path");
-    let mut office = Office::open(&program.display().to_string(), args.leavers_kept_days).await;
+pub async fn run(args: Args, report: &mut Report) {
+    let mut office = Office::open(&this_program(), args.leavers_kept_days).await;
     let (mut years, started_at) = (Vec::new(), Instant::now());
     for year in 1..=args.years {
         while office.date + args.step_days + CLOSED_DAYS <= year * YEAR_DAYS {
@@ -53,9 +43,13 @@ async fn live(args: &Args) -> Vec<Sizes> {
         let (sizes, node) = (Sizes::of(&office.node().data), office.node());
         let (people, memory_mib) = (node.api.get("/people?limit=1").await.body["total"].take(), node.resident_kib() / 1_024);
         let (seconds, kb) = (started_at.elapsed().as_secs(), sizes.totals_kb());
-        println!("{}", json!({ "year": year, "people": people, "memory_mib": memory_mib, "kb": kb, "seconds": seconds }));
+        report.print(json!({ "year": year, "people": people, "memory_mib": memory_mib, "kb": kb, "seconds": seconds }));
         years.push(sizes);
     }
     assert_eq!(office.node().panics(), Vec::<String>::new());
-    years
+    let (middle, last) = (&years[years.len() / 2 - 1], &years[years.len() - 1]);
+    let (bounded, unbounded): (Vec<_>, Vec<_>) =
+        last.grown_since(middle).into_iter().partition(|(name, ..)| BOUNDED.iter().any(|field| name.ends_with(&format!(" {field}"))));
+    report.print(json!({ "grown_within_a_limit": bounded, "grown": unbounded }));
+    report.require(unbounded.is_empty(), "something grows without a limit");
 }

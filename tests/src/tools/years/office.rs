@@ -3,11 +3,15 @@
 use super::sizes::{groups, stored_state};
 use crate::chaos::machine::Machine;
 use crate::entrance::{Entrance, declare_entrances};
+use crate::tools::company::Company;
+use crate::tools::company::devices::Simulated;
+use crate::tools::company::setup::wait_for_ready_flows;
+use crate::wait::STEP_TIMEOUT;
 use crate::{Api, Device, Mesh, Node, stub_system, until, until_within};
 use serde_json::{Value, json};
 use spalla_engine::State;
 use spalla_engine::state::retention::DAY_MS;
-use spalla_shared::device::{CommandPayload, Format};
+use spalla_shared::device::CommandPayload;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
@@ -56,18 +60,10 @@ pub struct Office {
     mesh: Mesh,
     machine: Machine,
     reader: Device,
-    door: mpsc::UnboundedSender<(&'static str, Value)>,
+    door: Simulated,
     openings: mpsc::UnboundedReceiver<()>,
     /// The employees before this number have left. The HRMS lists them for ever.
     leavers: Arc<AtomicUsize>,
-}
-
-fn employee(number: usize) -> String {
-    format!("employee-{number:05}@example.com")
-}
-
-fn card(number: usize) -> String {
-    (1_000_000 + number).to_string()
 }
 
 impl Office {
@@ -80,12 +76,17 @@ impl Office {
         mesh.wait_ready().await;
         let (api, leavers) = (&mesh.nodes[0].api, Arc::new(AtomicUsize::new(0)));
         let Entrance { reader, door } = Entrance::connect(api, &declare_entrances(&mesh, &[0]).await[0]).await;
-        until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+        wait_for_ready_flows(api).await;
         api.declare(&RESOURCES.replace("HRMS", &start_hrms(leavers.clone()).await)).await;
         post(api, "/organisation", json!({ "leavers_kept_days": leavers_kept_days })).await;
-        let ((events_tx, events), (openings_tx, openings)) = (mpsc::unbounded_channel(), mpsc::unbounded_channel());
-        tokio::spawn(run_door(door, events, openings_tx));
-        Self { date: 0, mesh, machine, reader, door: events_tx, openings, leavers }
+        let (openings_tx, openings) = mpsc::unbounded_channel();
+        let mut last_id = None;
+        let door = Simulated::run(door, Duration::ZERO, move |command: CommandPayload| {
+            if command.name == "open" && last_id.replace(command.id.clone()) != Some(command.id) {
+                openings_tx.send(()).ok();
+            }
+        });
+        Self { date: 0, mesh, machine, reader, door, openings, leavers }
     }
 
     pub fn node(&self) -> &Node {
@@ -110,22 +111,23 @@ impl Office {
         self.jump(days);
         let api = &self.node().api;
         post(api, "/connections/hrms/feeds/people/run", json!({})).await;
-        let path = format!("/people?ids={}", employee(leaver + EMPLOYEES));
+        let path = format!("/people?ids={}", Company::person_id(leaver + EMPLOYEES));
         until("the joiner is declared", async || (api.try_get(&path).await?.body["total"] == 1).then_some(())).await;
     }
 
     pub async fn work(&mut self) {
         let (olga, first) = (self.node().api.log_in("olga@example.com").await, self.leavers.load(Ordering::Relaxed));
         for number in first + 1..first + EMPLOYEES - 1 {
-            self.enter(json!({ "card": card(number) }), &employee(number)).await;
+            self.enter(Company::reading(number), &Company::person_id(number)).await;
         }
-        self.reader.publish_event("presented", &json!({ "card": card(first - 1) })).await.expect("acknowledged");
-        self.receive_visitors(&olga, &employee(first + 2)).await;
-        self.door.send(("forced", json!({}))).expect("the door runs");
-        let block = post(&olga, "/blocks", json!({ "person": employee(first), "reason": "lost keys" })).await;
+        self.reader.publish_event("presented", &Company::reading(first - 1)).await.expect("acknowledged");
+        self.receive_visitors(&olga, &Company::person_id(first + 2)).await;
+        self.report_at_door("forced", json!({})).await;
+        let block = post(&olga, "/blocks", json!({ "person": Company::person_id(first), "reason": "lost keys" })).await;
         let lift = olga.request("DELETE", &format!("/api/v1/blocks/{}", text(&block["id"])));
         assert_eq!(olga.send(lift).await.map(|lifted| lifted.status), Some(200), "{block}");
-        let marks = json!([{ "person": employee(first + 1), "state": "safe" }, { "name": format!("Plumber {first}"), "state": "safe" }]);
+        let marks =
+            json!([{ "person": Company::person_id(first + 1), "state": "safe" }, { "name": format!("Plumber {first}"), "state": "safe" }]);
         let roll_call = post(&olga, "/muster/hq/marks", json!({ "marks": marks })).await;
         let started_at = olga.get("/muster/hq").await.body["data"]["started_at"].take();
         assert!(!started_at.is_null(), "{roll_call}");
@@ -137,7 +139,7 @@ impl Office {
         }
         complete_work_items(&olga).await;
         if first.is_multiple_of(2) && first > 2 {
-            post(&olga, &format!("/people/{}/erase", employee(first - 2)), json!({ "also": "" })).await;
+            post(&olga, &format!("/people/{}/erase", Company::person_id(first - 2)), json!({ "also": "" })).await;
         }
     }
 
@@ -165,11 +167,15 @@ impl Office {
 
     async fn enter(&mut self, presented: Value, holder: &str) {
         self.reader.publish_event("presented", &presented).await.expect("acknowledged");
-        let opened = tokio::time::timeout(crate::wait::STEP_TIMEOUT, self.openings.recv()).await;
+        let opened = tokio::time::timeout(STEP_TIMEOUT, self.openings.recv()).await;
         assert!(opened.is_ok(), "on day {}, the door has stayed shut for {presented}", self.date);
         if !holder.is_empty() {
-            self.door.send(("passed", json!({ "direction": "in", "holder": holder }))).expect("the door runs");
+            self.report_at_door("passed", json!({ "direction": "in", "holder": holder })).await;
         }
+    }
+
+    async fn report_at_door(&self, event: &str, body: Value) {
+        assert_eq!(tokio::time::timeout(STEP_TIMEOUT, self.door.publish(event, &body)).await, Ok(Ok(())), "{event}");
     }
 
     /// Closes for [`CLOSED_DAYS`], and waits until the gateway has swept and pruned. What is kept only for a month is then gone.
@@ -195,29 +201,11 @@ async fn start_hrms(leavers: Arc<AtomicUsize>) -> String {
         let leavers = leavers.load(Ordering::Relaxed);
         let record = |number: usize| {
             let (name, is_active) = (format!("Employee Number{number:05}"), number >= leavers);
-            json!({ "number": number.to_string(), "email": employee(number), "name": name, "card": card(number), "active": is_active })
+            json!({ "number": number.to_string(), "email": Company::person_id(number), "name": name, "card": Company::card(number), "active": is_active })
         };
         Some((0..leavers + EMPLOYEES).map(record).collect())
     })
     .await
-}
-
-/// Acknowledges every command, and publishes `events`.
-async fn run_door(mut door: Device, mut events: mpsc::UnboundedReceiver<(&'static str, Value)>, openings: mpsc::UnboundedSender<()>) {
-    let mut last_id = None;
-    loop {
-        tokio::select! {
-            Some((name, data)) = events.recv() => door.publish_event(name, &data).await.expect("acknowledged"),
-            Some(spalla_broker::client::ClientEvent::Message(message)) = door.events.recv() => {
-                door.acknowledge(&message).await;
-                let (_, command) = Format::read::<CommandPayload>(&message.payload).expect("a command");
-                if command.name == "open" && last_id.replace(command.id.clone()) != Some(command.id) {
-                    let _ = openings.send(());
-                }
-            }
-            else => return,
-        }
-    }
 }
 
 /// With the first choice of each. One that ends meanwhile is refused, which does not matter.

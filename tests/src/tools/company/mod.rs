@@ -1,10 +1,17 @@
-//! The people, doors and access rules of the benchmark, and what these rules allow. It decides without the engine, so that it can check the
-//! gateways.
+//! The generated company of all tools: its people, doors and access rules, and what these rules allow. It decides without the engine, so
+//! that it can check the gateways.
+
+pub mod cards;
+pub mod devices;
+pub mod setup;
 
 use crate::device::Login;
+use crate::mesh::Mesh;
+use crate::node::Node;
 use serde_json::{Value, json};
 use spalla_shared::time::Timestamp;
 use std::collections::HashSet;
+use std::sync::LazyLock;
 
 /// The first one is the large building.
 pub const SITES: [&str; 3] = ["hq", "plant", "depot"];
@@ -83,9 +90,24 @@ impl Company {
         (FIRST_CARD + person).to_string()
     }
 
-    /// The logins of a door and of its reader. `ports`: those of [`SITES`].
-    pub fn logins(&self, door: usize, ports: &[u16]) -> [Login; 2] {
-        [self.door_id(door), self.reader_id(door)].map(|id| Login { id, password: PASSWORD.into(), port: ports[self.sites[door]] })
+    /// The declaration of a person with a card and nothing else.
+    pub fn card_holder(person: usize) -> Value {
+        json!({ "kind": "person", "id": Self::person_id(person), "name": format!("Employee {person}"), "cards": [Self::card(person)] })
+    }
+
+    /// What a reader reports for the card of a person.
+    pub fn reading(person: usize) -> Value {
+        json!({ "card": Self::card(person) })
+    }
+
+    /// The doors of the building with this index in [`SITES`].
+    pub fn doors_at(&self, site: usize) -> Vec<usize> {
+        (0..self.sites.len()).filter(|door| self.sites[*door] == site).collect()
+    }
+
+    /// The logins of a door and of its reader, at a mesh with the gateways of [`SITES`].
+    pub fn logins(&self, door: usize, mesh: &Mesh) -> [Login; 2] {
+        [self.door_id(door), self.reader_id(door)].map(|id| login_at(id, &mesh.nodes[self.sites[door]]))
     }
 
     /// All resources except profiles, each after those that it names. The schedules do not change within a day of `now`.
@@ -97,11 +119,10 @@ impl Company {
         let mut resources =
             vec![json!({ "kind": "schedule", "name": "now", "hours": on }), json!({ "kind": "schedule", "name": "later", "hours": off })];
         resources.extend((0..self.groups).map(|group| json!({ "kind": "access-group", "name": format!("group-{group}") })));
-        let hash = spalla_service::passwords::hash_generated(PASSWORD).expect("a hash");
         for door in 0..self.sites.len() {
-            let (id, reader) = (self.door_id(door), self.reader_id(door));
-            resources.push(json!({ "kind": "device", "id": id, "profile": "turnstile", "password_hash": hash }));
-            resources.push(json!({ "kind": "device", "id": reader, "profile": "card-reader", "opens": id, "password_hash": hash }));
+            let mut reader = describe_device(&self.reader_id(door), "card-reader");
+            reader["opens"] = json!(self.door_id(door));
+            resources.extend([describe_device(&self.door_id(door), "turnstile"), reader]);
         }
         let doors: Vec<String> = (0..self.sites.len()).map(|door| self.door_id(door)).collect();
         let area = |(n, doors): (usize, &[String])| json!({ "kind": "area", "name": format!("area-{n}"), "doors": doors });
@@ -162,14 +183,10 @@ impl Company {
 
     fn person_resource(&self, person: usize) -> Value {
         let groups: Vec<String> = self.groups_of(person).iter().map(|group| format!("group-{group}")).collect();
-        json!({
-            "kind": "person",
-            "id": Self::person_id(person),
-            "name": format!("Employee {person}"),
-            "cards": [Self::card(person)],
-            "department": format!("Department {}", person % self.departments),
-            "access_groups": groups,
-        })
+        let mut resource = Self::card_holder(person);
+        resource["department"] = json!(format!("Department {}", person % self.departments));
+        resource["access_groups"] = json!(groups);
+        resource
     }
 
     pub fn door_id(&self, door: usize) -> String {
@@ -179,6 +196,17 @@ impl Company {
     fn reader_id(&self, door: usize) -> String {
         format!("{}/reader-{door}", SITES[self.sites[door]])
     }
+}
+
+/// The declaration of a device with the password that all devices of the company have.
+pub fn describe_device(id: &str, profile: &str) -> Value {
+    static HASH: LazyLock<String> = LazyLock::new(|| spalla_service::passwords::hash_generated(PASSWORD).expect("a hash").to_string());
+    json!({ "kind": "device", "id": id, "profile": profile, "password_hash": *HASH })
+}
+
+/// The login of such a device at a gateway.
+pub fn login_at(id: String, node: &Node) -> Login {
+    Login { id, password: PASSWORD.into(), port: node.devices_port }
 }
 
 impl Rule {
@@ -202,7 +230,7 @@ mod tests {
     #[test]
     fn most_cards_are_allowed_and_every_kind_of_refusal_occurs() {
         let company = Company::new(20_000, 2_000, 1_200, 500);
-        assert_eq!([0, 1, 2].map(|site| company.sites.iter().filter(|own| **own == site).count()), [1_200, 400, 400]);
+        assert_eq!([0, 1, 2].map(|site| company.doors_at(site).len()), [1_200, 400, 400]);
         let presentations = company.presentations(3_000);
         let count = |verdict: Verdict| presentations.iter().filter(|presentation| presentation.verdict == verdict).count();
         assert_eq!(presentations.len(), 3_000);
