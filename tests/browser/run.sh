@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Tests the web interface in Chromium, against three gateways of the demo. Installs what is missing. Screenshots of all pages go to
-# target/screenshots. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual. `--journeys` leaves out the files that
-# take screenshots, and those whose names follow it, without `.test.mjs`.
+# Tests the web interface in Chromium, against real gateways. Installs what is missing. Screenshots go to target/screenshots.
+#
+#   tests/browser/run.sh                   all files except the long ones, as .ci/run does
+#   tests/browser/run.sh --long            the long ones
+#   tests/browser/run.sh desk.test.mjs     only the named files. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -13,14 +15,14 @@ command -v npm >/dev/null || missing+=(nodejs npm)
 if [ "${#missing[@]}" -gt 0 ]; then
   root apt-get update -qq && root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
-cargo build --locked -p spalla
+cargo build --locked --manifest-path ../../Cargo.toml
 npm ci --silent --no-audit --no-fund
-if [ "${1:-}" = --journeys ]; then
-  shift
-  left_out=" screens pictures $* "
-  set --
+long=(pictures.test.mjs screens.test.mjs)
+if [ "${1:-}" = --long ]; then
+  set -- "${long[@]}"
+elif [ $# = 0 ]; then
   for file in *.test.mjs; do
-    case $left_out in *" ${file%.test.mjs} "*) ;; *) set -- "$@" "$file" ;; esac
+    [[ " ${long[*]} " == *" $file "* ]] || set -- "$@" "$file"
   done
 fi
 exec npm test --silent -- "$@"

@@ -8,7 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 target=${CARGO_TARGET_DIR:-$here/../../target}
 
 if [ "$#" = 0 ]; then
-  cargo build --locked --manifest-path "$here/../../Cargo.toml" -p spalla
+  cargo build --locked --manifest-path "$here/../../Cargo.toml"
 fi
 program=$(realpath "${1:-$target/debug/spalla}")
 

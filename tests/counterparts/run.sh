@@ -164,7 +164,7 @@ case $verb in
   stop) if [ "${1:-}" = all ]; then stop "${names[@]}"; else stop "$@"; fi ;;
   test)
     binary=${1:-$here/../../target/debug/spalla}
-    [ -x "$binary" ] || cargo build --locked -p spalla --manifest-path "$here/../../Cargo.toml"
+    [ -x "$binary" ] || cargo build --locked --manifest-path "$here/../../Cargo.toml"
     binary=$(realpath "$binary")
     install
     trap 'stop "${names[@]}"' EXIT

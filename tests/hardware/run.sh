@@ -10,7 +10,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 root=${here%/tests/hardware}
-[ -n "${SPALLA:-}" ] || [ "${1:-}" = install ] || (cd "$root" && cargo build --locked -p spalla)
+[ -n "${SPALLA:-}" ] || [ "${1:-}" = install ] || (cd "$root" && cargo build --locked)
 SPALLA=$(realpath -m "${SPALLA:-$root/target/debug/spalla}")
 export SPALLA COUNTERPARTS=$root/target/hardware PYTHONDONTWRITEBYTECODE=1
 python=$COUNTERPARTS/venv/bin/python
