@@ -18,6 +18,7 @@ mod mail;
 mod people;
 mod records;
 mod requests;
+mod roles;
 mod settings;
 mod setup;
 mod visits;
