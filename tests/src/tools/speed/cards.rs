@@ -4,10 +4,10 @@ use super::campus::{Campus, PEOPLE};
 use super::floor::CARD_INTERVAL;
 use crate::node::Node;
 use crate::stats::LatencySummary;
+use crate::tools::company::Company;
 use crate::tools::company::cards::present_all;
 use crate::tools::company::devices::Devices;
 use crate::tools::company::setup::wait_mirrored;
-use crate::tools::company::{Company, SITES};
 use crate::tools::lists::import;
 use crate::tools::report::Report;
 use anyhow::{Context, Result};
@@ -57,7 +57,7 @@ async fn import_until(is_done: &Cell<bool>, program: &str, node: &Node, lists: &
     let mut count: usize = 0;
     while !is_done.get() {
         import(program, node, &lists[count % lists.len()]).await;
-        wait_mirrored(std::slice::from_ref(node), SITES.len()).await;
+        wait_mirrored(std::slice::from_ref(node), 1).await;
         count += 1;
     }
     count
