@@ -1,7 +1,8 @@
 //! Modules of a crate import each other in one direction: what changes state may use the state's types, never the other way round.
 //!
 //! An import is a path that names an item of another module, also through re-exports. Methods do not count, and neither do tests. A submodule
-//! may use what its parents define: together they are one module in several files.
+//! may use what its parents define: together they are one module in several files. An old behaviour in `legacy/vN` is a branch of the module
+//! that calls it, kept in another file: its imports count as those of its callers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -111,9 +112,19 @@ impl Modules {
         lines
     }
 
+    /// With the imports of the old behaviours that the module calls. These have none of their own.
     fn imports_of(&self, path: &ModulePath) -> BTreeSet<ModulePath> {
-        let found = self.0[path].paths.iter().filter_map(|named| self.resolve(path, named, 0));
-        found.filter(|target| !path.starts_with(target)).collect()
+        let mut found = BTreeSet::new();
+        let mut open = if is_old_behaviour(path) { Vec::new() } else { vec![path.clone()] };
+        while let Some(from) = open.pop() {
+            for target in self.0[&from].paths.iter().filter_map(|named| self.resolve(&from, named, 0)) {
+                if found.insert(target.clone()) && is_old_behaviour(&target) {
+                    open.push(target);
+                }
+            }
+        }
+        found.retain(|target| !path.starts_with(target) && !is_old_behaviour(target));
+        found
     }
 
     /// The module that defines what `named` stands for in `from`.
@@ -170,6 +181,10 @@ impl Module {
         self.paths.insert(path.clone());
         self.imports.insert(name, path);
     }
+}
+
+fn is_old_behaviour(path: &ModulePath) -> bool {
+    matches!(&path[..], [legacy, version, ..] if legacy == "legacy" && version.starts_with('v'))
 }
 
 fn is_test(attributes: &[syn::Attribute]) -> bool {
@@ -242,6 +257,7 @@ const ENGINE_LAYERS: &[&[&str]] = &[
     &["command"],
     &["state"],
     &["record", "rejection", "entry_budget", "version_order"],
+    &["legacy"],
 ];
 
 #[test]
@@ -263,4 +279,20 @@ fn import_cycles_are_found() {
     let modules = Modules::read(&folder.path().join("lib.rs"));
     assert_eq!(modules.cycles(), [BTreeSet::from(["a".to_owned(), "b".to_owned()])]);
     assert_eq!(modules.breaches(&[&["a"], &["b"]]), ["b -> a", "c is in no layer"]);
+}
+
+#[test]
+fn an_old_behaviour_may_use_only_what_its_caller_may() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("written");
+    std::fs::create_dir(folder.path().join("legacy")).expect("a folder");
+    write("lib.rs", "mod a; mod b; mod legacy;");
+    write("a.rs", "pub struct A;");
+    write("b.rs", "pub struct B; fn new() { crate::legacy::v1::old() }");
+    write("legacy/mod.rs", "pub mod v1;");
+    write("legacy/v1.rs", "use crate::{a::A, b::B}; pub fn old() {}");
+    let modules = Modules::read(&folder.path().join("lib.rs"));
+    assert!(modules.cycles().is_empty());
+    assert!(modules.breaches(&[&["b"], &["a"], &["legacy"]]).is_empty());
+    assert_eq!(modules.breaches(&[&["a"], &["b"], &["legacy"]]), ["b -> a"]);
 }

@@ -13,19 +13,18 @@ use crate::core::dedupe;
 use crate::core::effect_lifecycle;
 use crate::core::{relay, semantics};
 use crate::declare::sources::{feed, requests, waiting};
-use crate::declare::{change_control, deletion, deploy, pending_change, proposal, secret, staged};
+use crate::declare::{change_control, deletion, deploy, pending_change, secret, staged};
 use crate::doors::door_control;
 use crate::doors::modes;
 use crate::doors::{control, presence};
 use crate::emergencies::evacuation_release;
-use crate::emergencies::lost_modes;
 use crate::emergencies::muster;
-use crate::emergencies::orders;
 use crate::erasure;
 use crate::events;
 use crate::events::DoorHandling;
 use crate::flows::interpreter::{Interpreter, NewInstance, operator_action};
 use crate::flows::{policy, reading_changes, schedule, versions};
+use crate::legacy::v2;
 use crate::mesh::receive;
 use crate::mesh::{client_audit, connection_alarms, connectivity, roster, site_group, skipped_entry, uplink};
 use crate::people::credentials;
@@ -35,7 +34,6 @@ use crate::visits::{self, watch_list};
 use crate::work::answers;
 use reactions::Subjects;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -63,8 +61,15 @@ pub(super) fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
 
 fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
     let context = &mut *interpreter.context;
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().apply_enforces_four_eyes() {
         change_control::check_direct(context.state, command)?;
+    }
+    if let Err(refusal) = command.check_in_force(context.state) {
+        // Every command about logins forgets what has expired, also one that is refused.
+        if matches!(command, Command::Identity(_)) {
+            identity::forget_expired(context);
+        }
+        return Err(refusal);
     }
     match command {
         Command::Deploy { resources, checked, by } => {
@@ -123,13 +128,10 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::Site(command) => site_group::handle(interpreter, command),
         Command::ReportSemantics { node, semantics } => semantics::report(context, *node, *semantics),
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
-        Command::EnableSemantics { version } => semantics::enable(context, *version).inspect(|_| {
-            orders::adopt_running(context);
-            lost_modes::end_at_known_doors(context.state);
-            policy::adopt_open_questions(context);
-            identity::tokens::adopt(context);
-            proposal::adopt(context);
-        }),
+        Command::EnableSemantics { version } => {
+            let before = context.state.rules();
+            semantics::enable(context, *version).inspect(|_| v2::upgrade::adopt(context, before))
+        }
         Command::Identity(command) => identity::handle(context, command),
         Command::Secret(command) => secret::handle(context, command),
         Command::Member(command) => roster::handle(context, command),
@@ -185,7 +187,7 @@ fn start_instance(
         depth: 0,
         events_from: None,
         late: false,
-        lineage: if interpreter.context.state.semantics >= GOVERNANCE { Lineage::with_reach(reach.clone()) } else { Lineage::default() },
+        lineage: if interpreter.context.state.rules().flows_have_reach() { Lineage::with_reach(reach.clone()) } else { Lineage::default() },
         policy_history: policy::history_of_start(interpreter.context.state, on_behalf_of),
     };
     let instance = interpreter.start_instance(new)?;

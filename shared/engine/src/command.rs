@@ -65,7 +65,7 @@ pub enum Command {
         /// The person who created the API token `by`: they do not approve what their own token started.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         on_behalf_of: Option<Actor>,
-        /// The buildings in which `by` may start the flow. From semantics version 3 on, it acts in no other.
+        /// The buildings in which `by` may start the flow. It acts in no other.
         #[serde(default, skip_serializing_if = "Reach::is_unlimited")]
         reach: Reach,
     },
@@ -146,7 +146,7 @@ pub enum Command {
     },
     /// Logins of people, API tokens and signing keys.
     Identity(IdentityCommand),
-    /// Encrypted secrets. Accepted by the mesh group only, from semantics version 3 on.
+    /// Encrypted secrets. Accepted by the mesh group only.
     Secret(SecretCommand),
     /// Changes the membership of the mesh.
     Member(MemberCommand),
@@ -159,83 +159,83 @@ pub enum Command {
         lost: Vec<DeviceId>,
         restored: Vec<DeviceId>,
     },
-    /// A person records that a visitor has left whose flow has ended. Since semantics version 2.
+    /// A person records that a visitor has left whose flow has ended.
     VisitorLeft {
         instance: InstanceId,
         by: Actor,
     },
-    /// The roll call after an evacuation. Accepted by site groups only, from semantics version 2 on.
+    /// The roll call after an evacuation. Accepted by site groups only.
     Muster(MusterCommand),
-    /// Records of other systems. Accepted by the mesh group only, from semantics version 2 on.
+    /// Records of other systems. Accepted by the mesh group only.
     Feed(FeedCommand),
     /// The leader raises or ends an alarm of a connection.
     ConnectionAlarm {
         alarm: ConnectionAlarm,
         is_raised: bool,
     },
-    /// An operator skips an entry that panics. Since semantics version 2.
+    /// An operator skips an entry that panics.
     SkipEntry(SkippedEntry),
-    /// Erases a person everywhere. Accepted by the mesh group only, from semantics version 2 on.
+    /// Erases a person everywhere. Accepted by the mesh group only.
     Erase {
         erasure: Erasure,
         by: Actor,
     },
-    /// Deletes a declared resource that nothing uses any more. Accepted by the mesh group only, from semantics version 2 on.
+    /// Deletes a declared resource that nothing uses any more. Accepted by the mesh group only.
     Delete {
         resource: ResourceKey,
         /// The state in which the proposing gateway found no flow and no other resource that names it.
         checked: Checked,
         by: Actor,
     },
-    /// The register of visits. Since semantics version 3.
+    /// The register of visits.
     Visit(Box<VisitCommand>),
-    /// Accepted by the mesh group only, from semantics version 3 on.
+    /// Accepted by the mesh group only.
     WatchList(WatchListCommand),
-    /// A deploy that is too large for one entry. Since semantics version 3.
+    /// A deploy that is too large for one entry.
     Staged(StagedCommand),
-    /// A guard holds a door open. Accepted by the group of its site only, from semantics version 3 on.
+    /// A guard holds a door open. Accepted by the group of its site only.
     Hold(HoldCommand),
-    /// The records in another access control system. Accepted by site groups only, from semantics version 3 on.
+    /// The records in another access control system. Accepted by site groups only.
     Ledger {
         connection: Arc<str>,
         command: LedgerCommand,
     },
-    /// An engineer sends a command that opens nothing. Accepted by the group of its site only, from semantics version 3 on.
+    /// An engineer sends a command that opens nothing. Accepted by the group of its site only.
     TestDevice {
         device: DeviceId,
         command: Arc<str>,
         by: Actor,
     },
-    /// Adds people to an access group and removes others. Accepted by the mesh group only, from semantics version 3 on.
+    /// Adds people to an access group and removes others. Accepted by the mesh group only.
     GroupMembers {
         change: MembersChange,
         checked: Checked,
         by: Actor,
     },
-    /// What `node` observes at doors that are not in normal operation. Accepted by site groups only, from semantics version 3 on.
+    /// What `node` observes at doors that are not in normal operation. Accepted by site groups only.
     DoorReports {
         node: NodeId,
         reports: Vec<DoorReport>,
     },
-    /// Accepted by all groups, from semantics version 3 on.
+    /// Accepted by all groups.
     Block(BlockCommand),
-    /// Accepted by site groups only, from semantics version 3 on.
+    /// Accepted by site groups only.
     EvacuationReport(EvacuationReport),
-    /// Accepted by all groups. Since semantics version 3.
+    /// Accepted by all groups.
     Calls(CallsCommand),
-    /// The lockdowns that are in force at a site. For the mesh group, from semantics version 3 on.
+    /// The lockdowns that are in force at a site. For the mesh group.
     ReportLockdowns {
         site: SiteId,
         lockdowns: Lockdowns,
     },
     /// Changes single fields of people. It is never stale, and what ends access in it never waits. `reason` is for approvers. Accepted by the
-    /// mesh group only, from semantics version 3 on.
+    /// mesh group only.
     People {
         change: Box<PeopleChange>,
         reason: Arc<str>,
         by: Actor,
     },
-    /// Removes what has expired of visitors and other holders of passes. Since semantics version 3.
+    /// Removes what has expired of visitors and other holders of passes.
     Sweep,
 }
 

@@ -2,8 +2,8 @@
 //! gateways know it.
 
 use super::command::{
-    AntiPassbackCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, OperatorAction, RelayCommand,
-    SecretCommand, SiteCommand, StagedCommand, UplinkCommand, WorkItemAction,
+    AntiPassbackCommand, CallsCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, MusterCommand,
+    OperatorAction, RelayCommand, SecretCommand, SiteCommand, StagedCommand, UplinkCommand, WorkItemAction,
 };
 use super::state::State;
 use super::state::pending_change::FlowAction;
@@ -13,6 +13,8 @@ use spalla_shared::semantics::{BASELINE, JOURNEYS, MESH_SECRETS, STAGED_DEPLOYS}
 
 /// Commands that the first builds did not know.
 const SECOND: u32 = 2;
+/// The last version in which handlers refused their commands themselves.
+const THIRD: u32 = 3;
 
 impl Command {
     /// The version whose builds can decode this command. Each new variant, also of a nested type, belongs into a new version.
@@ -97,10 +99,10 @@ impl Command {
             }
             Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
             Self::Muster(
-                super::command::MusterCommand::RecordMessage { .. }
-                | super::command::MusterCommand::RecordLinks { .. }
-                | super::command::MusterCommand::Label { .. }
-                | super::command::MusterCommand::Finish { not_seen: Some(_), .. },
+                MusterCommand::RecordMessage { .. }
+                | MusterCommand::RecordLinks { .. }
+                | MusterCommand::Label { .. }
+                | MusterCommand::Finish { not_seen: Some(_), .. },
             ) => spalla_shared::semantics::DOORS,
             Self::Identity(_)
             | Self::ReportOutages { .. }
@@ -127,6 +129,52 @@ impl Command {
             return Ok(());
         }
         require(state, since)
+    }
+
+    /// Fails with `unsupported` if the command is in the log before its version is in force: [`Self::check_known`] admits it as soon as all
+    /// gateways can decode it. `apply` calls this before any handler.
+    pub(crate) fn check_in_force(&self, state: &State) -> Result<(), Rejection> {
+        require(state, self.needs(state))
+    }
+
+    /// The version that must be in force. For a new command, that is [`Self::since`]. Releases have applied some commands earlier, or have
+    /// refused them for another reason first, and old logs replay with those replies.
+    fn needs(&self, state: &State) -> u32 {
+        let since = self.since();
+        let is_site = state.group.site().is_some();
+        match self {
+            // Their handlers check the version of the resources, after other effects and refusals.
+            Self::Deploy { .. } | Self::Change(_) => BASELINE,
+            Self::Secret(SecretCommand::Declare { .. }) => MESH_SECRETS,
+            Self::Staged(StagedCommand::Commit { .. }) => STAGED_DEPLOYS,
+            Self::Site(SiteCommand::Mirror { .. } | SiteCommand::KnownContacts { .. }) if !is_site => BASELINE,
+            _ if since > THIRD => since,
+            Self::Feed(_) => SECOND,
+            Self::Calls(CallsCommand::SetSeed { .. }) if state.calls.seed.is_none() => since,
+            Self::Muster(MusterCommand::RecordMessage { .. }) => since,
+            Self::Muster(MusterCommand::Label { .. } | MusterCommand::RecordLinks { .. }) if is_site && state.semantics >= SECOND => since,
+            Self::Identity(
+                IdentityCommand::RevokeSigningKeys { .. }
+                | IdentityCommand::AddMachineLogin { .. }
+                | IdentityCommand::AddPasskey { .. }
+                | IdentityCommand::LogInWithProvider { .. }
+                | IdentityCommand::ChangeApiToken { .. }
+                | IdentityCommand::NameGroup { .. },
+            ) => since,
+            Self::AuditClients { .. }
+            | Self::Calls(_)
+            | Self::DoorReports { .. }
+            | Self::EvacuationReport(_)
+            | Self::Identity(_)
+            | Self::Member(_)
+            | Self::Muster(_)
+            | Self::Operator { .. }
+            | Self::ReportOutages { .. }
+            | Self::SkipEntry(_)
+            | Self::VisitorLeft { .. }
+            | Self::WorkItem { .. } => BASELINE,
+            _ => since,
+        }
     }
 }
 

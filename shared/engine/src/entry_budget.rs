@@ -1,8 +1,8 @@
 //! The evaluation budget of a log entry. It limits how long applying one entry takes, whatever expressions the entry runs.
 
+use crate::legacy::Rules;
 use spalla_shared::expression::{Budget, EvalError, Expression};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 
 /// Far more than a usual filter needs.
@@ -19,8 +19,8 @@ impl EntryBudget {
         Self { remaining: Budget::per_entry(), has_reserve: false }
     }
     /// Each evaluation gets at least [`RESERVE`]. A task can wait for the next entry, but a filter that fails misses its event.
-    pub fn with_reserve(semantics: u32) -> Self {
-        Self { has_reserve: semantics >= DOORS, ..Self::new() }
+    pub fn with_reserve(rules: Rules) -> Self {
+        Self { has_reserve: rules.reserves_budget_for_filters(), ..Self::new() }
     }
     /// Whether too little is left for another step. Ready tokens then continue in the next entry.
     pub fn is_low(&self) -> bool {

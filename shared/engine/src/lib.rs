@@ -21,6 +21,7 @@
 //! | `people`, `flows` | people with their logins, badges and credentials; the interpreter and policies |
 //! | `core` | the context of an entry, effects, work items, permissions, outgoing items |
 //! | `state`, `command`, `record` | the data: one file for each part of the state; commands and their replies; what goes to the history |
+//! | `legacy` | the rules that are in force; what earlier semantics versions did, which counts as a part of the module that calls it |
 
 mod apply;
 pub mod command;
@@ -35,6 +36,7 @@ mod events;
 pub mod flow_test;
 pub mod flows;
 mod functions;
+pub mod legacy;
 pub mod mesh;
 mod outside_commands;
 pub mod people;

@@ -73,7 +73,7 @@ pub enum OperatorAction {
     SetContext {
         context: Value,
     },
-    /// The instance has not got further before a restore, so its calls need no decision. Since semantics version 3.
+    /// The instance has not got further before a restore, so its calls need no decision.
     Trust,
 }
 

@@ -14,7 +14,7 @@ pub enum IdentityCommand {
         node: NodeId,
         key: Arc<str>,
     },
-    /// Ends everything that `node` signed with other keys than `keep`. Needs semantics version 2.
+    /// Ends everything that `node` signed with other keys than `keep`.
     RevokeSigningKeys {
         node: NodeId,
         keep: Arc<str>,
@@ -26,7 +26,7 @@ pub enum IdentityCommand {
         person: Arc<str>,
         until: Timestamp,
         by: Actor,
-        /// It goes to the person by e-mail, and not to `by`. Since semantics version 3.
+        /// It goes to the person by e-mail, and not to `by`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_mailed: bool,
     },
@@ -81,7 +81,7 @@ pub enum IdentityCommand {
     UseMachineLogin {
         code: Arc<str>,
     },
-    /// The gateway has verified the passkey. Needs semantics version 2.
+    /// The gateway has verified the passkey.
     AddPasskey {
         person: Arc<str>,
         passkey: Passkey,
@@ -90,13 +90,13 @@ pub enum IdentityCommand {
         person: Arc<str>,
         id: Arc<str>,
     },
-    /// The group of SCIM that stands for `role`. `None`: it was deleted. Needs semantics version 3.
+    /// The group of SCIM that stands for `role`. `None`: it was deleted.
     NameGroup {
         role: Arc<str>,
         group: Option<ProvidedGroup>,
         by: Actor,
     },
-    /// Somebody whom the identity provider has authenticated. `roles`: from their groups. Needs semantics version 2.
+    /// Somebody whom the identity provider has authenticated. `roles`: from their groups.
     LogInWithProvider {
         /// The issuer, and the id of the person there.
         subject: Arc<str>,
@@ -104,7 +104,6 @@ pub enum IdentityCommand {
         name: Arc<str>,
         roles: Vec<Arc<str>>,
     },
-    /// Needs semantics version 3.
     ChangeApiToken {
         change: TokenChange,
         by: Actor,

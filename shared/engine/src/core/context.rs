@@ -14,7 +14,6 @@ use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, EffectId, InstanceId, derived_u64};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::ResourceKind;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::VecDeque;
@@ -148,7 +147,7 @@ impl<'a> ApplyContext<'a> {
     /// them, so only the trail of the mesh names them.
     pub fn audit_resource(&mut self, actor: Actor, action: &str, (kind, name): (&str, &str), data: Value) {
         let is_of_mesh = [ResourceKind::AccessRule, ResourceKind::Badge].map(ResourceKind::as_str).contains(&kind);
-        if is_of_mesh && self.state.semantics >= GOVERNANCE && self.state.group.site().is_some() {
+        if is_of_mesh && self.state.rules().audits_rules_in_mesh_only() && self.state.group.site().is_some() {
             return self.changed(Topic::Resources);
         }
         self.audit(actor, action, format!("{kind} {name}"), data);

@@ -2,11 +2,11 @@
 //! events must not displace the keys of API calls.
 
 use super::context::ApplyContext;
-use crate::state::DedupeEntry;
+use crate::legacy::v1;
+use crate::state::{DedupeEntry, State};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
 use spalla_shared::id::InstanceId;
-use spalla_shared::semantics;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,20 +42,19 @@ pub fn find<'a>(context: &'a ApplyContext, key: &str) -> Option<&'a DedupeEntry>
 /// Stores `key` from now on, with the instance that it started.
 pub fn insert(context: &mut ApplyContext, key: Arc<str>, instance: Option<InstanceId>) {
     let now = context.now;
-    let by_kind = context.state.semantics >= semantics::SEPARATE_KEY_LIMITS;
-    let keys = &mut context.state.dedupe_entries;
-    let is_sweep_due = keys.len() % SWEEP_EVERY == SWEEP_EVERY - 1;
-    if is_sweep_due {
-        keys.retain(|_, seen| now < seen.expires_at);
+    make_room(context.state, now);
+    context.state.dedupe_entries.insert(key, DedupeEntry { expires_at: now.plus(KEY_TTL_MS), instance });
+}
+
+fn make_room(state: &mut State, now: Timestamp) {
+    if !state.rules().limits_keys_by_kind() {
+        return v1::make_room_for_key(state, now);
     }
-    if by_kind && is_sweep_due {
+    let keys = &mut state.dedupe_entries;
+    if keys.len() % SWEEP_EVERY == SWEEP_EVERY - 1 {
+        keys.retain(|_, seen| now < seen.expires_at);
         limit_kinds(keys);
     }
-    if !by_kind && keys.len() >= KEYS_LEN_MAX {
-        let cutoff = oldest_quarter(keys.values().map(|seen| seen.expires_at).collect());
-        keys.retain(|_, seen| cutoff < seen.expires_at);
-    }
-    keys.insert(key, DedupeEntry { expires_at: now.plus(KEY_TTL_MS), instance });
 }
 
 fn limit_kinds(keys: &mut BTreeMap<Arc<str>, DedupeEntry>) {
@@ -79,7 +78,7 @@ fn kind(key: &str) -> &str {
 }
 
 /// The newest expiry in the oldest quarter of a full kind.
-fn oldest_quarter(mut expiries: Vec<Timestamp>) -> Timestamp {
+pub(crate) fn oldest_quarter(mut expiries: Vec<Timestamp>) -> Timestamp {
     *expiries.select_nth_unstable(KEYS_LEN_MAX / 4).1
 }
 
@@ -128,7 +127,7 @@ mod tests {
     #[test]
     fn events_do_not_displace_the_keys_of_api_calls() {
         let mut state = State::new(GroupId::mesh());
-        state.semantics = semantics::SEPARATE_KEY_LIMITS;
+        state.semantics = spalla_shared::semantics::SEPARATE_KEY_LIMITS;
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
         insert(&mut context, start_key("visit-7"), None);
         for number in 0..3 * KEYS_LEN_MAX {

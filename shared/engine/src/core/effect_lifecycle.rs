@@ -305,7 +305,7 @@ fn audit(context: &mut ApplyContext, by: Actor, action: &str, effect: &Effect, r
     if let Request::DeviceCommand { command, .. } = &effect.request {
         data.push(("command", Value::String(command.clone())));
         // No flow receives the result of a test, so only this record says how far the command got.
-        if effect.owner == Owner::Detached && effect.priority.is_none() && context.state.semantics >= spalla_shared::semantics::DOORS {
+        if effect.owner == Owner::Detached && effect.priority.is_none() && context.state.rules().audits_answers_of_devices() {
             data.extend(["status", "confirmed"].into_iter().filter_map(|name| Some((name, result.as_ref().ok()?.get(name)?.clone()))));
         }
     }
@@ -316,10 +316,7 @@ fn audit(context: &mut ApplyContext, by: Actor, action: &str, effect: &Effect, r
         data.push(("problem", Value::String(problem.title.clone())));
         // A door that opens for a card has no flow whose trace would keep the answer of its lock.
         let is_refused = action == "effect.failed" && &*problem.title == "refused";
-        if is_refused
-            && matches!(effect.request, Request::DeviceCommand { .. })
-            && context.state.semantics >= spalla_shared::semantics::DOORS
-        {
+        if is_refused && matches!(effect.request, Request::DeviceCommand { .. }) && context.state.rules().audits_answers_of_devices() {
             data.extend(problem.detail.clone().map(|detail| ("detail", Value::String(detail))));
         }
     }

@@ -3,7 +3,6 @@
 use super::permission;
 use crate::state::State;
 use spalla_shared::id::SiteId;
-use spalla_shared::semantics::DOORS;
 use std::sync::Arc;
 
 pub(crate) const IN_EMERGENCY: &[&str] = &["role:fire-warden", "role:operator"];
@@ -12,7 +11,7 @@ pub(crate) const FOR_ALARMS: &[&str] = &["role:operator"];
 /// `to`, or else the first stand-in that an active person holds for the building.
 pub(crate) fn recipient(state: &State, to: Arc<str>, site: Option<&SiteId>, stand_ins: &[&str]) -> Arc<str> {
     let is_held = |to: &str| permission::has_recipient(state, to, site);
-    if state.semantics < DOORS || !to.starts_with("role:") || is_held(&to) {
+    if !state.rules().asks_fallback_roles() || !to.starts_with("role:") || is_held(&to) {
         return to;
     }
     stand_ins.iter().copied().find(|role| is_held(role)).map_or(to, Arc::from)

@@ -4,7 +4,6 @@ use crate::state::State;
 use spalla_shared::flow::plan::{Plan, Schedule};
 use spalla_shared::id::{DeviceId, InstanceId, SiteId};
 use spalla_shared::resource::Site;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::TimeZoneRules;
 use spalla_shared::value::Value;
@@ -112,7 +111,7 @@ pub fn local(state: &State, plan: &Plan, site: Option<&SiteId>) -> Value {
 pub fn sites(state: &State) -> Value {
     Value::object(state.sites.iter().map(|(name, site)| {
         let title = if site.title.is_empty() { name } else { &site.title };
-        let title = (state.semantics >= DOORS).then(|| ("title", Value::String(title.clone())));
+        let title = (state.rules().sites_have_titles()).then(|| ("title", Value::String(title.clone())));
         (name.clone(), Value::object(clock_fields(&site.time_zone, &site.rules, state.clock).into_iter().chain(title)))
     }))
 }

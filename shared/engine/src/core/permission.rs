@@ -6,7 +6,6 @@
 use crate::State;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::{Person, Role};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -61,7 +60,7 @@ pub fn holds(state: &State, person: &Person, role: &str, site: Option<&SiteId>) 
 
 fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a Arc<str>>, role: &str, site: Option<&SiteId>) -> bool {
     let mut has = |name: &str| roles.any(|own| **own == *name);
-    if state.semantics < GOVERNANCE {
+    if !state.rules().has_roles_for_sites() {
         return has(role);
     }
     let (role, site) = match (known_assignment(state, role), site) {
@@ -79,7 +78,7 @@ fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a Arc<str>>, ro
 /// Whether the person has `role` at one building at least.
 pub fn holds_anywhere(state: &State, person: &Person, role: &str) -> bool {
     let is_for_a_site = |own: &Arc<str>| own.starts_with(role) && meaning(state, own).0 == role;
-    holds(state, person, role, None) || state.semantics >= GOVERNANCE && person.roles.iter().any(is_for_a_site)
+    holds(state, person, role, None) || state.rules().has_roles_for_sites() && person.roles.iter().any(is_for_a_site)
 }
 
 /// Whether `to`, which is `user:ID` or `role:NAME`, means this person, for something of the building `site`. It means no one who has left.
@@ -260,6 +259,7 @@ mod tests {
     use rand::{RngExt, SeedableRng};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Site;
+    use spalla_shared::semantics::GOVERNANCE;
 
     fn decide_for(state: &State, roles: &[&str], verb: Verb, place: &Place) -> Result<Arc<str>, String> {
         decide(state, &roles.iter().map(|name| Arc::from(*name)).collect::<Vec<_>>(), verb, place)

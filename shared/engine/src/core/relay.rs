@@ -23,7 +23,6 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{DENIED_EVENT, Event, GRANTED_EVENT};
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::{DOORS, JOURNEYS};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -36,15 +35,15 @@ pub(crate) const LOSS_ALARM_INTERVAL_MS: u64 = 10 * 60 * 1000;
 
 /// Queues an item for group `to`. Returns false if the queue is full.
 pub(crate) fn enqueue(context: &mut ApplyContext, to: &GroupId, payload: RelayPayload) -> bool {
-    let has_one_decider = context.state.semantics >= DOORS;
+    let packs = context.state.rules().packs_relay_queues();
     let is_site = context.state.group.site().is_some();
     let outbox = context.state.relay.outboxes.entry(to.clone()).or_default();
     let (accepted, mut dropped) = outbox.push(context.now, payload);
-    if has_one_decider && is_site {
+    if packs && is_site {
         dropped += outbox.pack(PACKS_SIZE_MAX);
     }
     context.state.counters.dropped_events += dropped;
-    if has_one_decider && dropped > 0 {
+    if packs && dropped > 0 {
         report_loss(context, to, dropped);
     }
     accepted
@@ -97,7 +96,7 @@ fn open_loss_task(context: &mut ApplyContext, to: &GroupId, site: &str) {
 
 /// Items in one delivery to this group.
 pub fn delivery_len_max(to: &State) -> usize {
-    if to.semantics >= DOORS { LARGE_DELIVERY_LEN_MAX } else { DELIVERY_LEN_MAX }
+    if to.rules().delivers_large_batches() { LARGE_DELIVERY_LEN_MAX } else { DELIVERY_LEN_MAX }
 }
 
 /// Whether `count` more visits can be queued for group `to`.
@@ -117,7 +116,7 @@ pub(crate) fn enqueue_event(context: &mut ApplyContext, event: &Event, from: Opt
     if remote_flows.is_empty() {
         return;
     }
-    let mut budget = EntryBudget::with_reserve(context.state.semantics);
+    let mut budget = EntryBudget::with_reserve(context.state.rules());
     let mut targets = BTreeSet::new();
     for flow in remote_flows.iter().filter(|flow| flow.needs_event(&mut budget, event)) {
         targets.extend(sites(context.state).into_iter().filter(|site| flow.runs_at(site)));
@@ -140,17 +139,19 @@ pub(crate) fn is_opening_of_mesh(state: &State, event: &Event) -> bool {
 
 /// Whether the event reports a gap in what the mesh group has received from a site.
 pub(crate) fn is_overflow_of_site(state: &State, event: &Event) -> bool {
-    state.semantics >= DOORS && state.group == GroupId::mesh() && &*event.kind == OVERFLOW
+    state.rules().packs_relay_queues() && state.group == GroupId::mesh() && &*event.kind == OVERFLOW
 }
 
 pub(crate) fn has_listener(state: &State, event: &Event) -> bool {
-    let mut budget = EntryBudget::with_reserve(state.semantics);
+    let mut budget = EntryBudget::with_reserve(state.rules());
     state.flows_need_event(event) || state.remote_flows.iter().any(|flow| flow.needs_event(&mut budget, event))
 }
 
 /// Whether the event is an access decision, which the audit trail of the mesh group repeats, so that one trail has those of all buildings.
 pub(crate) fn is_decision_of_site(state: &State, event: &Event) -> bool {
-    state.semantics >= JOURNEYS && state.group == GroupId::mesh() && matches!(&*event.kind, GRANTED_EVENT | DENIED_EVENT)
+    state.rules().mesh_repeats_decisions_of_sites()
+        && state.group == GroupId::mesh()
+        && matches!(&*event.kind, GRANTED_EVENT | DENIED_EVENT)
 }
 
 /// Sites with a gateway that has started at least once.

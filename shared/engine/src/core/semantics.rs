@@ -9,7 +9,7 @@ use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::state::State;
 use spalla_shared::id::{Actor, NodeId};
-use spalla_shared::semantics::{BASELINE, GOVERNANCE};
+use spalla_shared::semantics::BASELINE;
 use spalla_shared::value::Value;
 
 /// Records which semantics version the build of `node` supports. Rejected with `not-found` if the gateway never started in this group.
@@ -62,9 +62,6 @@ pub(crate) fn enable(context: &mut ApplyContext, version: u32) -> Reply {
     if let Some(node) = unsupported_by(state, version) {
         let message = format!("semantics version {version} needs a newer build on every gateway; gateway {node} does not support it yet");
         return Err(Rejection::new("conflict", message));
-    }
-    if state.semantics < GOVERNANCE && version >= GOVERNANCE {
-        state.begin_retention();
     }
     state.semantics = version;
     context.audit(Actor::system(), "semantics.enabled", version.to_string(), Value::Null);

@@ -9,7 +9,6 @@ use crate::state::index::OwnedItem;
 use crate::state::provenance::has_left;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::{Actor, InstanceId, WorkItemId};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -70,7 +69,7 @@ pub fn is_assigned(state: &State, item: &WorkItem, person: &str) -> bool {
         let site = state.building_of_work_item(item);
         return state.people.get(person).is_some_and(|person| permission::is_recipient(state, person, &item.to, site.as_ref()));
     }
-    item.to.strip_prefix("user:") == Some(person) && (state.semantics < GOVERNANCE || !has_left(state, person))
+    item.to.strip_prefix("user:") == Some(person) && (!state.rules().leavers_hold_nothing() || !has_left(state, person))
 }
 
 /// Removes the votes of people who have left or lost the role, so that they complete no quorum.

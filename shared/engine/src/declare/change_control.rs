@@ -19,7 +19,6 @@ use crate::{Rejection, State};
 use spalla_shared::id::{Actor, DeviceId, SiteId};
 use spalla_shared::resource::policy::{ChangeKind, PolicyAction, PolicyMode};
 use spalla_shared::resource::{Area, Policy, Variant};
-use spalla_shared::semantics::GOVERNANCE;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -168,7 +167,7 @@ fn for_doors(state: &State, mode: PolicyMode, change: &Change, gains: &[Gain]) -
 /// everywhere can answer for several buildings at once.
 fn at_sites(state: &State, approval: RequiredApproval, sites: &BTreeSet<SiteId>) -> Vec<RequiredApproval> {
     let to = approval.to.clone();
-    let Some(role) = to.strip_prefix("role:").filter(|_| state.semantics >= GOVERNANCE) else { return vec![approval] };
+    let Some(role) = to.strip_prefix("role:").filter(|_| state.rules().has_roles_for_sites()) else { return vec![approval] };
     let holders = state.people.values().filter(|person| person.is_active() && person.roles.iter().any(|own| own.starts_with(role)));
     let (everywhere, others): (Vec<_>, Vec<_>) = holders.partition(|person| permission::holds(state, person, role, None));
     let has_local = others.iter().any(|person| sites.iter().any(|site| permission::holds(state, person, role, Some(site))));

@@ -9,21 +9,18 @@ use super::unused_secrets;
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::flows::schedule;
 use crate::state::State;
 use crate::visits;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::resource::ResourceKey;
-use spalla_shared::semantics::DELETIONS;
 use spalla_shared::value::Value;
 
 /// Users that an error names.
 const USERS_NAMED_MAX: usize = 5;
 
-/// Rejected with `unsupported`, `stale`, `not-found`, or `conflict` if the resource is in use.
+/// Rejected with `stale`, `not-found`, or `conflict` if the resource is in use.
 pub(crate) fn handle(context: &mut ApplyContext, resource: &ResourceKey, checked: Checked, by: &Actor) -> Reply {
-    semantics::require(context.state, checked.semantics.max(DELETIONS))?;
     if context.state.group != GroupId::mesh() {
         return Err(Rejection::new("invalid", "resources are declared and deleted in the mesh group"));
     }

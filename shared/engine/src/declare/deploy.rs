@@ -37,7 +37,7 @@ pub const STALE: &str = "stale";
 
 /// Declares resources that the mesh group accepted before, or that [`deploy`] admitted. Rejected with `conflict` and `limit`.
 pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by: &Actor) -> Reply {
-    if context.state.semantics < spalla_shared::semantics::STAGED_DEPLOYS {
+    if !context.state.rules().allows_large_deploys() {
         check_len(resources.len(), ENTRY_RESOURCES_MAX)?;
     }
     check_conflicts(context.state, resources)?;

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::outside_text::{Texts, mark};
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
-use spalla_shared::semantics::GOVERNANCE;
 
 /// The document of a declared resource. `kind` can be `flow`, with the name `namespace/name:version`.
 pub fn document(state: &State, kind: &str, name: &str) -> Option<Value> {
@@ -57,7 +56,7 @@ pub fn differing(state: &State, resources: &[Resource]) -> Vec<String> {
         let mut stored = resource.clone();
         stored.edit_texts(&mark);
         if let Resource::Person(person) = &mut stored
-            && state.semantics >= GOVERNANCE
+            && state.rules().merges_people_by_field()
         {
             *person = Draft::of_declaration(state, person, Source::Declaration).person().clone();
         }

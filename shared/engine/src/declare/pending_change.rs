@@ -30,7 +30,7 @@ use crate::{Rejection, State};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::resource::{AccessRule, BadgeState, Resource, ResourceKey, ResourceKind};
-use spalla_shared::semantics::{DOORS, GOVERNANCE};
+use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -64,8 +64,10 @@ fn after_ending(refusal: Rejection) -> Rejection {
 /// Applies what the change takes away from people: their activity, roles, groups and badges, and new denials. Returns the rest, if there was such a part.
 fn end_access(context: &mut ApplyContext, change: &Change, by: &Actor) -> Result<Option<Change>, Rejection> {
     let state = &*context.state;
+    if !state.rules().ends_access_without_approval() {
+        return Ok(None);
+    }
     match change {
-        _ if state.semantics < GOVERNANCE => Ok(None),
         Change::Resources(resources) => {
             let ending = |resource: &Resource| match resource {
                 Resource::Person(person) => edits::narrowed(state, person).map(Resource::Person),
@@ -120,12 +122,16 @@ fn denials(state: &State, resources: &[Resource]) -> Vec<Resource> {
 
 /// A change of members that needed no approval when it was `checked`. Rejected with `unsupported`, `stale` and the codes of [`members::check`].
 pub(crate) fn change_members(context: &mut ApplyContext, change: &MembersChange, checked: Checked, by: &Actor) -> Reply {
-    check(context, Checked { semantics: DOORS, ..checked })?;
+    check_fresh(context, checked)?;
     members::change(context, change, by)
 }
 
 fn check(context: &ApplyContext, checked: Checked) -> Result<(), Rejection> {
     semantics::require(context.state, checked.semantics)?;
+    check_fresh(context, checked)
+}
+
+fn check_fresh(context: &ApplyContext, checked: Checked) -> Result<(), Rejection> {
     let declared_index = context.state.declared_index;
     if checked.declared_index == declared_index {
         return Ok(());
@@ -146,7 +152,7 @@ fn take_effect(context: &mut ApplyContext, change: &Change, by: &Actor) -> Reply
         Change::Flow { flow, action } => versions::handle(context, flow, *action, by),
         Change::Deletion(resource) => deletion::delete_unused(context, resource, by),
         Change::Members(change) => members::change(context, change, by),
-        Change::Token(change) => tokens::change(context, change, by),
+        Change::Token(change) => semantics::require(context.state, GOVERNANCE).and_then(|()| tokens::change(context, change, by)),
         Change::Person(change) => edits::apply(context, change, by),
     }
 }
@@ -181,8 +187,9 @@ pub(crate) fn decide(
 /// The proposer can only withdraw the change, and can do so whatever their role.
 fn check_vote(state: &State, item: &WorkItem, pending: &PendingChange, by: &Actor, choice: &Arc<str>) -> Result<(), Rejection> {
     let forbidden = |message: &str| Err(Rejection::new("forbidden", message));
-    let (is_proposer, is_governed) = (is_proposer(state, pending, by), state.semantics >= GOVERNANCE);
-    let may_vote = work_items::may_act(state, item, by) && (!is_governed || by.as_str().starts_with("user:"));
+    let is_proposer = is_proposer(state, pending, by);
+    let knows_people = state.rules().knows_people_behind_tokens();
+    let may_vote = work_items::may_act(state, item, by) && (!knows_people || by.as_str().starts_with("user:"));
     if !(may_vote || is_proposer && **choice == *REJECT) {
         return forbidden(&format!("the work item is assigned to {}; {by} cannot act on it", item.to));
     }
@@ -203,7 +210,7 @@ fn check_vote(state: &State, item: &WorkItem, pending: &PendingChange, by: &Acto
              that login link again by e-mail (`spalla person login-mail`) and use it"
         ));
     }
-    if !is_governed || **choice != *APPROVE {
+    if !knows_people || **choice != *APPROVE {
         return Ok(());
     }
     if is_own_access(state, item, &pending.change, by) {
@@ -214,7 +221,7 @@ fn check_vote(state: &State, item: &WorkItem, pending: &PendingChange, by: &Acto
 
 fn is_proposer(state: &State, pending: &PendingChange, by: &Actor) -> bool {
     let is_behind = || humans_behind(state, by).iter().any(|id| pending.proposers.contains(&Actor::user(id)));
-    pending.proposers.contains(by) || state.semantics >= GOVERNANCE && is_behind()
+    pending.proposers.contains(by) || state.rules().knows_people_behind_tokens() && is_behind()
 }
 
 /// Whether the work item is that of a policy for grants, and the change names the voter as somebody who gets access.
@@ -228,13 +235,13 @@ fn is_own_access(state: &State, item: &WorkItem, change: &Change, by: &Actor) ->
 }
 
 fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item: &WorkItemId, vote: &Vote, checked: Checked) -> Reply {
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().leavers_hold_nothing() {
         work_items::drop_lapsed_votes(context.state, item);
     }
     let Some(WorkItem { kind: WorkItemKind::Approval { quorum, .. }, votes, .. }) = context.state.work_items.get(item) else {
         return Err(Rejection::new("invalid", "not an approval"));
     };
-    let takes_back = context.state.semantics >= GOVERNANCE && *vote.choice == *REJECT;
+    let takes_back = context.state.rules().approvers_can_take_back() && *vote.choice == *REJECT;
     if !takes_back && votes.iter().any(|previous| previous.by == vote.by) {
         return Ok(Accepted::Duplicate);
     }
@@ -255,7 +262,7 @@ fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item
     }
     let action = match () {
         () if pending.is_in_effect => "change.reviewed",
-        () if !is_last && context.state.semantics >= GOVERNANCE => "change.voted",
+        () if !is_last && context.state.rules().audits_votes_apart() => "change.voted",
         () => "change.approved",
     };
     context.audit(vote.by.clone(), action, subject, data);

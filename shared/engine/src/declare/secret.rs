@@ -4,21 +4,18 @@ use super::{deploy, unused_secrets};
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply, SecretCommand};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::flows::schedule;
 use crate::state::State;
 use crate::state::badge::KEY_SECRET;
 use crate::state::secret::{SealedSecret, StoredSecret};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::Resource;
-use spalla_shared::semantics::MESH_SECRETS;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Rejected with `unsupported`, `invalid`, `forbidden` (a removed gateway), `stale`, and the codes of a deploy.
+/// Rejected with `invalid`, `forbidden` (a removed gateway), `stale`, and the codes of a deploy.
 pub(crate) fn handle(context: &mut ApplyContext, command: &SecretCommand) -> Reply {
-    semantics::require(context.state, MESH_SECRETS)?;
     if context.state.group != GroupId::mesh() {
         return Err(Rejection::new("invalid", "secrets are stored in the mesh group"));
     }
@@ -92,6 +89,7 @@ mod tests {
     use crate::{Command, Entry, apply};
     use spalla_shared::resource;
     use spalla_shared::resource::MailServer;
+    use spalla_shared::semantics::MESH_SECRETS;
     use spalla_shared::time::Timestamp;
 
     const MAIL: &str = "{ kind: organisation, mail: { host: smtp.example.com, sender: a@example.com, user: anna } }";

@@ -11,14 +11,12 @@ use super::kinds::deployable;
 use crate::Rejection;
 use crate::command::{Accepted, Command, Reply, StagedCommand};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::flows::interpreter::Interpreter;
 use crate::state::staged_deploy::{StagedDeploy, StagedOutcome};
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::id::Actor;
 use spalla_shared::outside_text::{Texts, mark};
 use spalla_shared::resource::Resource;
-use spalla_shared::semantics::STAGED_DEPLOYS;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -29,11 +27,10 @@ pub const EXPIRY_MS: u64 = 60_000;
 /// How long other deploys are held back at most.
 pub const PRIORITY_MS: u64 = 10_000;
 
-/// `dispatch` applies the committed command. Rejected with `unsupported`, `busy`, `limit`, `late`, `invalid`, and with the codes of that
+/// `dispatch` applies the committed command. Rejected with `busy`, `limit`, `late`, `invalid`, and with the codes of that
 /// command.
 pub(crate) fn handle(interpreter: &mut Interpreter, command: &StagedCommand, dispatch: fn(&mut Interpreter, &Command) -> Reply) -> Reply {
     let context = &mut *interpreter.context;
-    semantics::require(context.state, STAGED_DEPLOYS)?;
     match command {
         StagedCommand::Add { id, part, resources } => add(context, id, *part, resources),
         StagedCommand::Prioritise { id } => {

@@ -10,7 +10,6 @@
 use crate::Rejection;
 use crate::command::{Accepted, BlockCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::people::credentials::await_confirmation;
 use crate::state::State;
 use crate::state::block::{Block, BlockTarget, Blocks, Lift, Revoked};
@@ -18,7 +17,6 @@ use crate::state::changes::Topic;
 use crate::state::retention::CUT_OFF_MAX_MS;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,9 +49,8 @@ pub fn missing(from: &Blocks, to: &Blocks) -> Option<BlockCommand> {
     (!blocks.is_empty() || !lifts.is_empty()).then_some(BlockCommand::Merge { blocks, lifts })
 }
 
-/// Rejected with `unsupported`, `invalid`, `limit` and `not-found`.
+/// Rejected with `invalid`, `limit` and `not-found`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &BlockCommand) -> Reply {
-    semantics::require(context.state, DOORS)?;
     match command {
         BlockCommand::Add { block } if context.state.blocks.knows(&block.id) => return Ok(Accepted::Duplicate),
         BlockCommand::Add { block } => {

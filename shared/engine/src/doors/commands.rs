@@ -19,7 +19,6 @@ use sha2::{Digest, Sha256};
 use spalla_shared::device::{Bound, CommandClass, CommandSpec, OPENING_EXPIRY_MAX_MS};
 use spalla_shared::id::{Actor, DeviceId, EffectId};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::{DOORS, EMERGENCIES};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -133,8 +132,10 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, device: &DeviceId, comman
     let ack_stage = AckStage::of(&spec);
     let request = Request::DeviceCommand { device: device.clone(), command: command.name.clone(), args: command.args.clone(), ack_stage };
     let is_access_decision = matches!(owner, Owner::Door { .. });
-    let is_for_responders = context.state.semantics >= DOORS && command.priority == Priority::Emergency && spec.opening_ms().is_some();
-    let priority = (is_access_decision && context.state.semantics >= EMERGENCIES || is_for_responders).then_some(command.priority);
+    let is_for_responders =
+        context.state.rules().opens_for_responders() && command.priority == Priority::Emergency && spec.opening_ms().is_some();
+    let priority =
+        (is_access_decision && context.state.rules().emergencies_outrank_lockdowns() || is_for_responders).then_some(command.priority);
     let effect = context.open_effect_with(owner, spec.class, deadline, request, priority);
     if let Some(key) = key {
         add_recent_command(context, device, key, effect, &spec, command);
@@ -272,10 +273,11 @@ pub fn was_just_sent(state: &State, device: &DeviceId, command: &str, args: &Val
 /// its result.
 fn join_recent_command(context: &mut ApplyContext, owner: &Owner, device: &DeviceId, key: &Arc<str>) -> Option<CallOutcome> {
     let now = context.now;
+    let rules = context.state.rules();
     let recent = context.state.device_commands.recent.get_mut(device)?.get_mut(key)?;
     // The opening may wait for the door contact long after the strike has locked again.
     let is_attempted = recent.effect.and_then(|effect| context.state.effects.get(&effect)).is_some_and(|effect| effect.attempt.is_some());
-    if context.state.semantics >= DOORS && matches!(owner, Owner::Door { .. }) && is_attempted && recent.until <= now {
+    if rules.repeats_lapsed_openings() && matches!(owner, Owner::Door { .. }) && is_attempted && recent.until <= now {
         recent.waiters.clear();
         context.state.index.remove_shared_command(device, key);
         return None;

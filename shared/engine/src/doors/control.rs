@@ -5,13 +5,12 @@
 //! ```
 //! Decisions use replicated data only. A presentation that arrives late never opens a door. `decision` has the order of the checks.
 
-mod credential;
+pub(crate) mod credential;
 mod decision;
 mod door_site;
 mod entitlement;
-mod legacy;
-mod opening;
-mod record;
+pub(crate) mod opening;
+pub(crate) mod record;
 mod shared_areas;
 
 pub use decision::REASON_LOCKDOWN;
@@ -23,12 +22,12 @@ pub(crate) use shared_areas::answer_question;
 
 use super::{interlock, presence};
 use crate::core::context::ApplyContext;
+use crate::legacy::v2;
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Presentation};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{CredentialId, DeviceId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 
 pub const PRESENTED_EVENT: &str = "spalla.device.presented";
@@ -66,18 +65,17 @@ pub(crate) fn handle_presentation(context: &mut ApplyContext, event: &Event, his
     let is_entry = presence::is_entry(context.state, event);
     let number_id = number_id(context.state, &reader, event);
     let presentation = Presentation { reader, door, at: event.time, is_entry, credential: id, badge: None, number_id, holder };
-    if context.state.semantics >= DOORS {
-        decision::decide(context, event, historical, presentation, snapshot);
-    } else {
-        legacy::decide(context, event, historical, &presentation, snapshot);
+    if !context.state.rules().site_decides_its_doors() {
+        return v2::decision::decide(context, event, historical, &presentation, snapshot);
     }
+    decision::decide(context, event, historical, presentation, snapshot);
 }
 
 pub(crate) fn number_id(state: &State, reader: &DeviceId, event: &Event) -> Option<std::sync::Arc<str>> {
-    (state.semantics >= DOORS).then(|| crate::people::badges::lookup::number_id(state, reader, &event.data)).flatten()
+    (state.rules().has_card_numbers()).then(|| crate::people::badges::lookup::number_id(state, reader, &event.data)).flatten()
 }
 
-fn check_age(context: &ApplyContext, event: &Event, historical: bool) -> Result<(), Denial> {
+pub(crate) fn check_age(context: &ApplyContext, event: &Event, historical: bool) -> Result<(), Denial> {
     match () {
         () if historical => Err("historical".into()),
         () if context.now.since(event.time) > PRESENTATION_AGE_MAX_MS => Err("too-old".into()),
@@ -86,7 +84,7 @@ fn check_age(context: &ApplyContext, event: &Event, historical: bool) -> Result<
     }
 }
 
-fn is_verified(event: &Event) -> bool {
+pub(crate) fn is_verified(event: &Event) -> bool {
     event.data.get("verified").and_then(Value::as_bool) == Some(true)
 }
 

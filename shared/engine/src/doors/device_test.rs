@@ -6,12 +6,12 @@ use super::modes::{self, DoorMode};
 use crate::command::{Accepted, Reply};
 use crate::core::caller::CallOutcome;
 use crate::core::context::ApplyContext;
+use crate::legacy::Rules;
 use crate::state::effect::Owner;
 use crate::state::precedence::{self, Priority};
 use crate::{Rejection, State};
 use spalla_shared::device::CommandClass;
 use spalla_shared::id::{Actor, DeviceId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub fn is_testable(name: &str, class: CommandClass) -> bool {
     match class {
         CommandClass::Opening => false,
         CommandClass::Securing => matches!(name, "lock" | "close"),
-        CommandClass::Neutral => !precedence::is_release(name) && Priority::of(DOORS, None, name) == Priority::Grant,
+        CommandClass::Neutral => !precedence::is_release(name) && Priority::of(Rules::NEWEST, None, name) == Priority::Grant,
     }
 }
 
@@ -40,7 +40,6 @@ pub fn require_normal_operation(state: &State, device: &DeviceId) -> Result<(), 
 
 /// Rejected with `not-found`, `invalid` or `conflict`; nothing is sent then.
 pub(crate) fn handle(context: &mut ApplyContext, device: &DeviceId, name: &Arc<str>, by: &Actor) -> Reply {
-    crate::core::semantics::require(context.state, DOORS)?;
     let known = context.state.devices.get(device).filter(|_| context.state.group.site() == Some(device.site()));
     let known = known.ok_or_else(|| Rejection::new("not-found", format!("this building has no device {device}")))?;
     if !context.state.command_spec(device, name).is_ok_and(|spec| is_testable(name, spec.class)) {

@@ -31,7 +31,6 @@ use spalla_shared::device::PASSED;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId};
 use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +86,8 @@ pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, pe
     // Whoever leaves a room is in the building, in a zone that the door does not tell.
     let leaves_room = inside == Some(false) && is_inner(context.state, &known.device);
     // A reader can open a door of another building, and the person is where the door is.
-    let far_door = known.device.opens.as_ref().filter(|door| context.state.semantics >= DOORS && door.site() != device.site());
+    let far_door =
+        known.device.opens.as_ref().filter(|door| context.state.rules().locates_people_at_the_door() && door.site() != device.site());
     let device = &far_door.unwrap_or(device).clone();
     let zone = context.state.devices.get(device).and_then(|known| known.device.zone.clone());
     let (inside, zone) = if leaves_room { (Some(true), None) } else { (inside, zone) };
@@ -172,7 +172,7 @@ pub(crate) fn counts_at_once(state: &State, door: &DeviceId, reader: &DeviceId, 
 pub(crate) fn with_badge_holder(context: &mut ApplyContext, event: &Event) -> Option<Event> {
     let device = event.source_device().filter(|_| event.kind.strip_prefix(DEVICE_EVENTS) == Some(PASSED))?;
     let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
-    if context.state.semantics < DOORS || person(context, &event.data, None).is_some() {
+    if !context.state.rules().site_decides_its_doors() || person(context, &event.data, None).is_some() {
         return None;
     }
     let named = event.data.get("credentialId").and_then(Value::as_str);
@@ -430,10 +430,10 @@ fn check_area(area: &Arc<str>, rule: AntiPassback, entering: bool, last: Option<
 
 /// The areas of `door` that have a rule, with the last passage of `holder`, from a replica of the mesh group.
 pub(crate) fn area_snapshots(mesh: &State, holder: Option<&Arc<str>>, door: &DeviceId, is_connected: bool) -> Vec<AreaSnapshot> {
-    let has_one_decider = mesh.semantics >= DOORS;
+    let site_decides = mesh.rules().site_decides_its_doors();
     let unreachable = &mesh.anti_passback.unreachable_sites;
     // A question would wait behind all that the site has not delivered yet.
-    let is_connected = is_connected && !(has_one_decider && unreachable.contains(&door.site()));
+    let is_connected = is_connected && !(site_decides && unreachable.contains(&door.site()));
     let snapshot = |(rule, area): (AntiPassback, &Area)| {
         let others: BTreeSet<SiteId> = area.doors.iter().map(DeviceId::site).filter(|other| *other != door.site()).collect();
         AreaSnapshot {
@@ -442,7 +442,7 @@ pub(crate) fn area_snapshots(mesh: &State, holder: Option<&Arc<str>>, door: &Dev
             passage: holder.and_then(|holder| mesh.anti_passback.last_passage(&area.name, holder)),
             opening: holder.and_then(|holder| mesh.anti_passback.awaited_entry(&area.name, holder, mesh.clock)).cloned(),
             spans_sites: others.iter().any(|other| !is_connected || unreachable.contains(other)),
-            is_shared: has_one_decider && !others.is_empty(),
+            is_shared: site_decides && !others.is_empty(),
         }
     };
     areas_with_rule(mesh, door).map(snapshot).collect()

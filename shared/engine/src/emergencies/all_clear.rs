@@ -4,7 +4,6 @@ use crate::core::permission;
 use crate::state::State;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::WorkItemId;
-use spalla_shared::semantics::DOORS;
 
 pub const CHOICE: &str = "all-clear";
 /// Is asked if no active person has the role of the fire chiefs.
@@ -21,7 +20,7 @@ pub(crate) fn fit_open(state: &mut State, id: &WorkItemId) {
 /// Fits an all-clear to the people who can give it now. Other work items stay as they are.
 pub(crate) fn fit(state: &State, item: &mut WorkItem) {
     let is_all_clear = matches!(&item.kind, WorkItemKind::Approval { choices, .. } if matches!(&choices[..], [only] if &**only == CHOICE));
-    if state.semantics < DOORS || !is_all_clear || !is_life_safety(state, item) {
+    if !state.rules().fits_all_clear_to_voters() || !is_all_clear || !is_life_safety(state, item) {
         return;
     }
     let site = state.building_of_work_item(item);

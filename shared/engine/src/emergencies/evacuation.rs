@@ -7,7 +7,6 @@ use crate::state::door_mode::Evacuation;
 use crate::state::instance::Instance;
 use crate::state::precedence::{Mode, Priority};
 use spalla_shared::id::SiteId;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,7 +70,7 @@ pub fn inside_at_alarm(mesh: &State, site: &SiteId) -> BTreeSet<Arc<str>> {
 pub(crate) fn instance_cancelled(mesh: &mut State, instance: &Instance) {
     let is_evacuation = mesh.flows.get(&instance.flow).is_some_and(|flow| flow.form() == Some(FORM))
         && mesh.plans.get(&instance.flow).is_some_and(|plan| plan.life_safety);
-    if mesh.semantics < DOORS || mesh.group.site().is_some() || !is_evacuation {
+    if !mesh.rules().has_door_modes() || mesh.group.site().is_some() || !is_evacuation {
         return;
     }
     let others = evacuations(mesh);

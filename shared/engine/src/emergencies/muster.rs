@@ -20,7 +20,7 @@ use crate::state::muster::{EvacuationMessage, Mark, MarkState, NotSeen, RollCall
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
-use spalla_shared::semantics::{DOORS, ROLL_CALLS};
+use spalla_shared::semantics::ROLL_CALLS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,6 @@ pub(crate) fn handle_expiry(context: &mut ApplyContext) {
 
 fn label(context: &mut ApplyContext, is_drill: bool, by: &Actor) -> Reply {
     check_supported(context.state)?;
-    semantics::require(context.state, DOORS)?;
     if context.state.roll_call.drill_since.is_some() == is_drill || *by == Actor::system() && drill::is_left_to_release(context) {
         return Ok(Accepted::Duplicate);
     }
@@ -191,7 +190,7 @@ fn is_sought(state: Option<MarkState>) -> bool {
 }
 
 fn announce(context: &mut ApplyContext, kind: &str, data: Value) {
-    let Some(site) = context.state.group.site().filter(|_| context.state.semantics >= DOORS) else { return };
+    let Some(site) = context.state.group.site().filter(|_| context.state.rules().announces_roll_calls()) else { return };
     let event = Event {
         id: context.new_id("event").into(),
         source: format!("/sites/{site}").into(),
@@ -207,7 +206,6 @@ fn announce(context: &mut ApplyContext, kind: &str, data: Value) {
 
 /// A newer message replaces the previous one of the site; a part of the same one adds its names.
 fn record_message(context: &mut ApplyContext, site: &SiteId, message: &EvacuationMessage) -> Reply {
-    semantics::require(context.state, DOORS)?;
     let named = message.not_reached.len() + message.sent_to.len();
     if named > MARKS_PER_COMMAND_MAX {
         return Err(Rejection::new("limit", format!("{named} people at once; send at most {MARKS_PER_COMMAND_MAX}")));
@@ -232,7 +230,6 @@ fn record_message(context: &mut ApplyContext, site: &SiteId, message: &Evacuatio
 
 fn record_links(context: &mut ApplyContext, recipients: u32, reached: u32, by: &Actor) -> Reply {
     check_supported(context.state)?;
-    semantics::require(context.state, DOORS)?;
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     let data = Value::object([("recipients", Value::Int(recipients.into())), ("reached", Value::Int(reached.into()))]);
     context.audit(by.clone(), "muster.links-sent", &site, data);
@@ -332,7 +329,7 @@ type LastVisits = BTreeMap<Arc<str>, InstanceId>;
 /// Reads the visits once for all `people`: an emergency waits for it.
 fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a Arc<str>>) -> LastVisits {
     let visitors: BTreeSet<&Arc<str>> = people.into_iter().filter(|person| !state.people.contains_key(*person)).collect();
-    if state.semantics < DOORS || visitors.is_empty() {
+    if !state.rules().roll_calls_mark_visits() || visitors.is_empty() {
         return LastVisits::new();
     }
     let all = state.visits.iter().filter_map(|(id, visit)| Some((&visit.journey.as_ref()?.visitor_id, id, visit)));

@@ -17,7 +17,6 @@ use crate::state::precedence::{self, Priority};
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{Call, Scope, Task, TaskKind};
 use spalla_shared::id::{Actor, DeviceId, EffectId, InstanceId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -238,15 +237,6 @@ pub(crate) fn instance_ended(context: &mut ApplyContext, id: &InstanceId) {
     }
 }
 
-/// Covers the lockdowns that are running when door modes come into force.
-pub(crate) fn adopt_running(context: &mut ApplyContext) {
-    let flows = context.state.flows_with_form("lockdown");
-    let running = context.state.instances.values().filter(|instance| flows.contains(&instance.flow));
-    let new = running.filter(|instance| implied_by(context.state, &instance.id).is_none());
-    let new: Vec<InstanceId> = new.map(|instance| instance.id.clone()).collect();
-    new.iter().for_each(|id| instance_started(context, id));
-}
-
 /// The lockdown that lasts until the instance resumes its doors or ends.
 pub(crate) fn implied_by<'a>(state: &'a State, instance: &InstanceId) -> Option<&'a ModeOrder> {
     state.door_modes.orders.iter().find(|order| order.is_implied && order.instance.as_ref() == Some(instance))
@@ -255,7 +245,7 @@ pub(crate) fn implied_by<'a>(state: &'a State, instance: &InstanceId) -> Option<
 /// A site flow starts or ends the lockdown of the building in which it runs, whichever one its input names.
 pub(crate) fn check_site_of_start(state: &State, new: &NewInstance) -> Result<(), Rejection> {
     let is_form = state.flows.get(&new.flow).is_some_and(|flow| matches!(flow.form(), Some("lockdown" | "end-lockdown")));
-    let named = new.input.get("site").and_then(Value::as_str).filter(|_| is_form && state.semantics >= DOORS);
+    let named = new.input.get("site").and_then(Value::as_str).filter(|_| is_form && state.rules().has_door_modes());
     match state.group.site().zip(named) {
         Some((own, named)) if own.as_str() != named => {
             let message = format!("{} would act on `{own}`, but its input names `{named}`; start it with `--group site:{named}`", new.flow);

@@ -7,9 +7,8 @@
 //! ```
 
 mod clues;
-mod places;
+pub(crate) mod places;
 pub mod plan;
-mod released;
 pub mod retention;
 pub(crate) mod scrub;
 pub mod subject;
@@ -17,7 +16,7 @@ pub mod subject;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
+use crate::legacy::v2;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::provenance::{self, Departure, Source};
@@ -25,7 +24,6 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::erasure::{ERASURE_EVENT, Erasure};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, GroupId};
-use spalla_shared::semantics::{DELETIONS, GOVERNANCE};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -35,13 +33,12 @@ pub const ERASURES_MAX: usize = 10_000;
 /// Action of the audit record of an erasure. Its subject is the pseudonym.
 pub const ERASED: &str = "person.erased";
 
-/// Rejected with `unsupported` and `invalid`.
+/// Rejected with `invalid`.
 pub(crate) fn handle(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) -> Reply {
-    semantics::require(context.state, DELETIONS)?;
     if context.state.group != GroupId::mesh() {
         return Err(Rejection::new("invalid", "people are erased in the mesh group"));
     }
-    if (erasure.marks.is_empty() && (erasure.ids.is_empty() || context.state.semantics < GOVERNANCE)) || erasure.pseudonym.is_empty() {
+    if (erasure.marks.is_empty() && (erasure.ids.is_empty() || !context.state.rules().erases_exactly())) || erasure.pseudonym.is_empty() {
         return Err(Rejection::new("invalid", "an erasure needs a pseudonym, and at least one text that identifies the person"));
     }
     if context.state.erasures.contains_key(&erasure.pseudonym) {
@@ -53,16 +50,7 @@ pub(crate) fn handle(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) 
 
 /// Also for site groups, which copy the erasures of the mesh group.
 pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
-    let mut stored = erasure.clone();
-    if context.state.semantics >= GOVERNANCE {
-        scrub::erase(context, erasure, by);
-        // Until now, this group has recorded the person: a site can have been cut off for days.
-        stored.at = stored.at.max(context.now);
-        erase_outside(context, &stored, Timestamp::MAX);
-        stored.mesh_at = context.state.group.site().map(|_| erasure.at);
-    } else {
-        released::erase(context, erasure, by);
-    }
+    let stored = erase_data(context, erasure, by);
     if context.state.erasures.len() >= ERASURES_MAX {
         // All groups forget the same one. Otherwise, the mesh group would send it again.
         let oldest = context.state.erasures.values().min_by_key(|known| known.decided_at()).map(|known| known.pseudonym.clone());
@@ -73,6 +61,21 @@ pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     [Topic::Resources, Topic::Visits, Topic::WorkItems, Topic::Areas].into_iter().for_each(|topic| context.changed(topic));
     // Copies the erasure to the groups of the sites.
     context.configuration_changed();
+}
+
+/// Returns the erasure as this group stores it.
+fn erase_data(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) -> Erasure {
+    if !context.state.rules().erases_exactly() {
+        v2::erasure::erase(context, erasure, by);
+        return erasure.clone();
+    }
+    scrub::erase(context, erasure, by);
+    let mut stored = erasure.clone();
+    // Until now, this group has recorded the person: a site can have been cut off for days.
+    stored.at = stored.at.max(context.now);
+    erase_outside(context, &stored, Timestamp::MAX);
+    stored.mesh_at = context.state.group.site().map(|_| erasure.at);
+    stored
 }
 
 /// Erases the person from the events up to `until` that wait for the control plane, from those that it has, and from the log.
@@ -103,7 +106,7 @@ pub fn erase_before_restore(state: &mut State, erasures: &[Erasure]) {
             scrub::erase(&mut context, erasure, &Actor::system());
             // Their dismissal can be lost, and nobody can repeat it for an erased person. An old list must not let them in again.
             for id in declared {
-                if context.state.semantics >= GOVERNANCE && provenance::departures(context.state, &id).is_empty() {
+                if context.state.rules().erases_exactly() && provenance::departures(context.state, &id).is_empty() {
                     let departure = Departure { source: Source::Manual, at: Some(erasure.at), by: None, is_missing: false };
                     context.state.provenance.set_absent(&id, vec![departure], true, index);
                 }

@@ -4,7 +4,7 @@ use crate::state::State;
 use spalla_shared::erasure::Erasure;
 use std::sync::Arc;
 
-pub(super) fn erase(state: &mut State, erasure: &Erasure) {
+pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
     let ids: Vec<Arc<str>> = state.presence.keys().filter(|id| erasure.is_person(id)).cloned().collect();
     for id in ids {
         if let Some(seen) = state.presence.remove(&id) {

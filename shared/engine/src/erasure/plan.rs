@@ -12,7 +12,6 @@ use spalla_shared::erasure::{Erasure, forms_of_id, is_specific};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::resource::policy::ChangeKind;
 use spalla_shared::resource::{ResourceKey, ResourceKind};
-use spalla_shared::semantics::GOVERNANCE;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -102,7 +101,7 @@ pub fn plan(groups: Groups, id: &str, also: &[&str], by: &Actor, erasure: Erasur
 impl Plan {
     /// The erasure as the mesh group can apply it, or the first obstacle.
     pub fn into_erasure(self, mesh: &State) -> Result<Erasure, Obstacle> {
-        let erasure = if mesh.semantics >= GOVERNANCE { self.erasure } else { self.erasure.only_marks() };
+        let erasure = if mesh.rules().erases_exactly() { self.erasure } else { self.erasure.only_marks() };
         self.obstacles.into_iter().next().map_or(Ok(erasure), Err)
     }
 

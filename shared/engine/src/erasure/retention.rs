@@ -6,7 +6,6 @@
 
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::doors::presence::EXIT_RETENTION_MS;
 use crate::erasure;
 use crate::people::credentials;
@@ -15,7 +14,6 @@ use crate::state::changes::Topic;
 use crate::state::retention::DAY_MS;
 use spalla_shared::erasure::{Erasure, forms_of_id};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
@@ -29,12 +27,11 @@ const INSIDE_KEPT_MIN_MS: u64 = 7 * DAY_MS;
 
 pub fn is_sweep_due(state: &State, now: Timestamp) -> bool {
     let retention = &state.retention;
-    state.semantics >= GOVERNANCE && (now.since(retention.swept_at) >= SWEEP_INTERVAL_MS || !retention.earlier_erasures.is_empty())
+    state.rules().expires_personal_data() && (now.since(retention.swept_at) >= SWEEP_INTERVAL_MS || !retention.earlier_erasures.is_empty())
 }
 
-/// Handles `Command::Sweep`. Rejected with `unsupported`.
+/// Handles `Command::Sweep`.
 pub(crate) fn sweep(context: &mut ApplyContext) -> Reply {
-    semantics::require(context.state, GOVERNANCE)?;
     let now = context.now;
     // One in each entry, because it reads the whole outbox.
     if let Some(earlier) = context.state.retention.earlier_erasures.pop_first().and_then(|name| context.state.erasures.get(&name).cloned())

@@ -19,7 +19,6 @@ use crate::visits::doors as visit_doors;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, GroupId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
@@ -62,7 +61,8 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     let reported = [("method", field("method")), ("reason", reason), ("direction", field("direction"))];
     let fields = [("person", person), ("reader", Value::from(reader.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
     let number = number_id(context.state, &reader, event).map(|id| ("numberId", Value::String(id)));
-    let origin = (site_offset_ms.is_some() && context.state.semantics >= DOORS).then(|| GroupId::of_site(&reader.site()));
+    let origin =
+        (site_offset_ms.is_some() && context.state.rules().mesh_repeats_decisions_of_sites()).then(|| GroupId::of_site(&reader.site()));
     let fields = fields.into_iter().chain(number).chain(origin.map(|group| ("decidedBy", Value::from(group.as_str()))));
     let data = Value::object(fields.chain(reported.into_iter().filter(|(_, value)| value.as_str().is_some())));
     context.audit(Actor::device(&reader), action, door.as_str(), data);
@@ -76,7 +76,7 @@ fn record_decision_of_system(context: &mut ApplyContext, event: &Event) {
         REFUSED_EVENT => Some(text("reason").unwrap_or("no-grant").into()),
         _ => return,
     };
-    if context.state.semantics >= DOORS
+    if context.state.rules().has_doors_of_other_systems()
         && let Some((credential, door)) = text("credentialId").zip(event.source_device())
         && system::has_door(context.state, &door)
     {

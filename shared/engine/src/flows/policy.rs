@@ -7,7 +7,7 @@
 
 pub(crate) mod approvals;
 pub(crate) mod decision;
-mod history;
+pub(crate) mod history;
 
 use crate::Rejection;
 use crate::core::caller::Caller;
@@ -22,14 +22,13 @@ use history::{requester, root_of};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::{Policy, PolicyAction, PolicyMode};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 pub use decision::{Decision, Facts, Lockdown, Subject, decide, matches_pattern};
 pub(crate) use history::{
-    add_history, adopt_open_questions, exported_history, forget_approvals, history_of_start, inherited_history, opened_doors,
-    record_changed_data, record_completed_task, record_decision, record_openings, record_vote,
+    add_history, exported_history, forget_approvals, history_of_start, inherited_history, opened_doors, record_changed_data,
+    record_completed_task, record_decision, record_openings, record_vote,
 };
 
 /// A policy denies the action.
@@ -124,7 +123,7 @@ fn decide_all(
 ) -> Result<(), Denial> {
     let is_exempt = is_evacuation || context.state.plans.get(&facts.flow).is_some_and(|plan| plan.life_safety);
     let policies: Vec<Arc<Policy>> = context.state.policies.values().filter(|policy| policy.mode != PolicyMode::Off).cloned().collect();
-    let has_questions = context.state.semantics >= GOVERNANCE;
+    let has_questions = context.state.rules().approvals_belong_to_questions();
     history::import_uses(context.state, &facts.instance);
     let decided = if has_questions { history::decided(context.state, &facts.instance) } else { Vec::new() };
     let reference = caller.map_or("", |caller| &*caller.reference);

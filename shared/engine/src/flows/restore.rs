@@ -8,7 +8,6 @@
 
 use crate::command::{Accepted, CallsCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::State;
 use crate::state::effect::{Effect, HttpRequest, Owner, Request};
 use crate::state::instance::{Instance, NextStep, Wait};
@@ -18,7 +17,6 @@ use spalla_shared::event::Event;
 use spalla_shared::flow::plan::TaskId;
 use spalla_shared::id::InstanceId;
 use spalla_shared::problem::{Problem, SPALLA_TYPE_BASE};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -73,7 +71,6 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &CallsCommand) -> Repl
     match command {
         CallsCommand::SetSeed { .. } if context.state.calls.seed.is_some() => return Ok(Accepted::Duplicate),
         CallsCommand::SetSeed { seed } => {
-            semantics::require(context.state, GOVERNANCE)?;
             context.state.calls.seed = Some(seed.clone());
         }
         CallsCommand::Restored => doubt_instances(context),

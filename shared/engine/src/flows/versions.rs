@@ -10,7 +10,6 @@ use crate::core::context::ApplyContext;
 use crate::state::{RemovedFlow, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::SETTINGS;
 use spalla_shared::value::Value;
 
 /// Removed versions whose content is remembered: far more than have running instances at a site.
@@ -48,7 +47,7 @@ pub(crate) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
 }
 
 fn remember(state: &mut State, removed: RemovedFlow) {
-    let (keeps_library, removed_flows) = (state.semantics >= SETTINGS, &mut state.removed_flows);
+    let (keeps_library, removed_flows) = (state.rules().remembers_removed_library_flows(), &mut state.removed_flows);
     removed_flows.retain(|earlier| earlier.key != removed.key);
     if removed_flows.len() >= REMOVED_MAX {
         // Gateways deploy a default flow of the library unless the mesh remembers that it was removed.

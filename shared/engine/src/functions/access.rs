@@ -7,6 +7,7 @@ use crate::core::context::ApplyContext;
 use crate::core::local_time::{self, AppliedTimeZone};
 use crate::flows::policy::{self, Subject};
 use crate::flows::reach;
+use crate::legacy::v2;
 use crate::people::badges::changes as badges;
 use crate::people::credentials::{end_grant, remove_ended_credentials, revoke_credential};
 use crate::provisioning::{passes, system};
@@ -21,7 +22,6 @@ use spalla_shared::id::{Actor, CredentialId, DeviceId, GrantId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::resource::policy::PolicyAction;
-use spalla_shared::semantics::{DOORS, GOVERNANCE};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -29,15 +29,13 @@ use std::sync::Arc;
 /// Credentials and grants of one group, including ended ones that are still kept.
 const CREDENTIALS_MAX: usize = 50_000;
 const GRANTS_MAX: usize = 50_000;
-/// Before semantics version 3, ended credentials are removed each time this many credentials were added.
-const SWEEP_EVERY: usize = 1024;
 const SIGN_DEADLINE_MS: u64 = 30_000;
 /// A system that is down delays a flow by no more than this.
 const CONFIRMATION_WAIT_MS: u64 = 10_000;
 const DOORS_MAX: usize = 1_000;
 
 pub fn issue(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let number = if context.state.semantics >= DOORS { checked_number(context, with)? } else { None };
+    let number = if context.state.rules().has_card_numbers() { checked_number(context, with)? } else { None };
     let Credential { id, holder, kind, valid_from, valid_until, claims, .. } = create_credential(context, &owner, caller, with)?;
     if let Some(number) = number {
         badges::set_number(context.state, &id, number);
@@ -126,7 +124,7 @@ pub(super) fn create_credential(
 
 fn sweep(context: &mut ApplyContext) {
     let count = context.state.credentials.len();
-    let is_due = context.state.semantics < GOVERNANCE && count % SWEEP_EVERY == SWEEP_EVERY - 1;
+    let is_due = !context.state.rules().expires_personal_data() && v2::credentials::is_sweep_due(count);
     if is_due || count >= CREDENTIALS_MAX {
         remove_ended_credentials(context.state, context.now, |_, _| false);
     }
@@ -145,7 +143,7 @@ pub fn revoke(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
 /// confirmation of such systems; the grant is in force meanwhile.
 pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let state = &*context.state;
-    let lacks_number = state.semantics >= DOORS
+    let lacks_number = state.rules().has_card_numbers()
         && state.credentials.get(&credential_id(with)?).is_some_and(|credential| !passes::has_number(state, credential));
     if lacks_number
         && let Ok((_, doors)) = area_or_doors(context, with)
@@ -162,7 +160,7 @@ pub fn grant(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Ar
     let is_awaited = |door: &&DeviceId| system::has_door(state, door) && state.group.site().is_none_or(|site| door.site() == site);
     let mut doors: Vec<DeviceId> =
         state.grants.get(&grant).into_iter().flat_map(|grant| &grant.doors).filter(is_awaited).cloned().collect();
-    if doors.is_empty() || state.semantics < DOORS {
+    if doors.is_empty() || !state.rules().has_doors_of_other_systems() {
         return Ok(outcome);
     }
     if lacks_number {
@@ -246,7 +244,7 @@ pub fn revoke_grant(context: &mut ApplyContext, _owner: Owner, caller: &Caller, 
 
 /// Every credential and every grant passes this.
 fn check_holder(context: &ApplyContext, holder: &str) -> Result<(), Problem> {
-    if context.state.semantics >= GOVERNANCE && is_name_of_leaver(context.state, holder) {
+    if context.state.rules().leavers_hold_nothing() && is_name_of_leaver(context.state, holder) {
         return Err(Problem::standard("authorization", 403, format!("`{holder}` has left, and cannot get a credential")));
     }
     Ok(())

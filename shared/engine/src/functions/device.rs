@@ -12,12 +12,10 @@ use crate::state::State;
 use crate::state::device_command::{AckMode, GroupCall, GroupMember};
 use crate::state::effect::{Owner, Request};
 use crate::state::precedence::{self, Priority};
-use sha2::Digest;
 use spalla_shared::device::CommandClass;
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
-use spalla_shared::semantics::{DEVICE_SELECTION, DOORS};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -33,12 +31,12 @@ const READ_DEADLINE_MS: u64 = 5_000;
 const MAX_AGE_DEFAULT_MS: u64 = 5 * 60 * 1000;
 
 pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let is_list = context.state.semantics >= DEVICE_SELECTION && with.get("target").is_none() && with.get("targets").is_some();
+    let is_list = context.state.rules().selects_devices_by_capability() && with.get("target").is_none() && with.get("targets").is_some();
     let target = if is_list { None } else { Some(with.text("target")?) };
     let command = with.text("command")?;
     let ack = with.inside("ack");
     let mode = match ack.text_or_none("mode")?.as_deref() {
-        None | Some("all") if context.state.semantics >= DOORS && ack.flag("partial") => AckMode::Partial,
+        None | Some("all") if context.state.rules().accepts_partial_acks() && ack.flag("partial") => AckMode::Partial,
         None | Some("all") => AckMode::All,
         Some("one") => AckMode::One,
         Some(_) => return Err(invalid_argument("ack.mode", "must be `one` or `all`")),
@@ -48,8 +46,8 @@ pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
         return Err(invalid_argument("args", &format!("is larger than {ARGS_SIZE_MAX} bytes")));
     }
     let plan = context.state.plans.get(&caller.flow).map(AsRef::as_ref);
-    let mut priority = Priority::of(context.state.semantics, plan, &command);
-    if context.state.semantics >= DOORS && with.flag("responders") {
+    let mut priority = Priority::of(context.state.rules(), plan, &command);
+    if context.state.rules().opens_for_responders() && with.flag("responders") {
         check_responders(context.state, caller, target.as_deref(), &command)?;
         priority = priority.max(Priority::Emergency);
     }

@@ -10,7 +10,6 @@ use crate::state::precedence::EVACUATION_COMMAND;
 use spalla_shared::device::Cover;
 use spalla_shared::id::SiteId;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 
@@ -45,7 +44,7 @@ pub fn list(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: A
     }
     let sites = Value::array(sites.iter().map(|site| Value::from(site.as_str())).collect());
     let mut output = vec![("devices", Value::array(devices)), ("unsupported", Value::array(unsupported)), ("sites", sites)];
-    if state.semantics >= DOORS {
+    if state.rules().lists_evacuated_sites() {
         let evacuated: Vec<Value> = evacuations(state).keys().map(|site| Value::from(site.as_str())).collect();
         output.extend((!evacuated.is_empty()).then(|| ("evacuated", Value::array(evacuated))));
     }

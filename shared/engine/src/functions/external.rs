@@ -11,7 +11,6 @@ use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::Actor;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -26,7 +25,7 @@ pub fn notify(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: A
 }
 
 pub fn broadcast(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let time_ms = if context.state.semantics >= DOORS { BROADCAST_DEADLINE_MS } else { DEADLINE_MS };
+    let time_ms = if context.state.rules().gives_broadcasts_more_time() { BROADCAST_DEADLINE_MS } else { DEADLINE_MS };
     notify_recipient(context, owner, caller, with, "audience", time_ms)
 }
 
@@ -39,7 +38,7 @@ fn notify_recipient(
     recipient: &str,
     time_ms: u64,
 ) -> Result<CallOutcome, Problem> {
-    let via = if context.state.semantics >= spalla_shared::semantics::JOURNEYS { with.text_or_none("via")? } else { None };
+    let via = if context.state.rules().messages_choose_their_channel() { with.text_or_none("via")? } else { None };
     let request = Request::Notify { to: with.text(recipient)?, template: with.text("template")?, data: bounded(with, "data")?, via };
     policy::check(context, caller, PolicyAction::Message, with.0, Subject::default(), false)?;
     Ok(open_effect_for(context, owner, caller, request, time_ms))

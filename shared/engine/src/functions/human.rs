@@ -12,7 +12,6 @@ use crate::state::effect::Owner;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::Actor;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -70,7 +69,9 @@ fn create_work_item(
     if !has_prefix("user:") && !has_prefix("role:") {
         return Err(invalid_argument("to", "must be `user:<id>` or `role:<name>`"));
     }
-    if context.state.semantics >= GOVERNANCE && to.strip_prefix("user:").is_some_and(|person| lifecycle::has_left(context.state, person)) {
+    if context.state.rules().leavers_hold_nothing()
+        && to.strip_prefix("user:").is_some_and(|person| lifecycle::has_left(context.state, person))
+    {
         to = STAND_IN.into();
     }
     if let Some(stand_ins) = stand_ins(context, caller, &kind) {

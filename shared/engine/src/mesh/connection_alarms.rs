@@ -2,7 +2,6 @@
 
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::core::work_items;
 use crate::state::State;
 use crate::state::changes::Topic;
@@ -11,12 +10,9 @@ use crate::state::feed::feed_key;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{CONNECTION_ALARM_ENDED, Event};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::CONNECTOR_RULES;
 use spalla_shared::value::Value;
 
-/// Rejected with `unsupported`.
 pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_raised: bool) -> Reply {
-    semantics::require(context.state, CONNECTOR_RULES)?;
     match context.state.connection_alarms.iter().position(|(known, _)| known == alarm) {
         None if is_raised => {
             let title = text(context.state, alarm);

@@ -21,7 +21,6 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::CapabilityKind;
 use spalla_shared::event::{Event, LOST, RESTORED};
 use spalla_shared::id::{Actor, DeviceId, EffectId, GroupId, NodeId, SiteId};
-use spalla_shared::semantics::DEVICE_SELECTION;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -185,7 +184,7 @@ fn report_connection(context: &mut ApplyContext, device: &DeviceId, kind: &str, 
     let profile = context.state.profiles.get(&known.device.profile);
     let is_alarm = profile.is_some_and(|profile| profile.capabilities.iter().any(|capability| capability.kind == CapabilityKind::Alarm));
     let mut fields = data.as_object().cloned().unwrap_or_default();
-    if context.state.semantics >= DEVICE_SELECTION {
+    if context.state.rules().selects_devices_by_capability() {
         let kinds = profile.into_iter().flat_map(|profile| &profile.capabilities).map(|capability| capability.kind.as_str());
         fields.insert("kinds".into(), Value::array(kinds.collect::<BTreeSet<_>>().into_iter().map(Value::from).collect()));
     }

@@ -20,7 +20,6 @@ use crate::state::presence::LastSeen;
 use crate::visits::lost_visits;
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
@@ -58,7 +57,7 @@ impl State {
         // Only the mesh group tracks which sites are unreachable.
         self.anti_passback.unreachable_sites.clear();
         // Then every gateway of the mesh runs a build that knows these parts of the state.
-        if self.semantics.max(mesh.semantics) >= GOVERNANCE || mesh.calls.restored_at.is_some() {
+        if self.rules().max(mesh.rules()).recovers_lost_site_data() || mesh.calls.restored_at.is_some() {
             lost_modes::end(self, mesh);
             self.lost_visits = lost_visits::find(self, mesh);
             self.take_later_passages(mesh);
@@ -129,6 +128,7 @@ mod tests {
     use crate::state::effect::Owner;
     use crate::state::relay::{ITEM_SEQ_GAP, RelayItem, RelayPayload};
     use crate::{Command, Entry, apply};
+    use spalla_shared::semantics::GOVERNANCE;
 
     fn apply_member(state: &mut State, command: MemberCommand) -> Reply {
         let entry = Entry { index: state.applied + 1, at: Timestamp(7), command: Command::Member(command) };

@@ -21,7 +21,6 @@ use crate::visits::{copies, lost_visits};
 use spalla_shared::erasure::{Erasure, NameFilter, texts_of};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, GroupId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
@@ -76,7 +75,7 @@ fn receive(interpreter: &mut Interpreter, from: &GroupId, items: &[RelayItem], u
 
 /// The erasures that the sender may not have known when it queued the items.
 fn unknown_erasures(context: &ApplyContext, items: &[RelayItem]) -> NameFilter {
-    let Some(oldest) = items.first().filter(|_| context.state.semantics >= DOORS) else { return NameFilter::new([]) };
+    let Some(oldest) = items.first().filter(|_| context.state.rules().erases_relayed_items()) else { return NameFilter::new([]) };
     let margin_ms = if is_late(context, oldest) { CUT_OFF_MAX_MS } else { 0 };
     NameFilter::new(context.state.erasures.values().filter(|erasure| oldest.at <= erasure.at.plus(margin_ms)))
 }
@@ -111,7 +110,7 @@ fn is_late(context: &ApplyContext, item: &RelayItem) -> bool {
 
 fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem) {
     let late = is_late(interpreter.context, item);
-    let offset_ms = if interpreter.context.state.semantics >= DOORS { item.offset_ms } else { 0 };
+    let offset_ms = if interpreter.context.state.rules().corrects_relayed_times() { item.offset_ms } else { 0 };
     match &item.payload {
         RelayPayload::FlowEvent { event } if relay::is_opening_of_mesh(interpreter.context.state, event) => {
             openings::receive_opening(interpreter.context, event);

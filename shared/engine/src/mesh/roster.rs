@@ -12,14 +12,13 @@ use crate::people::identity;
 use crate::state::State;
 use crate::state::roster::{Invitation, Member, Roster, VotingPolicy};
 use spalla_shared::id::{Actor, NodeId, SiteId};
-use spalla_shared::semantics::{GOVERNANCE, LARGE_MESHES};
 use spalla_shared::topic::is_level;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Gateways per mesh: the leader sends heartbeats to each of them.
 pub const MEMBERS_MAX: usize = 128;
-/// The limit before [`LARGE_MESHES`].
+/// The limit without `Rules::allows_large_meshes`.
 const MEMBERS_MAX_BASELINE: usize = 64;
 /// Open invitations: one for each gateway that is being set up, plus unused ones that have not expired.
 pub const INVITATIONS_MAX: usize = 32;
@@ -148,7 +147,7 @@ fn remove(context: &mut ApplyContext, node: NodeId, keep_credentials: bool, by: 
     if roster.is_removed(node) {
         // A restore or a recovery removes gateways, and keeps what they have signed.
         let has_keys = context.state.identity.signing_keys.values().any(|key| key.node == node);
-        if has_keys && !keep_credentials && context.state.semantics >= GOVERNANCE {
+        if has_keys && !keep_credentials && context.state.rules().revokes_keys_of_removed_gateways() {
             identity::remove_signing_keys(context, node);
             context.audit(by.clone(), "mesh.removed", format!("node:{node}"), Value::empty_object());
             return Ok(Accepted::Member { node });
@@ -225,7 +224,7 @@ fn check_address(site: &SiteId, address: &str) -> Result<(), Rejection> {
 }
 
 fn members_max(state: &State) -> usize {
-    if state.semantics >= LARGE_MESHES { MEMBERS_MAX } else { MEMBERS_MAX_BASELINE }
+    if state.rules().allows_large_meshes() { MEMBERS_MAX } else { MEMBERS_MAX_BASELINE }
 }
 
 fn mesh_full(members_max: usize) -> Rejection {

@@ -9,7 +9,7 @@ use crate::Rejection;
 use crate::command::{Accepted, AccessSnapshot, Reply, SiteCommand};
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
-use crate::core::{relay, semantics};
+use crate::core::relay;
 use crate::declare::{deletion, deploy};
 use crate::doors::door_control;
 use crate::doors::identification::PIN_HASH;
@@ -28,7 +28,6 @@ use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, CredentialId, GroupId, NodeId};
 use spalla_shared::resource::{BadgeKind, Resource, ResourceKey};
-use spalla_shared::semantics::{DOORS, JOURNEYS};
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -50,8 +49,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, command: &SiteCommand) -> Re
         return Err(Rejection::new("invalid", format!("group `{}` is not a site group", context.state.group)));
     }
     match command {
-        SiteCommand::Mirror { resources, semantics, flows, upto, deleted, erasures } => {
-            semantics::require(context.state, *semantics)?;
+        SiteCommand::Mirror { resources, flows, upto, deleted, erasures, .. } => {
             let by = Actor::new(format!("group:{}", GroupId::mesh()));
             let is_new = |erasure: &&Erasure| !context.state.erasures.contains_key(&erasure.pseudonym);
             let new: Vec<&Erasure> = erasures.iter().filter(is_new).collect();
@@ -67,7 +65,6 @@ pub(crate) fn handle(interpreter: &mut Interpreter, command: &SiteCommand) -> Re
         }
         SiteCommand::RemoveNodes { nodes } => remove_nodes(context, nodes),
         SiteCommand::KnownContacts { is_open } => {
-            semantics::require(context.state, DOORS)?;
             door_control::alarms::record_known_contacts(context, is_open);
             Ok(Accepted::Applied)
         }
@@ -170,7 +167,7 @@ pub fn access_snapshot(mesh: &State, event: &Event, holder: Option<&Arc<str>>, i
 
 /// The holder of the credential in a device event, if this site group has issued it. The site group then handles the event.
 pub fn own_holder(site: &State, event: &Event) -> Option<Arc<str>> {
-    let id = event.data.get("credentialId").and_then(Value::as_str).filter(|_| site.semantics >= JOURNEYS)?;
+    let id = event.data.get("credentialId").and_then(Value::as_str).filter(|_| site.rules().site_keeps_its_credentials())?;
     site.credentials.get(&CredentialId::new(id)).map(|credential| credential.holder.clone())
 }
 

@@ -9,7 +9,6 @@ use crate::state::index::OwnedItem;
 use crate::state::provenance::names_of;
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::id::{Actor, CredentialId, GrantId, InstanceId};
-use spalla_shared::semantics::{DOORS, GOVERNANCE};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::cell::LazyCell;
@@ -72,7 +71,8 @@ pub fn revoke_of_leavers(context: &mut ApplyContext, leavers: &Leavers) {
 
 /// Each with who has ended the access of its holder.
 fn credentials_of(state: &State, leavers: &Leavers) -> Vec<(CredentialId, Actor)> {
-    let declared = leavers.iter().filter_map(|(id, (_, by))| Some((state.people.get(id)?, by))).filter(|_| state.semantics >= GOVERNANCE);
+    let declared =
+        leavers.iter().filter_map(|(id, (_, by))| Some((state.people.get(id)?, by))).filter(|_| state.rules().leavers_hold_nothing());
     let names: BTreeMap<String, &Actor> = declared.flat_map(|(person, by)| names_of(person).map(move |name| (name, by))).collect();
     let staying = state.people.values().filter(|person| person.is_active() && !leavers.contains_key(&person.id));
     let names_of_others: LazyCell<BTreeSet<String>, _> = LazyCell::new(|| staying.flat_map(names_of).collect());
@@ -102,7 +102,7 @@ pub(crate) fn remove_ended_credentials(state: &mut State, now: Timestamp, is_nee
 
 /// Makes the mesh group wait for each site to confirm that it has what the current entry revokes.
 pub(crate) fn await_confirmation(state: &mut State, revoked: Revoked) {
-    if state.semantics < DOORS || state.group.site().is_some() {
+    if !state.rules().sites_confirm_revocations() || state.group.site().is_some() {
         return;
     }
     let revocations = &mut state.revocations;

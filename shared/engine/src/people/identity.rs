@@ -10,11 +10,9 @@ pub mod tokens;
 use crate::Rejection;
 use crate::command::{Accepted, IdentityCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::identity::{LoginCode, MachineLoginAnswer, SigningKey};
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::resource::Person;
-use spalla_shared::semantics::{GOVERNANCE, PROVIDER_LOGINS, REVOCATION_OF_SIGNING_KEYS};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -37,21 +35,21 @@ const ENDED_SESSIONS_MAX: usize = 10_000;
 
 /// Rejected with `invalid`, `limit`, `conflict`, `not-found`, or `forbidden` (a login code that is not valid).
 pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> Reply {
-    let (now, is_governed) = (context.now, context.state.semantics >= GOVERNANCE);
-    if is_governed {
+    let rules = context.state.rules();
+    if rules.checks_standing_of_senders() {
         require_standing(context, command)?;
     }
-    let identity = &mut context.state.identity;
-    identity.login_codes.retain(|_, code| code.expires_at > now);
-    // A token that has expired by mistake can be renewed for a while.
-    identity.api_tokens.retain(|_, token| token.expires_at > now || is_governed && token.needs_renewal(now));
-    identity.ended_sessions.retain(|_, until| *until > now);
-    identity.machine_logins.retain(|_, login| login.expires_at > now);
+    forget_expired(context);
     match command {
         IdentityCommand::AddSigningKey { node, key } => add_signing_key(context, *node, key),
         IdentityCommand::RevokeSigningKeys { node, keep, by } => revoke_signing_keys(context, *node, keep, by),
         IdentityCommand::AddLoginCode { code, person, until, by, is_mailed } => {
-            let login_code = LoginCode { person: person.clone(), expires_at: *until, by: by.clone(), is_mailed: *is_mailed && is_governed };
+            let login_code = LoginCode {
+                person: person.clone(),
+                expires_at: *until,
+                by: by.clone(),
+                is_mailed: *is_mailed && rules.tracks_holders_of_login_links(),
+            };
             add_login_code(context, code, login_code)
         }
         IdentityCommand::UseLoginCode { code, password_hash } => use_login_code(context, code, password_hash.as_ref()),
@@ -77,6 +75,17 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> R
             provider_login::handle(context, subject, person, name, roles)
         }
     }
+}
+
+pub(crate) fn forget_expired(context: &mut ApplyContext) {
+    let now = context.now;
+    let can_renew = context.state.rules().tokens_can_be_renewed();
+    let identity = &mut context.state.identity;
+    identity.login_codes.retain(|_, code| code.expires_at > now);
+    // A token that has expired by mistake can be renewed for a while.
+    identity.api_tokens.retain(|_, token| token.expires_at > now || (can_renew && token.needs_renewal(now)));
+    identity.ended_sessions.retain(|_, until| *until > now);
+    identity.machine_logins.retain(|_, login| login.expires_at > now);
 }
 
 /// A gateway has authenticated the sender before it proposed the command, and the sender can have lost their access since. Commands that
@@ -114,7 +123,7 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
 }
 
 /// Ends everything with which the person could log in or act: sessions, password, passkeys, machine logins, personal tokens, and the login
-/// codes that are for them or from them. For a person who leaves, and for the removal of a login, since semantics version 3.
+/// codes that are for them or from them. For a person who leaves, and for the removal of a login.
 pub(crate) fn end_logins(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) {
     tokens::remove_personal(context, person, by);
     let (known, actor) = (context.state.people.get(person), Actor::user(person));
@@ -160,7 +169,6 @@ fn add_signing_key(context: &mut ApplyContext, node: NodeId, key: &Arc<str>) -> 
 }
 
 fn revoke_signing_keys(context: &mut ApplyContext, node: NodeId, keep: &Arc<str>, by: &Actor) -> Reply {
-    semantics::require(context.state, REVOCATION_OF_SIGNING_KEYS)?;
     let keys = &mut context.state.identity.signing_keys;
     if keys.get(keep).is_none_or(|key| key.node != node) {
         return Err(Rejection::new("not-found", format!("the signing key to keep is not registered for gateway {node}")));
@@ -194,7 +202,7 @@ fn use_login_code(context: &mut ApplyContext, code: &Arc<str>, password_hash: Op
     let Some(used) = context.state.identity.login_codes.remove(code) else {
         return Err(Rejection::new("forbidden", "this login code is not valid: it was used or has expired; ask an operator for a new one"));
     };
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().tracks_holders_of_login_links() {
         crate::core::standing::record_holders(context.state, &used, password_hash.is_some());
     }
     let actor = Actor::user(&used.person);
@@ -230,11 +238,11 @@ fn add_first_operator(context: &mut ApplyContext, person: &Arc<str>, password_ha
 
 /// Ends all sessions of the person.
 fn set_password(context: &mut ApplyContext, person: &Arc<str>, password_hash: Option<&Arc<str>>, by: &Actor) -> Reply {
-    if password_hash.is_none() && context.state.semantics >= GOVERNANCE && context.state.people.contains_key(person) {
+    if password_hash.is_none() && context.state.rules().removes_whole_logins() && context.state.people.contains_key(person) {
         return Ok(remove_login(context, person, by));
     }
     require_person(context, person)?;
-    let blocks_provider = context.state.semantics >= PROVIDER_LOGINS;
+    let blocks_provider = context.state.rules().removed_password_blocks_provider();
     let account = context.state.identity.account_mut(person);
     account.password_hash = password_hash.cloned();
     account.is_blocked = password_hash.is_none() && blocks_provider;
@@ -273,8 +281,8 @@ fn end_session(context: &mut ApplyContext, session: &Arc<str>, person: &Arc<str>
 fn require_person(context: &ApplyContext, person: &Arc<str>) -> Result<(), Rejection> {
     match context.state.people.get(person) {
         Some(known) if !known.is_active() => {
-            let is_governed = context.state.semantics >= GOVERNANCE;
-            let remedy = if is_governed { "run `spalla person reactivate`" } else { "declare the person with `active: true`" };
+            let has_command = context.state.rules().reactivates_by_command();
+            let remedy = if has_command { "run `spalla person reactivate`" } else { "declare the person with `active: true`" };
             let message = format!("{person} has left and cannot get a login; first {remedy}");
             Err(Rejection::new("conflict", message))
         }

@@ -13,13 +13,12 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{CredentialId, DeviceId};
 use spalla_shared::resource::BadgeState;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
 /// For the event `admitted`, before it is recorded. Returns the reason for the audit trail. Only the group of the site raises the alarm.
 pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'static str> {
-    let door = event.source_device().filter(|_| context.state.semantics >= DOORS)?;
+    let door = event.source_device().filter(|_| context.state.rules().has_doors_of_other_systems())?;
     if presence::is_entry(context.state, event) == Some(false) {
         return None;
     }
@@ -92,6 +91,7 @@ mod tests {
     use crate::fixture::event;
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::{Badge, BadgeKind, Person};
+    use spalla_shared::semantics::DOORS;
 
     #[test]
     fn an_entry_without_a_number_is_an_alarm_if_every_card_of_the_person_is_lost() {

@@ -4,11 +4,9 @@ use super::alerts;
 use crate::Rejection;
 use crate::command::{Accepted, LedgerCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::changes::Topic;
 use crate::state::ledger::{Content, Holder, Ledger, OwnRecord, Status};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -21,9 +19,8 @@ pub const LATE_WRITE_MS: u64 = 40_000;
 const REMOVED_KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 const RECORDS_MAX: usize = 250_000;
 
-/// Rejected with `unsupported`, `not-found`, `conflict`, `invalid` and `limit`.
+/// Rejected with `not-found`, `conflict`, `invalid` and `limit`.
 pub(crate) fn handle(context: &mut ApplyContext, connection: &Arc<str>, command: &LedgerCommand) -> Reply {
-    semantics::require(context.state, DOORS)?;
     if context.state.group.site().is_none() || !context.state.connections.contains_key(connection) {
         return Err(Rejection::new("not-found", format!("this building has no connection `{connection}`")));
     }

@@ -3,7 +3,6 @@
 use super::State;
 use super::work_item::WorkItem;
 use spalla_shared::id::{InstanceId, SiteId};
-use spalla_shared::semantics::GOVERNANCE;
 
 impl State {
     /// The site of this group, of the visit that the instance handles, `$site`, the only site of its flow, that of the instance that
@@ -24,7 +23,7 @@ impl State {
 
     /// Whether instances and their records keep `site` as their building. In a site group, the group names it.
     pub(crate) fn keeps_building(&self, site: &SiteId) -> bool {
-        self.semantics >= GOVERNANCE && self.group.site().is_none() && self.has_site(site)
+        self.rules().instances_keep_their_building() && self.group.site().is_none() && self.has_site(site)
     }
 
     /// `None`: it belongs to the whole mesh, as a change of rules does.

@@ -3,9 +3,9 @@
 use super::State;
 use super::effect::Owner;
 use super::precedence::Priority;
+use crate::legacy::Rules;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{CredentialId, DeviceId, GrantId};
-use spalla_shared::semantics::EMERGENCIES;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -48,9 +48,9 @@ impl Credential {
     }
 
     /// The priority of the openings for this credential. Neither an interlock nor a lockdown stops an emergency credential.
-    pub fn priority(&self, semantics: u32) -> Priority {
+    pub fn priority(&self, rules: Rules) -> Priority {
         match self.is_emergency() {
-            true if semantics >= EMERGENCIES => Priority::Emergency,
+            true if rules.emergencies_outrank_lockdowns() => Priority::Emergency,
             true => Priority::Interlock,
             false => Priority::Grant,
         }

@@ -277,9 +277,9 @@ impl Effect {
         }
         if matches!(self.owner, Owner::Door { .. }) {
             let credential = args.get("credentialId").and_then(Value::as_str).and_then(|id| state.credentials.get(&CredentialId::new(id)));
-            return credential.map_or(Priority::Grant, |credential| credential.priority(state.semantics));
+            return credential.map_or(Priority::Grant, |credential| credential.priority(state.rules()));
         }
         let flow = self.owner.instance().and_then(|instance| state.instances.get(instance)).map(|instance| &instance.flow);
-        Priority::of(state.semantics, flow.and_then(|flow| state.plans.get(flow)).map(AsRef::as_ref), command)
+        Priority::of(state.rules(), flow.and_then(|flow| state.plans.get(flow)).map(AsRef::as_ref), command)
     }
 }

@@ -111,13 +111,13 @@ impl RemoteFlow {
 impl State {
     /// Whether a flow of this group listens to the event. Ingress checks this before it proposes an event.
     pub fn flows_need_event(&self, event: &Event) -> bool {
-        let mut budget = EntryBudget::with_reserve(self.semantics);
+        let mut budget = EntryBudget::with_reserve(self.rules());
         self.interests.retention_ms(Some(self), &mut budget, event).is_some() || self.reading_update(&mut budget, event).is_some()
     }
 
     /// Whether a flow that runs at `site` can listen to the event. For the mesh group.
     pub fn site_flows_may_need_event(&self, site: &SiteId, event: &Event) -> bool {
-        let mut budget = EntryBudget::with_reserve(self.semantics);
+        let mut budget = EntryBudget::with_reserve(self.rules());
         self.remote_flows.iter().any(|flow| flow.runs_at(site) && flow.needs_event(&mut budget, event))
     }
 

@@ -66,6 +66,7 @@ pub use device::{Attachment, DeviceState, Outage};
 pub use flow::{Flow, RemovedFlow};
 pub use timer::{Timer, TimerKind};
 
+use crate::legacy::Rules;
 use access_rules::AccessRules;
 use admission::Admissions;
 use approval::ApprovalUses;
@@ -502,6 +503,11 @@ impl State {
         self.configured_index = self.declared_index;
         self.refresh_flows();
         Ok(())
+    }
+
+    /// The behaviour that is in force in this group.
+    pub fn rules(&self) -> Rules {
+        Rules::of_version(self.semantics)
     }
 
     /// Whether a build that supports semantics up to `supported` can apply further entries. If not, the replica must stop: it would

@@ -3,11 +3,11 @@
 //! A *hold* keeps a device in a mode (a fire release, a lockdown). Opening a door for a grant is momentary and creates no hold. A hold
 //! lasts until a command that may end it; it has no timeout.
 
+use crate::legacy::Rules;
 use serde::{Deserialize, Serialize};
 use spalla_shared::device::DoorModeName;
 use spalla_shared::flow::plan::{Plan, Schedule};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::EMERGENCIES;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -72,8 +72,8 @@ pub enum Verdict {
 impl Priority {
     /// Commands of life-safety flows have priority `Fire`; commands of flows started by a clock have `Schedule`. `Emergency`, `Lockdown` and
     /// `Interlock` follow from the name of the command. A lockdown is never more than that: with the priority `Fire`, it would keep people in.
-    pub fn of(semantics: u32, plan: Option<&Plan>, command: &str) -> Self {
-        let has_emergencies = semantics >= EMERGENCIES;
+    pub fn of(rules: Rules, plan: Option<&Plan>, command: &str) -> Self {
+        let has_emergencies = rules.emergencies_outrank_lockdowns();
         match (plan, command) {
             (_, "lockdown" | "endLockdown") if has_emergencies => Self::Lockdown,
             (Some(plan), _) if plan.life_safety => Self::Fire,
@@ -229,7 +229,8 @@ mod tests {
 
     #[test]
     fn neither_interlock_nor_lockdown_refuses_an_evacuation() {
-        let evacuation = |semantics| request(EVACUATION_COMMAND, Some(Open), Priority::of(semantics, None, EVACUATION_COMMAND));
+        let evacuation =
+            |semantics| request(EVACUATION_COMMAND, Some(Open), Priority::of(Rules::of_version(semantics), None, EVACUATION_COMMAND));
         assert_eq!(refusal(&Holds::from([(Interlock, hold(Shut, None))]), &evacuation(1)), None);
         assert!(
             refusal(&Holds::from([(Lockdown, hold(Shut, None))]), &evacuation(1)).is_some(),

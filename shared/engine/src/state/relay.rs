@@ -30,7 +30,7 @@ pub const PACKS_SIZE_MAX: usize = 48 << 20;
 const PACK_EVERY: u64 = 512;
 /// Items in one delivery, which is one log entry.
 pub const DELIVERY_LEN_MAX: usize = 32;
-/// The same from semantics version 3 on, where all passages of a site are relayed.
+/// The same with `Rules::delivers_large_batches`: all passages of a site are relayed.
 pub const LARGE_DELIVERY_LEN_MAX: usize = 256;
 /// Item numbers skipped between two incarnations of a group: more than one incarnation can send.
 pub(crate) const ITEM_SEQ_GAP: u64 = 1 << 32;

@@ -57,12 +57,6 @@ impl Retention {
 }
 
 impl State {
-    /// Called when the group gets semantics version 3.
-    pub(crate) fn begin_retention(&mut self) {
-        self.retention.upgraded_at = (!self.visits.is_empty()).then_some(self.clock);
-        self.retention.earlier_erasures = self.erasures.keys().cloned().collect();
-    }
-
     /// The salt for a new erasure, if the current period has one. A search costs a hash for each text and salt, so erasures share it.
     pub fn erasure_salt(&self, now: Timestamp) -> Option<Arc<str>> {
         let period = |at: Timestamp| at.millis().div_euclid(SALT_PERIOD_MS);

@@ -7,7 +7,6 @@ use super::register::{self, is_building};
 use crate::Rejection;
 use crate::command::{Accepted, Reply, VisitCommand};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::State;
 use crate::state::journey::{Journey, Proof, Step, StepKind, Terms, VisitAction, VisitKind};
 use crate::state::provenance::has_left;
@@ -15,15 +14,13 @@ use crate::state::visit::name_key;
 use crate::state::visit::{Booking, Visit};
 use sha2::{Digest, Sha256};
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::semantics::JOURNEYS;
 use spalla_shared::time::Timestamp;
 
 /// Visits of one invitation: every working day of a year.
 pub const SERIES_LEN_MAX: usize = 270;
 
-/// Rejected with `unsupported`, `invalid`, `not-found`, `conflict` and `limit`.
+/// Rejected with `invalid`, `not-found`, `conflict` and `limit`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &VisitCommand) -> Reply {
-    semantics::require(context.state, JOURNEYS)?;
     match command {
         VisitCommand::Invite { id, booking, repeats, by } => invite(context, id, booking, repeats, by),
         VisitCommand::WalkIn { id, booking, proof, is_id_checked, by } => walk_in(context, id, booking, (*proof, *is_id_checked), by),

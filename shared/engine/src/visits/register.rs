@@ -19,14 +19,13 @@ use sha2::{Digest, Sha256};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::{GOVERNANCE, JOURNEYS};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Visits of one group, with those that have ended.
 pub const VISITS_MAX: usize = 200_000;
-/// The same before semantics version 3.
+/// The same without `Rules::has_large_visit_register`.
 const VISITS_MAX_AT_FIRST: usize = 50_000;
 /// When the register is full, this many visits that have ended are removed together.
 const EVICTED_LEN: usize = 1_000;
@@ -52,7 +51,7 @@ pub fn agreement_hash(text: &str) -> String {
 
 /// Makes room for `count` visits. Rejected with `limit`.
 pub(crate) fn reserve(context: &mut ApplyContext, count: usize) -> Result<(), Rejection> {
-    let max = if context.state.semantics >= JOURNEYS { VISITS_MAX } else { VISITS_MAX_AT_FIRST };
+    let max = if context.state.rules().has_large_visit_register() { VISITS_MAX } else { VISITS_MAX_AT_FIRST };
     if context.state.visits.len() + count > max {
         evict(context);
     }
@@ -260,7 +259,7 @@ pub(crate) fn update(context: &mut ApplyContext, instance: &InstanceId, change: 
     change(&mut visit);
     if visit.state.is_present() {
         visit.arrived_at.get_or_insert(now);
-    } else if was_present && context.state.semantics >= JOURNEYS {
+    } else if was_present && context.state.rules().visit_end_records_absence() {
         record_absence(context, &visit);
     }
     visit.left_at = if visit.state == VisitState::Gone { visit.left_at.or(Some(now)) } else { None };
@@ -316,7 +315,7 @@ pub(crate) fn handle_removal(context: &mut ApplyContext, id: &InstanceId) {
     }
     // Its timer is from the time when visits were kept for a week.
     let kept_until = visit.changed_at.plus(u64::from(context.state.visits_kept_days()) * DAY_MS);
-    if context.state.semantics >= GOVERNANCE && !has_copy(context.state, &visit) && context.now < kept_until {
+    if context.state.rules().keeps_visits_as_configured() && !has_copy(context.state, &visit) && context.now < kept_until {
         return store(context, id, visit);
     }
     expire(context.state, id, &visit);
@@ -331,7 +330,7 @@ fn has_copy(state: &State, visit: &Visit) -> bool {
 /// Removes a visit whose time is over. With its last copy, the history loses the name of the visitor.
 fn expire(state: &mut State, id: &InstanceId, visit: &Visit) {
     remove(state, id);
-    if state.semantics >= GOVERNANCE {
+    if state.rules().expires_personal_data() {
         state.retention.has_removed = true;
         if !has_copy(state, visit) {
             state.expire_visitor(id, visit);
@@ -364,7 +363,7 @@ pub(crate) fn remove(state: &mut State, id: &InstanceId) {
 /// A visit is kept for the retention period after its end, and one that has not ended after its booked end.
 fn store(context: &mut ApplyContext, id: &InstanceId, visit: Visit) {
     let state = &*context.state;
-    let kept_ms = match state.semantics >= JOURNEYS {
+    let kept_ms = match state.rules().keeps_visits_as_configured() {
         true if has_copy(state, &visit) => KEPT_MS.min(u64::from(state.visits_kept_days()) * DAY_MS),
         true => u64::from(state.visits_kept_days()) * DAY_MS,
         false => KEPT_MS,
@@ -402,7 +401,7 @@ fn evict(context: &mut ApplyContext) {
             expire(context.state, id, &visit);
         }
     }
-    if context.state.semantics >= JOURNEYS && !ended.is_empty() {
+    if context.state.rules().has_large_visit_register() && !ended.is_empty() {
         context.audit(Actor::system(), "visit.evicted", "visits", Value::object([("count", Value::Int(ended.len() as i64))]));
     }
 }

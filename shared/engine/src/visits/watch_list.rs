@@ -3,18 +3,15 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply, WatchListCommand};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::changes::Topic;
 use crate::state::watch_list::WatchEntry;
-use spalla_shared::semantics::JOURNEYS;
 use spalla_shared::value::Value;
 
 /// Each visitor is compared with every entry.
 pub const ENTRIES_MAX: usize = 10_000;
 
-/// Rejected with `unsupported`, `invalid` in a site group, `limit` and `not-found`.
+/// Rejected with `invalid` in a site group, `limit` and `not-found`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &WatchListCommand) -> Reply {
-    semantics::require(context.state, JOURNEYS)?;
     if context.state.group.site().is_some() {
         return Err(Rejection::new("invalid", "the watch list is managed by the mesh group, not by a site group"));
     }

@@ -54,7 +54,7 @@ pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &Alarm
 pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
     let state = &*context.state;
     let flow = state.instances.get(instance).and_then(|instance| state.flows.get(&instance.flow));
-    if state.semantics < DOORS || flow.and_then(|flow| flow.form()) != Some("alarm") {
+    if !state.rules().counts_repeated_alarms() || flow.and_then(|flow| flow.form()) != Some("alarm") {
         return;
     }
     let work_item = |owned: &OwnedItem| if let OwnedItem::WorkItem(id) = owned { Some(id.clone()) } else { None };

@@ -13,7 +13,6 @@ use crate::state::approval::Via;
 use crate::state::work_item::{Vote, WorkItemKind};
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::{Actor, WorkItemId};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -152,7 +151,7 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
         };
     }
     item.votes.push(vote.clone());
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().leavers_hold_nothing() {
         drop_lapsed_votes(context.state, id);
     }
     let Some(item) = context.state.work_items.get(id).cloned() else { return Ok(Accepted::Applied) };

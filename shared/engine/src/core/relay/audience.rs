@@ -1,4 +1,4 @@
-//! Which buildings an event is for, from semantics version 3 on.
+//! Which buildings an event is for.
 //!
 //! The same site flow runs in every building, and its filters rarely name one. So an event of the type `spalla.*` that is about one building
 //! must not reach the flows of another: it would end that building's lockdown, or raise an alarm for a door that is not there. Events of other
@@ -8,7 +8,6 @@ use crate::state::State;
 use crate::state::lineage::Lineage;
 use spalla_shared::event::Event;
 use spalla_shared::id::{GroupId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 
 const OWN_EVENTS: &str = "spalla.";
@@ -20,7 +19,7 @@ pub(crate) fn includes(state: &State, site: &SiteId, event: &Event, from: Option
     if !Lineage::of_event(state, event).reach.includes(site) {
         return false;
     }
-    if state.semantics < DOORS || !event.kind.starts_with(OWN_EVENTS) {
+    if !state.rules().keeps_events_at_their_site() || !event.kind.starts_with(OWN_EVENTS) {
         return true;
     }
     let is_from_site = from.is_some_and(|group| group.site().is_some());
@@ -33,7 +32,7 @@ pub(crate) fn includes(state: &State, site: &SiteId, event: &Event, from: Option
 
 /// Whether the event ends a lockdown or a fire release, and names only buildings other than `site`.
 pub(crate) fn is_for_other_sites(state: &State, site: &SiteId, event: &Event) -> bool {
-    if state.semantics < DOORS || !ENDS_OF_MODES.contains(&&*event.kind) {
+    if !state.rules().keeps_events_at_their_site() || !ENDS_OF_MODES.contains(&&*event.kind) {
         return false;
     }
     if let Some(buildings) = event.data.get("buildings").and_then(Value::as_array) {

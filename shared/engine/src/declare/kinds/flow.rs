@@ -60,7 +60,7 @@ impl Deployable for FlowDocument {
         if let Ok(plan) = Plan::compile(&self.document) {
             context.state.plans.insert(key.clone(), Arc::new(plan));
         }
-        let source = self.source.clone().filter(|_| context.state.semantics >= spalla_shared::semantics::FLOW_SOURCES);
+        let source = self.source.clone().filter(|_| context.state.rules().keeps_flow_sources());
         let hash = flow::hash(&self.document);
         let flow = Flow { document: self.document.clone(), hash, deployed_at: context.now, enabled: true, source };
         context.state.flows.insert(key, flow);

@@ -8,7 +8,7 @@ use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{ResourceKey, ResourceKind, Role};
-use spalla_shared::semantics::{BASELINE, GOVERNANCE};
+use spalla_shared::semantics::BASELINE;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -72,5 +72,5 @@ impl Kind for Role {
 
 /// The sites of a role decide who gets a work item or a message. Gateways decide about permissions with the state of the mesh group.
 fn roles_of_site<'a>(mirror: &Mirror<'a>) -> Vec<&'a Role> {
-    if mirror.mesh.semantics >= GOVERNANCE { mirror.mesh.roles.values().collect() } else { Vec::new() }
+    if mirror.mesh.rules().has_roles_for_sites() { mirror.mesh.roles.values().collect() } else { Vec::new() }
 }

@@ -8,6 +8,7 @@ use crate::state::pending_change::{Change, RequiredApproval};
 use crate::tests::harness::{Harness, named};
 use spalla_shared::resource::{self, Person};
 use spalla_shared::semantics::BASELINE;
+use spalla_shared::semantics::STAGED_DEPLOYS;
 use std::ops::Range;
 
 fn people(numbers: Range<usize>) -> Vec<Resource> {

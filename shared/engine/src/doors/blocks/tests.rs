@@ -6,6 +6,7 @@ use crate::tests::harness::Harness;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use spalla_shared::id::{GroupId, NodeId};
+use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 
 fn block(id: &str, person: &str) -> Block {

@@ -22,6 +22,7 @@ use spalla_shared::erasure::Erasure;
 use spalla_shared::id::Actor;
 use spalla_shared::id::{DeviceId, GroupId, NodeId};
 use spalla_shared::resource::{self, BadgeKind};
+use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 
 const HOUR: u64 = 3_600_000;

@@ -8,7 +8,6 @@ use crate::state::admission::{Denial, Permit, Presentation};
 use crate::state::credential::Credential;
 use crate::state::credential::PassRule;
 use spalla_shared::id::{CredentialId, DeviceId, GrantId};
-use spalla_shared::semantics::DOORS;
 
 /// Reason of a denial, or a warning: revocations have not reached the site for longer than the offline lease.
 pub(super) const LEASE_EXPIRED: &str = "offline-lease-expired";
@@ -22,7 +21,7 @@ pub(super) fn find<'a>(state: &'a State, id: &CredentialId, snapshot: Option<&'a
 }
 
 /// Checks the credential of a presentation. `is_verified`: the gateway has found its token genuine and within its times.
-pub(super) fn check(
+pub(crate) fn check(
     context: &ApplyContext,
     presentation: &Presentation,
     is_verified: bool,
@@ -62,7 +61,7 @@ pub(super) fn active_grant(
         return Err("expired");
     }
     // The building itself ends what it has issued, so that needs no news from the mesh.
-    let is_own = pass_rule.is_some() || state.semantics >= DOORS && state.credentials.contains_key(&credential.id);
+    let is_own = pass_rule.is_some() || state.rules().site_decides_its_doors() && state.credentials.contains_key(&credential.id);
     if !is_own && is_past_offline_lease(context, snapshot) && !credential.is_emergency() {
         return Err(LEASE_EXPIRED);
     }

@@ -1,4 +1,4 @@
-//! Decides about a presentation, from semantics version 3 on.
+//! Decides about a presentation.
 //!
 //! ```text
 //! age -> who is it? -> block -> rules and grants -> (the mesh group, for areas that span sites; in the mesh group, the site of the door)

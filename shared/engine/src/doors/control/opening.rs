@@ -12,7 +12,6 @@ use crate::state::effect::Owner;
 use crate::state::precedence::{self, CommandRequest, Mode, Priority};
 use spalla_shared::device::{Bound, CommandClass, Profile};
 use spalla_shared::id::{Actor, DeviceId};
-use spalla_shared::semantics::EMERGENCIES;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -48,7 +47,7 @@ pub(super) fn is_evacuating(state: &State, door: &DeviceId, snapshot: Option<&Ac
 
 /// Returns when the door is closed again at the latest. No lockdown prevents an exit. `is_emergency`: the credential is one for
 /// emergencies, or the door is released; neither an interlock nor a lockdown stops the opening then.
-pub(super) fn open(
+pub(crate) fn open(
     context: &mut ApplyContext,
     presentation: &Presentation,
     is_emergency: bool,
@@ -89,7 +88,7 @@ pub(super) fn open(
 }
 
 fn priority(state: &State, presentation: &Presentation, is_emergency: bool, snapshot: Option<&AccessSnapshot>) -> Priority {
-    let has_emergencies = state.semantics >= EMERGENCIES;
+    let has_emergencies = state.rules().emergencies_outrank_lockdowns();
     let mut holds = state.device_commands.holds.get(&presentation.door).into_iter().chain(snapshot.map(|snapshot| &snapshot.holds));
     let is_interlocked = holds.any(|holds| holds.get(&Priority::Interlock).is_some_and(|hold| hold.mode == Mode::Shut));
     match is_emergency {

@@ -6,12 +6,11 @@ use crate::doors::presence;
 use crate::state::admission::{Denial, Permit, Presentation};
 use spalla_shared::event::{DENIED_EVENT, Event, GRANTED_EVENT};
 use spalla_shared::id::{Actor, DeviceId, GroupId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// An old presentation is no news about a visitor, so the caller leaves this out for it.
-pub(super) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, decision: &Result<Permit, Denial>) {
+pub(crate) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, decision: &Result<Permit, Denial>) {
     let Presentation { reader, door, credential, .. } = presentation;
     context.reactions.access_decided(context, credential, door, decision.as_ref().err().map(|denial| denial.reason.clone()));
     // The roll call must rather list one too many: an opened entrance counts at once, an exit only if nothing will report the passage.
@@ -24,7 +23,7 @@ pub(super) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, 
 }
 
 /// `source`: that of the reader's events.
-pub(super) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, source: Arc<str>, decision: Result<Permit, Denial>) {
+pub(crate) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, source: Arc<str>, decision: Result<Permit, Denial>) {
     let Presentation { reader, door, .. } = presentation;
     let mut fields = vec![
         ("credentialId", Value::from(presentation.credential.as_str())),
@@ -53,7 +52,7 @@ pub(super) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, 
     };
     add("badge", presentation.badge.clone());
     add("numberId", presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)));
-    if context.state.semantics >= DOORS {
+    if context.state.rules().audits_direction() {
         add("direction", presentation.is_entry.map(|enters| Arc::from(presence::direction_name(enters))));
     }
     fields.extend(is_holder_in_doubt.then_some(("holderInDoubt", Value::Bool(true))));

@@ -18,7 +18,6 @@ use crate::core::context::ApplyContext;
 use crate::state::State;
 use spalla_shared::device::EXIT_REQUESTED;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
-use spalla_shared::semantics::DOORS;
 
 /// Whether the site group needs an event of a device. It must then be in its log even if no flow listens to it.
 pub fn needs_event(site: &State, event: &Event) -> bool {
@@ -47,7 +46,7 @@ pub(crate) fn refresh(context: &mut ApplyContext) {
 }
 
 fn is_active(state: &State) -> bool {
-    state.semantics >= DOORS && state.group.site().is_some()
+    state.rules().site_controls_its_doors() && state.group.site().is_some()
 }
 
 #[cfg(test)]

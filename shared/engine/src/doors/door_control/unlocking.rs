@@ -7,7 +7,6 @@ use super::alarms;
 use crate::Rejection;
 use crate::command::{Accepted, HoldCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::doors::modes::{self, DoorMode};
 use crate::doors::rules::policies::selects;
 use crate::doors::{rules, schedules};
@@ -17,7 +16,6 @@ use spalla_shared::device::{Cover, DoorModeName, Profile};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode};
 use spalla_shared::resource::{Area, Device, Policy, UnlockSchedule};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -97,9 +95,8 @@ pub(crate) fn record_admission(context: &mut ApplyContext, door: &DeviceId, pers
     }
 }
 
-/// Rejected with `unsupported`, `not-found`, `invalid` and `conflict`.
+/// Rejected with `not-found`, `invalid` and `conflict`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &HoldCommand) -> Reply {
-    semantics::require(context.state, DOORS)?;
     let (HoldCommand::Start { door, .. } | HoldCommand::End { door, .. }) = command;
     if context.state.group.site() != Some(door.site()) || !context.state.devices.contains_key(door) {
         return Err(Rejection::new("not-found", format!("group `{}` has no door `{door}`", context.state.group)));

@@ -15,7 +15,6 @@ use crate::state::door_mode::{DoorStatus, Impact, Observation, Switch};
 use crate::state::effect::{Effect, Outcome, Request};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
 
 /// For this long after its end, a reading may still show a lockdown of Spalla: twice the slowest poll of a ready connector.
@@ -102,7 +101,7 @@ pub(super) fn record_impact(status: &mut DoorStatus, is_end: bool, output: Optio
 
 /// For the end of any command, in either group.
 pub(super) fn record_switch(context: &mut ApplyContext, id: &DeviceId, command: &str, result: &Result<Value, Problem>) {
-    let door = Door::find(context.state, id).filter(|door| context.state.semantics >= DOORS && door.has_controller_holds());
+    let door = Door::find(context.state, id).filter(|door| context.state.rules().has_door_modes() && door.has_controller_holds());
     let Some(door) = door else { return };
     let holds_open = door.profile.command(command).is_some_and(|spec| spec.end_of_hold().is_some());
     let resumes = door.plan(DoorMode::Normal).command.is_some_and(|normal| *normal.name == *command);

@@ -10,11 +10,9 @@
 use super::DoorMode;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::State;
 use crate::state::door_mode::{Lockdowns, ModeOrder, ReportedLockdown};
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::semantics::GOVERNANCE;
 
 /// The lockdowns in force in the group of a site.
 pub fn lockdowns(site: &State) -> Lockdowns {
@@ -46,11 +44,10 @@ pub fn lacks_doors(replica: &State, reported: &ReportedLockdown) -> bool {
 
 /// Whether the mesh group needs a report of these lockdowns of `site`.
 pub fn is_outdated(mesh: &State, site: &SiteId, lockdowns: &Lockdowns) -> bool {
-    mesh.semantics >= GOVERNANCE && mesh.site_lockdowns.get(site).unwrap_or(&Lockdowns::default()) != lockdowns
+    mesh.rules().mesh_copies_lockdowns() && mesh.site_lockdowns.get(site).unwrap_or(&Lockdowns::default()) != lockdowns
 }
 
 pub(crate) fn handle(context: &mut ApplyContext, site: &SiteId, lockdowns: &Lockdowns) -> Reply {
-    semantics::require(context.state, GOVERNANCE)?;
     if *lockdowns == Lockdowns::default() {
         context.state.site_lockdowns.remove(site);
     } else {

@@ -3,11 +3,11 @@
 use super::DoorMode;
 use super::confirmation::{self, Doubt};
 use super::wanted::Door;
+use crate::legacy::v2;
 use crate::state::State;
 use crate::state::door_mode::{Alert, Answer, ModeOrder};
 use spalla_shared::device::Cover;
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub struct DoorSummary {
 }
 
 /// The lockdowns and releases of a building, and which doors have confirmed them. `state` is that of the building's group. Costs nothing while
-/// none is in force. Empty before semantics version [`DOORS`]: see [`locked_since`].
+/// none is in force. Empty in a group without door modes: see [`locked_since`].
 pub fn summary(state: &State, site: &SiteId) -> ModeSummary {
     let orders = |mode| state.door_modes.orders.iter().filter(move |order| order.mode == mode && order.site == *site);
     let current = |order: &ModeOrder| ModeOrder { until: planned_end(state, order), ..order.clone() };
@@ -91,12 +91,11 @@ pub fn count_not_back(site: &State) -> usize {
     returning.filter(|status| status.alert == Alert::Raised || status.answer == Some(Answer::Failed)).count()
 }
 
-/// Since when the whole building of a site group is locked down, under any semantics version.
+/// Since when the whole building of a site group is locked down.
 pub fn locked_since(site: &State) -> Option<Timestamp> {
-    if site.semantics >= DOORS {
-        let whole = site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::LockedDown && order.area.is_none());
-        return whole.map(|order| order.since).min();
+    if !site.rules().has_door_modes() {
+        return v2::lockdowns::locked_since(site);
     }
-    let flows = site.flows_with_form("lockdown");
-    site.instances.values().filter(|instance| flows.contains(&instance.flow)).map(|instance| instance.started_at).min()
+    let whole = site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::LockedDown && order.area.is_none());
+    whole.map(|order| order.since).min()
 }

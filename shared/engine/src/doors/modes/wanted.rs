@@ -5,12 +5,11 @@ use crate::state::precedence::{Holds, Mode, Priority};
 use crate::state::{DeviceState, State};
 use spalla_shared::device::{Capability, CapabilityKind, CommandClass, Cover, ModeCommand, ModePlan, Profile};
 use spalla_shared::id::{DeviceId, GroupId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 
 /// The mode with the highest priority that applies to the door. `state` is that of the door's building.
 pub fn wanted(state: &State, door: &DeviceId, now: Timestamp) -> DoorMode {
-    if state.semantics < DOORS {
+    if !state.rules().has_door_modes() {
         return DoorMode::Normal;
     }
     let is_ordered = |mode: &DoorMode| state.door_modes.orders_for(door, *mode).next().is_some();
@@ -23,7 +22,7 @@ pub fn wanted(state: &State, door: &DeviceId, now: Timestamp) -> DoorMode {
 
 /// Whether this group keeps the modes of doors.
 pub(crate) fn has_modes(state: &State) -> bool {
-    state.semantics >= DOORS && state.group != GroupId::mesh()
+    state.rules().has_door_modes() && state.group != GroupId::mesh()
 }
 
 /// Whether people pass through devices of this type. Disarming an alarm panel and starting a charger are openings too.

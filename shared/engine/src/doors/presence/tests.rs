@@ -11,6 +11,7 @@ use crate::state::relay::{RelayItem, RelayPayload};
 use crate::{ApplyOutput, RelayCommand, apply};
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::resource::{Device, Resource};
+use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 
 const HOUR: i64 = 3_600_000;

@@ -12,7 +12,6 @@ use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, InstanceId};
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode, PolicyScope, Requirements};
 use spalla_shared::resource::{AccessRule, Person, Policy};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -81,7 +80,8 @@ pub fn is_granted(state: &State, grant: &Grant, door: &DeviceId) -> bool {
         let has_area = scope.areas.is_empty() || scope.areas.iter().any(|pattern| matches_pattern(pattern, &area.name));
         has_area && scope.doors.is_empty() && scope.sites.is_empty() && scope.when.is_none() && policy.require.condition.is_none()
     };
-    let may_follow = || state.semantics < GOVERNANCE || state.policies.values().all(|policy| has_checked(policy) || !guards(policy));
+    let may_follow =
+        || !state.rules().grants_gain_only_checked_doors() || state.policies.values().all(|policy| has_checked(policy) || !guards(policy));
     area.doors.contains(door) && (grant.doors.contains(door) || may_follow())
 }
 

@@ -90,7 +90,7 @@ pub(crate) enum Step {
 impl<'a, 's> Interpreter<'a, 's> {
     pub fn new(context: &'a mut ApplyContext<'s>, host: &'static dyn Host) -> Self {
         Self {
-            budget: EntryBudget::with_reserve(context.state.semantics),
+            budget: EntryBudget::with_reserve(context.state.rules()),
             context,
             host,
             queue: VecDeque::new(),

@@ -11,7 +11,6 @@ use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, InstanceId, SiteId};
 use spalla_shared::resource::policy::{ApprovalRequirement, Policy, PolicyAction, PolicyScope, expression};
 use spalla_shared::resource::{Area, Person};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -201,7 +200,7 @@ fn is_requester(by: &Actor, facts: &Facts, state: &State) -> bool {
     let is_behind = |person: &str| standing::humans_behind(state, &facts.requester).contains(person);
     *by == facts.requester
         || facts.on_behalf_of.as_ref() == Some(by)
-        || state.semantics >= GOVERNANCE && by.as_str().strip_prefix("user:").is_some_and(is_behind)
+        || state.rules().knows_people_behind_tokens() && by.as_str().strip_prefix("user:").is_some_and(is_behind)
 }
 
 /// The buildings for which an approver needs the role: those of the doors, or else that of the flow.

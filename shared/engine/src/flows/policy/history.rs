@@ -8,7 +8,6 @@ use crate::state::approval::{Approval, DecidedApproval};
 use crate::state::instance::{Instance, PolicyHistory};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::semantics::{GOVERNANCE, POLICIES};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -53,7 +52,7 @@ pub(super) fn import_uses(state: &mut State, instance: &InstanceId) {
 
 /// What an instance must know that a program starts with an API token.
 pub(crate) fn history_of_start(state: &State, on_behalf_of: Option<&Actor>) -> Option<Box<PolicyHistory>> {
-    let on_behalf_of = on_behalf_of.filter(|_| state.semantics >= POLICIES)?;
+    let on_behalf_of = on_behalf_of.filter(|_| state.rules().remembers_on_whose_behalf())?;
     Some(Box::new(PolicyHistory { on_behalf_of: Some(on_behalf_of.clone()), ..PolicyHistory::default() }))
 }
 
@@ -92,7 +91,7 @@ pub(crate) fn exported_history(state: &State, root: &Instance) -> Option<Box<Pol
 /// Remembers a vote on `item`. It withdraws another answer of that person to the same question.
 pub(crate) fn record_vote(context: &mut ApplyContext, item: &WorkItem, vote: &Vote) {
     let (Some(instance), WorkItemKind::Approval { question, .. }) = (item.owner.instance(), &item.kind) else { return };
-    if context.state.semantics < GOVERNANCE {
+    if !context.state.rules().approvals_belong_to_questions() {
         return record_earlier_vote(context, instance, approval(vote));
     }
     change_history(context, instance, |history| {
@@ -107,7 +106,7 @@ pub(crate) fn record_vote(context: &mut ApplyContext, item: &WorkItem, vote: &Vo
 pub(crate) fn record_decision(context: &mut ApplyContext, item: &WorkItem, choice: &Arc<str>) {
     let (state, now) = (&*context.state, context.now);
     let (Some(instance), WorkItemKind::Approval { question, .. }) = (item.owner.instance(), &item.kind) else { return };
-    if state.semantics < GOVERNANCE || state.policies.is_empty() {
+    if !state.rules().approvals_belong_to_questions() || state.policies.is_empty() {
         return;
     }
     // A flow that keeps its visit by itself also changes it by itself.
@@ -139,10 +138,11 @@ fn add_decided(history: &mut PolicyHistory, approval: Arc<DecidedApproval>, now:
     }
 }
 
-fn approval(vote: &Vote) -> Approval {
+pub(crate) fn approval(vote: &Vote) -> Approval {
     Approval { by: vote.by.clone(), choice: vote.choice.clone(), at: vote.at, via: vote.via }
 }
 
+/// Remembers a vote that belongs to no question. An instance from an earlier release can still carry such votes.
 fn record_earlier_vote(context: &mut ApplyContext, instance: &InstanceId, approval: Approval) {
     change_history(context, instance, |history| {
         if history.approvals.len() >= APPROVALS_MAX {
@@ -150,18 +150,6 @@ fn record_earlier_vote(context: &mut ApplyContext, instance: &InstanceId, approv
         }
         history.approvals.push(approval);
     });
-}
-
-/// At the switch to semantics 3: votes on questions that are still open count only if those are decided their way.
-pub(crate) fn adopt_open_questions(context: &mut ApplyContext) {
-    if context.state.semantics < GOVERNANCE {
-        return;
-    }
-    let votes = |item: &WorkItem| Some((item.owner.instance()?.clone(), item.votes.iter().map(approval).collect::<Vec<_>>()));
-    let open: Vec<_> = context.state.work_items.values().filter(|item| !item.votes.is_empty()).filter_map(votes).collect();
-    for (instance, votes) in open {
-        change_history(context, &instance, |history| history.approvals.retain(|vote| !votes.contains(vote)));
-    }
 }
 
 /// The approvals so far were about something that has changed since.
@@ -174,7 +162,7 @@ pub(crate) fn forget_approvals(context: &mut ApplyContext, instance: &InstanceId
 
 /// An operator has changed the data of the flow: neither its approvals nor its open questions are about what it does next.
 pub(crate) fn record_changed_data(context: &mut ApplyContext, instance: &InstanceId) {
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().approvals_belong_to_questions() {
         let now = context.now;
         forget_approvals(context, instance);
         change_history(context, instance, |history| history.changed_at = Some(now));
@@ -207,7 +195,7 @@ pub(crate) fn opened_doors(state: &State, instance: &InstanceId, doors: &[Arc<st
     history.opened_doors.len() + doors.iter().filter(|door| !history.opened_doors.contains(*door)).count()
 }
 
-fn change_history(context: &mut ApplyContext, instance: &InstanceId, change: impl FnOnce(&mut PolicyHistory)) {
+pub(crate) fn change_history(context: &mut ApplyContext, instance: &InstanceId, change: impl FnOnce(&mut PolicyHistory)) {
     if context.state.policies.is_empty() {
         return;
     }

@@ -68,7 +68,7 @@ fn a_mesh_can_have_more_gateways_since_version_2() {
     assert_eq!(state.roster.members.len(), MEMBERS_MAX_BASELINE);
     send(&mut state, 2, invite('a', None, HOUR_MS)).unwrap();
     assert_eq!(send(&mut state, 3, join('a', "north", "10.0.1.1:1")), Err("limit".into()));
-    state.semantics = LARGE_MESHES;
+    state.semantics = spalla_shared::semantics::LARGE_MESHES;
     assert_eq!(send(&mut state, 4, join('a', "north", "10.0.1.1:1")), Ok(Accepted::Member { node: NodeId(65) }));
     assert_eq!(send(&mut state, 5, gateways(MEMBERS_MAX + 1)), Err("limit".into()));
     assert_eq!(state.roster.members.len(), MEMBERS_MAX);

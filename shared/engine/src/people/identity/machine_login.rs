@@ -7,10 +7,8 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::MACHINE_LOGINS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -20,7 +18,6 @@ pub const MACHINE_LOGINS_MAX: usize = 200;
 pub const MACHINE_LOGIN_MAX_MS: u64 = 10 * 60_000;
 
 pub(super) fn add(context: &mut ApplyContext, code: &Arc<str>, login: &MachineLogin) -> Reply {
-    semantics::require(context.state, MACHINE_LOGINS)?;
     if login.expires_at <= context.now || login.expires_at.since(context.now) > MACHINE_LOGIN_MAX_MS {
         return Err(Rejection::new("invalid", format!("a machine must be logged in within {} minutes", MACHINE_LOGIN_MAX_MS / 60_000)));
     }

@@ -3,11 +3,9 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::State;
 use crate::state::identity::Passkey;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::PASSKEYS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -21,7 +19,6 @@ pub fn find_passkey<'a>(state: &'a State, id: &str) -> Option<(&'a Arc<str>, u64
 }
 
 pub(super) fn add(context: &mut ApplyContext, person: &Arc<str>, passkey: &Passkey) -> Reply {
-    semantics::require(context.state, PASSKEYS)?;
     super::require_person(context, person)?;
     match find_passkey(context.state, &passkey.id) {
         Some((owner, ..)) if owner == person => return Ok(Accepted::Duplicate),

@@ -3,19 +3,16 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::state::changes::Topic;
 use crate::state::provenance::ProvidedGroup;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 const GROUPS_MAX: usize = 10_000;
 
-/// Rejected with `unsupported` and `limit`.
+/// Rejected with `limit`.
 pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&ProvidedGroup>, by: &Actor) -> Reply {
-    semantics::require(context.state, GOVERNANCE)?;
     let groups = &mut context.state.provenance.groups;
     let before = match group {
         Some(_) if groups.len() >= GROUPS_MAX && !groups.contains_key(role) => {

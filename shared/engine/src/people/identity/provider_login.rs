@@ -3,15 +3,13 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
+use crate::legacy::v2;
 use crate::people::draft::Draft;
 use crate::state::State;
 use crate::state::identity::ProviderLink;
 use crate::state::person_change::Field;
 use crate::state::provenance::{self, Source};
 use spalla_shared::id::Actor;
-use spalla_shared::resource::Person;
-use spalla_shared::semantics::{GOVERNANCE, PROVIDER_LOGINS};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -30,7 +28,6 @@ fn is_linked(link: Option<&ProviderLink>, subject: &str) -> bool {
 
 /// `subject`: the issuer, and the id of the person there. A person who is not declared needs a role from their groups.
 pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &Arc<str>, name: &Arc<str>, roles: &[Arc<str>]) -> Reply {
-    semantics::require(context.state, PROVIDER_LOGINS)?;
     let forbidden = |message: String| Err(Rejection::new("forbidden", message));
     let accounts = &context.state.identity.accounts;
     if accounts.is_empty() {
@@ -64,27 +61,24 @@ pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &Ar
 
 /// Replaces the roles that the person had from their groups. Declared ones remain.
 fn set_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earlier: &[Arc<str>], roles: &[Arc<str>]) {
-    let is_changed = if context.state.semantics >= GOVERNANCE {
-        let mut draft = Draft::new(context.state, id, Source::SingleSignOn);
-        if !context.state.people.contains_key(id) {
-            draft.set(context.state, &Field::Name, Some(name));
-        }
-        earlier.iter().filter(|role| !roles.contains(role)).for_each(|role| draft.withdraw(context.state, &Field::Role(role.clone())));
-        roles.iter().for_each(|role| draft.set(context.state, &Field::Role(role.clone()), Some(role)));
-        draft.commit(context, &Actor::user(id))
-    } else {
-        let new = || Person { id: id.clone(), name: name.clone(), ..Person::default() };
-        let mut person = context.state.people.get(id).cloned().unwrap_or_else(new);
-        person.roles.retain(|role| !earlier.contains(role) || roles.contains(role));
-        let missing: Vec<Arc<str>> = roles.iter().filter(|role| !person.roles.contains(role)).cloned().collect();
-        person.roles.extend(missing);
-        let is_changed = context.state.people.get(id) != Some(&person);
-        context.state.people.insert(id.clone(), person);
-        is_changed
-    };
+    let is_changed = store_roles(context, id, name, earlier, roles);
     if let Some(person) = context.state.people.get(id).filter(|_| is_changed) {
         let names = Value::array(person.roles.iter().cloned().map(Value::String).collect());
         context.state.declared_index = context.index;
         context.audit(Actor::user(id), "person.roles-provided", format!("user:{id}"), Value::object([("roles", names)]));
     }
+}
+
+/// Returns whether the person has changed.
+fn store_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earlier: &[Arc<str>], roles: &[Arc<str>]) -> bool {
+    if !context.state.rules().merges_people_by_field() {
+        return v2::identity::store_roles(context, id, name, earlier, roles);
+    }
+    let mut draft = Draft::new(context.state, id, Source::SingleSignOn);
+    if !context.state.people.contains_key(id) {
+        draft.set(context.state, &Field::Name, Some(name));
+    }
+    earlier.iter().filter(|role| !roles.contains(role)).for_each(|role| draft.withdraw(context.state, &Field::Role(role.clone())));
+    roles.iter().for_each(|role| draft.set(context.state, &Field::Role(role.clone()), Some(role)));
+    draft.commit(context, &Actor::user(id))
 }

@@ -8,14 +8,13 @@ use crate::state::{Timer, TimerKind};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{Event, TOKEN_EXPIRING, TOKEN_EXPIRY_ENDED};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Compares the notices with the tokens, and sets the time for the next comparison.
 pub(crate) fn review(context: &mut ApplyContext) {
-    if context.state.semantics < GOVERNANCE {
+    if !context.state.rules().tokens_can_be_renewed() {
         return;
     }
     let now = context.now;

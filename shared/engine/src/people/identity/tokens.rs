@@ -4,12 +4,10 @@ use super::token_expiry;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
-use crate::core::standing::{has_standing, humans_behind, is_backed};
+use crate::core::standing::{has_standing, humans_behind};
 use crate::state::State;
 use crate::state::identity::{ApiToken, CLOUD_TOKEN, TokenChange, TokenKind};
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,7 +24,7 @@ pub fn subject<'a>(state: &'a State, change: &'a TokenChange) -> Option<&'a ApiT
 
 /// Rejected with `forbidden` if `by` may no longer act, and with `conflict`, `limit` or `not-found`.
 pub fn check(state: &State, change: &TokenChange, by: &Actor) -> Result<(), Rejection> {
-    if state.semantics >= GOVERNANCE && !has_standing(state, by) {
+    if state.rules().checks_standing_of_senders() && !has_standing(state, by) {
         return Err(Rejection::new("forbidden", format!("{by} no longer has access, and cannot create or renew a token")));
     }
     let name = change.name();
@@ -45,9 +43,8 @@ pub fn check(state: &State, change: &TokenChange, by: &Actor) -> Result<(), Reje
     }
 }
 
-/// Rejected with `unsupported`, and as [`check`].
+/// Rejected as [`check`].
 pub(crate) fn change(context: &mut ApplyContext, change: &TokenChange, by: &Actor) -> Reply {
-    semantics::require(context.state, GOVERNANCE)?;
     let (name, hash, until, new_hash, to_service) = match change {
         TokenChange::Add { hash, token } => return add(context, hash, &ApiToken { by: by.clone(), ..token.clone() }),
         TokenChange::Renew { name, hash, until, new_hash, to_service } => (name, hash, *until, new_hash, *to_service),
@@ -92,7 +89,7 @@ pub(super) fn add(context: &mut ApplyContext, hash: &Arc<str>, token: &ApiToken)
     check(context.state, &TokenChange::Add { hash: hash.clone(), token: token.clone() }, &token.by)?;
     let allows = Value::array(token.allows.iter().map(|verb| Value::from(verb.as_str())).collect());
     let mut data = vec![("allows", allows), ("until", Value::from(token.expires_at.to_rfc3339()))];
-    let kind = (context.state.semantics >= GOVERNANCE).then(|| kind_of_new(context.state, token));
+    let kind = (context.state.rules().tokens_have_owners()).then(|| kind_of_new(context.state, token));
     if let Some(kind) = &kind {
         data.push(("service", Value::Bool(kind.owner().is_none())));
         // An expired token can still have the name.
@@ -146,30 +143,9 @@ pub(super) fn remove_personal(context: &mut ApplyContext, person: &str, by: &Act
     }
 }
 
-/// When semantics version 3 comes into force: stores whom each token belongs to, while the tokens that created it still exist.
-pub(crate) fn adopt(context: &mut ApplyContext) {
-    if context.state.semantics < GOVERNANCE {
-        return;
-    }
-    let identity = &mut context.state.identity;
-    let kinds: Vec<TokenKind> = identity.api_tokens.values().map(|token| identity.kind_of(token)).collect();
-    identity.api_tokens.values_mut().zip(kinds).for_each(|(token, kind)| token.kind = Some(kind));
-    let state = &*context.state;
-    let ended = state.identity.api_tokens.values().filter(|token| token.expires_at <= state.clock || !is_backed(state, token));
-    for name in ended.map(|token| token.name.clone()).collect::<Vec<_>>() {
-        forget(context.state, &name);
-    }
-    let state = &*context.state;
-    let void = state.identity.login_codes.iter().filter(|(_, code)| !has_standing(state, &code.by));
-    for code in void.map(|(code, _)| code.clone()).collect::<Vec<_>>() {
-        context.state.identity.login_codes.remove(&code);
-    }
-    token_expiry::review(context);
-}
-
-fn forget(state: &mut State, name: &str) {
+pub(crate) fn forget(state: &mut State, name: &str) {
     state.identity.api_tokens.retain(|_, token| *token.name != *name);
-    if state.semantics >= GOVERNANCE {
+    if state.rules().tokens_have_owners() {
         void_codes_of(state, name);
     }
 }

@@ -11,7 +11,6 @@ use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{EventFilter, EventSelection, Listen, ListenRead, Plan, TaskKind, Until};
 use spalla_shared::id::InstanceId;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::ENDLESS_LISTENS;
 use spalla_shared::small_map::SmallMap;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -184,7 +183,8 @@ impl Interpreter<'_, '_> {
             Ok(output) => output,
             Err(problem) => return cursor.fail(problem),
         };
-        let forgets = self.context.state.semantics >= ENDLESS_LISTENS && condition_of(listen).is_none_or(Expression::ignores_input);
+        let forgets =
+            self.context.state.rules().listen_forgets_handled_events() && condition_of(listen).is_none_or(Expression::ignores_input);
         if let Some(TaskProgress::Listen(listening)) = cursor.top_mut().map(|frame| &mut frame.progress) {
             listening.outputs.push(output);
             if forgets {

@@ -1,7 +1,7 @@
 //! The erasure of semantics version 2, in which every text of the person selects what is deleted.
 
-use super::places;
 use crate::core::context::ApplyContext;
+use crate::erasure::places;
 use crate::people::lifecycle;
 use crate::state::State;
 use crate::state::visit::{VisitState, Visitor};
@@ -12,7 +12,7 @@ use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
-pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
+pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     let ids: Vec<Arc<str>> = context.state.people.keys().filter(|id| erasure.is_person(id)).cloned().collect();
     for id in &ids {
         lifecycle::delete(context, id, by);

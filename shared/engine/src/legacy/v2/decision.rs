@@ -1,14 +1,14 @@
 //! Decides about a presentation under semantics versions 1 and 2, which know only credentials and grants. Never changes: old logs replay
 //! through it.
 
-use super::{check_age, credential, is_verified, opening, record};
 use crate::core::context::ApplyContext;
+use crate::doors::control::{check_age, credential, is_verified, opening, record};
 use crate::doors::presence::{self, EntryCheck};
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Permit, Presentation};
 use spalla_shared::event::Event;
 
-pub(super) fn decide(
+pub(crate) fn decide(
     context: &mut ApplyContext,
     event: &Event,
     historical: bool,

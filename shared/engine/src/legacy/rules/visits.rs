@@ -1,0 +1,32 @@
+//! Visits, their retention, and erasure.
+
+use super::Rules;
+
+impl Rules {
+    /// The register holds `VISITS_MAX` visits, and records when it evicts some. Before, it held far fewer.
+    pub fn has_large_visit_register(self) -> bool {
+        self.0 >= 3
+    }
+
+    /// A visitor whose visit ends is no longer inside. Before, only a passage said so.
+    pub fn visit_end_records_absence(self) -> bool {
+        self.0 >= 3
+    }
+
+    /// Visits are kept for the organisation's retention period. Before, they were kept for a week.
+    pub fn keeps_visits_as_configured(self) -> bool {
+        self.0 >= 3
+    }
+
+    /// What has expired of visitors and passes is swept regularly, also from the history. Before, the history kept their names, and ended
+    /// credentials went when new ones were added.
+    pub fn expires_personal_data(self) -> bool {
+        self.0 >= 3
+    }
+
+    /// An erasure names a person by their ids, and reaches the outbox and the log. Before, every text of the person selected what was
+    /// deleted.
+    pub fn erases_exactly(self) -> bool {
+        self.0 >= 3
+    }
+}
