@@ -25,19 +25,20 @@ use spalla_api::Endpoint;
 use spalla_api::people::sessions::{ChangePassword, PasswordRequest};
 use spalla_ui::client::Client;
 use spalla_ui::session::session_cookie;
-use spalla_ui::{PageError, segment, session};
+use spalla_ui::{PageError, help, segment, session};
 use std::collections::BTreeSet;
 
-/// Address, icon, title and visibility of each page, as `parts/frame.html` expects them.
-fn navigation(is_administrator: bool) -> [(&'static str, &'static str, &'static str, bool); 6] {
-    [
+/// Address, icon, title and visibility of each page, as `parts/frame.html` expects them. `me` is the [`Caller`].
+fn navigation(me: &Value) -> Value {
+    let is_administrator = me["highest_role"] == json!(Role::Administrator);
+    json!([
         ("/fleet", "building-2", "nav-buildings", true),
         ("/events", "history", "nav-events", true),
         ("/reports", "scroll-text", "nav-reports", true),
         ("/rollouts", "settings-2", "nav-rollouts", true),
         ("/meshes", "plug", "nav-meshes", is_administrator),
         ("/operators", "key-round", "nav-people", is_administrator),
-    ]
+    ])
 }
 
 pub fn router(api: Router, has_tls: bool) -> Router {
@@ -59,6 +60,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .route("/operators/escalation/{id}", post(remove_route))
         .route("/events/labels", post(set_labels))
         .merge(lockdowns::routes())
+        .merge(help::routes(help::Server::ControlPlane { navigation }))
         .route("/account", get(account))
         .route("/account/password", post(change_password));
     spalla_ui::frame(pages.merge(session::login_routes()), api, has_tls)
@@ -67,7 +69,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
 async fn render(client: &Client, template: &str, mut values: Value) -> Result<Response, PageError> {
     let caller: Caller = client.caller().await?;
     let mut me = json!(caller);
-    me["navigation"] = json!(navigation(caller.highest_role == Some(Role::Administrator)));
+    me["navigation"] = navigation(&me);
     values["titles"] = json!(titles::by_id(&titles::buildings(client).await?));
     if let Some(zone) = &client.browser_zone {
         values["zone"] = json!(zone);

@@ -48,7 +48,7 @@ mod flows;
 mod form_responses;
 mod forms;
 mod guest;
-mod help;
+pub mod help;
 mod kiosk;
 mod library;
 mod lockdown;
@@ -143,6 +143,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(flows::routes())
         .merge(flow_start::routes())
         .merge(guest::routes())
+        .merge(help::routes(help::Server::Gateway))
         .merge(kiosk::routes())
         .merge(library::routes())
         .merge(machine_login::routes())
@@ -172,11 +173,10 @@ pub fn router(api: Router, has_tls: bool) -> Router {
     frame(pages, api, has_tls)
 }
 
-/// Adds what the pages of gateways and of the control plane share: the manual, files, error pages and the protection of forms.
+/// Adds what the pages of gateways and of the control plane share: files, error pages and the protection of forms.
 pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
     let ui = Ui::new(api, has_tls);
     pages
-        .merge(help::routes())
         .merge(assets::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))

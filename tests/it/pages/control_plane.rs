@@ -37,7 +37,9 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
     assert!(olga.page("/fleet?search=north").await.contains("<strong>hq</strong>"));
     assert!(olga.page("/reports?by=day").await.contains("by=day") && olga.page("/reports?from=never").await.contains("role=\"alert\""));
     assert!(olga.page("/search?text=x").await.contains("role=\"alert\""), "the text is too short");
-    assert!(olga.page("/help/cloud").await.contains("control plane"));
+    let help = olga.page("/help").await.replace("&#x2f;", "/");
+    assert!(between(&help, "id=\"own-guides\"", "</section>").contains("/help/cloud") && help.contains("href=\"/meshes\""), "{help}");
+    assert!(olga.page("/help/cloud").await.contains("href=\"/api/v1/openapi.json\""));
     operators_and_rollouts_are_managed(&olga).await;
 
     olga.other_cookies = "; spalla_mesh=example/campus".into();

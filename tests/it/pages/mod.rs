@@ -13,6 +13,7 @@ mod fire_readiness;
 mod floors;
 mod forms;
 mod guard;
+mod help;
 mod lists;
 mod mail;
 mod people;

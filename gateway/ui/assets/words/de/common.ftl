@@ -64,6 +64,15 @@ error-retry = Noch einmal versuchen
 # Hilfe
 help-title = Handbuch
 help-search = Im Handbuch suchen
+help-contents = Inhalt
+help-found = { $count ->
+    [one] Eine Seite gefunden.
+   *[other] { $count } Seiten gefunden.
+}
+help-other-sections = { $count ->
+    [one] Ein weiterer Abschnitt
+   *[other] { $count } weitere Abschnitte
+}
 help-none = Das Handbuch sagt nichts über „{ $search }“. Versuchen Sie ein anderes Wort.
 
 # Die Seite der Gestaltung

@@ -64,6 +64,15 @@ error-retry = Try again
 # Help
 help-title = Manual
 help-search = Search the manual
+help-contents = Contents
+help-found = { $count ->
+    [one] One page found.
+   *[other] { $count } pages found.
+}
+help-other-sections = { $count ->
+    [one] One more section
+   *[other] { $count } more sections
+}
 help-none = The manual has nothing about “{ $search }”. Try another word.
 
 # The page of the visual language
