@@ -15,13 +15,15 @@ use std::io::Write;
 
 /// The size of the logs of one release with their results. It also bounds the time of their replay.
 const FROZEN_BYTES_MAX: usize = 8_000_000;
+/// Larger cases are tests of limits, which would take the space of hundreds of others.
+const CASE_BYTES_MAX: usize = 1_000_000;
 /// Keys of audit data whose values tell which branch was taken.
 const TELLING_KEYS: &[&str] = &["reason", "state", "status", "mode", "kind", "outcome", "result", "step", "via", "alarm", "cause"];
 
 /// What some entries cover, as texts, and about how much space they take.
 #[derive(Default)]
 struct Coverage {
-    /// Commands, timers and audit actions. They are frozen whatever they cost.
+    /// Commands, timers, audit actions and the source of the entries. They are frozen whatever they cost.
     required: BTreeSet<String>,
     /// Their combinations, rejections, effects and events.
     details: BTreeSet<String>,
@@ -39,10 +41,11 @@ struct Candidate {
 pub fn select(mut logs: Vec<(String, FrozenLog)>) -> Vec<(String, FrozenLog)> {
     let mut candidates = Vec::new();
     let mut setup_bytes = Vec::new();
-    for (log, (bytes, cases)) in map_in_parallel(&logs, |(_, log)| measure_log(log)).into_iter().enumerate() {
+    for (log, (bytes, cases)) in map_in_parallel(&logs, |(name, log)| measure_log(name, log)).into_iter().enumerate() {
         setup_bytes.push(bytes);
         candidates.extend(cases.into_iter().enumerate().map(|(case, coverage)| Candidate { log, case, coverage }));
     }
+    candidates.retain(|candidate| candidate.coverage.bytes + setup_bytes[candidate.log] <= CASE_BYTES_MAX);
     let mut selected = BTreeSet::new();
     let mut bytes = 0;
     loop {
@@ -73,13 +76,18 @@ pub fn select(mut logs: Vec<(String, FrozenLog)>) -> Vec<(String, FrozenLog)> {
 }
 
 /// Returns the size of what the cases share, and the coverage of each.
-fn measure_log(log: &FrozenLog) -> (usize, Vec<Coverage>) {
+fn measure_log(name: &str, log: &FrozenLog) -> (usize, Vec<Coverage>) {
     let mut groups = log.groups();
     let setup = measure(&mut groups, &log.setup);
     let measure_case = |case: &Case| {
         let mut coverage = measure(&mut groups.clone(), &case.entries);
         coverage.required.extend(setup.required.iter().cloned());
         coverage.details.extend(setup.details.iter().cloned());
+        // Records do not show all that differs, so each script, file of scenarios and module of tests gets a case, and as many tests as fit.
+        if !coverage.required.is_empty() {
+            coverage.required.insert(name.trim_end_matches(char::is_numeric).to_owned());
+            coverage.details.insert(case.title.clone());
+        }
         coverage
     };
     let snapshot_bytes: usize = log.snapshots.iter().map(|state| state.to_bytes().len()).sum();
@@ -184,7 +192,10 @@ pub fn command_variants() -> BTreeSet<String> {
 /// Serde lists the variants of an enum in its error for an unknown one.
 fn list_variants<T: DeserializeOwned + Debug>() -> Vec<String> {
     let error = serde_json::from_str::<T>("\"?\"").unwrap_err().to_string();
-    let variants: Vec<String> = error.split('`').skip(3).step_by(2).map(str::to_owned).collect();
+    let name_in_code = |name: &str| serde_json::from_value::<T>(name.into()).ok().map(|value| variant(&value));
+    let names = error.split('`').skip(3).step_by(2);
+    // Only variants without fields are renamed.
+    let variants: Vec<String> = names.map(|name| name_in_code(name).unwrap_or_else(|| name.to_owned())).collect();
     assert!(!variants.is_empty(), "{error}");
     variants
 }

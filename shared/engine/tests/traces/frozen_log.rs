@@ -36,6 +36,10 @@ impl FrozenLog {
         envelope::decode(&std::fs::read(file).unwrap()).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
     }
 
+    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.setup.iter().chain(self.cases.iter().flat_map(|case| &case.entries)).map(|(_, entry)| entry)
+    }
+
     /// The groups before the first entry.
     pub fn groups(&self) -> Groups {
         self.snapshots.iter().map(|state| (state.group.clone(), restored(state))).collect()

@@ -20,12 +20,13 @@
 //! | `propose PERSON`, `override PERSON`, `decide PERSON CHOICE` | changes the resources on the following lines under four-eyes control; votes |
 //! | `group GROUP` | sends the following commands to this group |
 //! | `mirror`, `relay` | copies resources from the mesh group to the site group; carries the queued items in both directions |
+//! | `adopt VISIT` | gives the site group a visit of the mesh group before it is relayed |
 //! | `offline TYPE SOURCE JSON` | sends an event to the site group, with what the mesh group knows about its credential |
 //! | `apply JSON` | applies any command |
 //!
 //! A command can contain `<now>`, `<declared>` (index of the newest declaration), `<credential HOLDER>` and `<visit NAME>`.
 
-use spalla_engine::command::{ChangeCommand, Checked, FlowSelector, OperatorAction, WorkItemAction};
+use spalla_engine::command::{ChangeCommand, Checked, FlowSelector, OperatorAction, VisitCommand, WorkItemAction};
 use spalla_engine::mesh::site_group::access_snapshot;
 use spalla_engine::record::RecordBody;
 use spalla_engine::state::effect::Executor;
@@ -209,6 +210,11 @@ impl Trace {
             }
             "group" => self.select(&GroupId::new(first)),
             "mirror" => self.apply(self.mirror()),
+            "adopt" => {
+                let id = InstanceId::from(first);
+                let visit = self.mesh().visits.get(&id).expect("a visit").clone();
+                self.apply(Command::Visit(Box::new(VisitCommand::Adopt { id, visit })));
+            }
             "relay" => {
                 self.relay(&GroupId::new(SITE_GROUP), &GroupId::mesh());
                 self.relay(&GroupId::mesh(), &GroupId::new(SITE_GROUP));
