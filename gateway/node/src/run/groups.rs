@@ -92,8 +92,11 @@ impl GroupTasks {
             let groups = Groups { site: group.clone(), mesh: mesh_group.clone() };
             tasks.spawn(name("records in other systems"), provisioning::run(groups, Arc::new(vendors)));
             let lease = Duration::from_secs(u64::from(self.config.doors.offline_lease_h) * 60 * 60);
-            tasks.spawn(name("members"), SiteGroupReconciler { members: self.members.clone(), site, group: group.clone() }.run());
-            tasks.spawn(name("site sync"), SiteSync { mesh: mesh_group.clone(), site: group, lease }.run());
+            tasks.spawn(
+                name("members"),
+                SiteGroupReconciler { members: self.members.clone(), site: site.clone(), group: group.clone() }.run(),
+            );
+            tasks.spawn(name("site sync"), SiteSync::new(site, mesh_group.clone(), group, lease).run());
         }
     }
 }

@@ -1,12 +1,10 @@
-//! Blocks of several groups converge, whatever the order of changes and merges.
+//! Blocks in one group. `mesh::sharing` tests how the blocks of several groups converge.
 
 use super::*;
 use crate::command::Command;
 use crate::tests::harness::Harness;
-use rand::rngs::StdRng;
-use rand::{RngExt, SeedableRng};
-use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::semantics::DOORS;
+use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 
 fn block(id: &str, person: &str) -> Block {
@@ -22,46 +20,6 @@ fn block(id: &str, person: &str) -> Block {
 
 fn apply(group: &mut Harness, command: BlockCommand) -> Result<Accepted, Arc<str>> {
     group.apply(Command::Block(command)).reply.map_err(|rejection| rejection.code)
-}
-
-fn merge(groups: &mut [Harness], from: usize, to: usize) {
-    while let Some(command) = missing(&groups[from].state.blocks, &groups[to].state.blocks) {
-        apply(&mut groups[to], command).unwrap();
-    }
-}
-
-#[test]
-fn a_block_ends_everywhere_if_and_only_if_somebody_has_lifted_it() {
-    for seed in 0..20 {
-        let mut random = StdRng::seed_from_u64(seed);
-        let ids = [GroupId::mesh(), GroupId::of_site(&"hq".into()), GroupId::of_site(&"plant".into())];
-        let mut groups = ids.map(|id| Harness { check_replica: seed == 0, ..Harness::of(State::new(id), &[]) });
-        let mut expected = BTreeSet::new();
-        for step in 0..60 {
-            let (at, site) = (random.random_range(0..3), random.random_range(1..3));
-            let known: Vec<Arc<str>> = groups[at].state.blocks.iter().map(|block| block.id.clone()).collect();
-            match random.random_range(0..4) {
-                0 => {
-                    let block = block(&step.to_string(), ["anna", "ben"][random.random_range(0..2)]);
-                    expected.insert(block.id.clone());
-                    apply(&mut groups[at], BlockCommand::Add { block }).unwrap();
-                }
-                1 if !known.is_empty() => {
-                    let id = known[random.random_range(0..known.len())].clone();
-                    expected.remove(&id);
-                    apply(&mut groups[at], BlockCommand::Lift { id, by: Actor::system() }).unwrap();
-                }
-                2 => merge(&mut groups, 0, site),
-                _ => merge(&mut groups, site, 0),
-            }
-        }
-        for (from, to) in [(1, 0), (2, 0), (0, 1), (0, 2)].repeat(2) {
-            merge(&mut groups, from, to);
-        }
-        for group in &groups {
-            assert_eq!(group.state.blocks.iter().map(|block| block.id.clone()).collect::<BTreeSet<_>>(), expected, "seed {seed}");
-        }
-    }
 }
 
 #[test]

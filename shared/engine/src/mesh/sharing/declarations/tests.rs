@@ -1,10 +1,9 @@
-use super::super::pace::Pace;
 use super::*;
-use spalla_engine::command::FlowAction;
-use spalla_engine::doors::control::PRESENTED_EVENT;
-use spalla_engine::doors::rules::{self, Decision};
-use spalla_engine::mesh::mirror_lag::HolderView;
-use spalla_engine::{Command, Entry, apply};
+use crate::command::FlowAction;
+use crate::doors::control::PRESENTED_EVENT;
+use crate::doors::rules::{self, Decision};
+use crate::mesh::mirror_lag::HolderView;
+use crate::{Entry, apply};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, DeviceId, GroupId};
 use spalla_shared::resource::{self, Area, Device, Resource, ResourceKey};
@@ -30,7 +29,7 @@ fn apply_command(state: &mut State, command: Command) {
 }
 
 fn declare(mesh: &mut State, text: &str) {
-    let command = spalla_engine::declare::validation::deploy(mesh, resource::read(text).unwrap(), Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(mesh, resource::read(text).unwrap(), Actor::system()).unwrap();
     apply_command(mesh, command);
 }
 
@@ -51,7 +50,7 @@ fn campus() -> State {
             device.password_hash = Some("a hash".into());
         }
     }
-    let command = spalla_engine::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     mesh
 }
@@ -100,7 +99,7 @@ fn a_site_deletes_what_the_mesh_has_deleted() {
     sync(&mesh, &mut site);
     let person = ResourceKey::new(ResourceKind::Person, mesh.people.keys().next().unwrap().clone());
     assert!(site.declared(&person).is_some());
-    let command = spalla_engine::declare::references::deletion(&mesh, &person, Actor::system()).unwrap();
+    let command = crate::declare::references::deletion(&mesh, &person, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.declared(&person).is_none());
@@ -116,7 +115,7 @@ fn a_denial_that_is_replaced_by_another_leaves_no_gap() {
     sync(&mesh, &mut site);
     declare(&mut mesh, &rule("new", true));
     let old = ResourceKey::new(ResourceKind::AccessRule, "old");
-    let command = spalla_engine::declare::references::deletion(&mesh, &old, Actor::system()).unwrap();
+    let command = crate::declare::references::deletion(&mesh, &old, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     for command in mirror_commands(&mesh, &site) {
         apply_command(&mut site, Command::Site(command));
@@ -131,13 +130,12 @@ fn a_site_has_its_own_settings_and_those_for_all_buildings() {
     let (mut mesh, mut site) = (campus(), empty_site());
     let settings = |rest: &str| format!("{{ kind: settings, flow: it/all, {rest} }}");
     let all = [settings("enabled: false"), settings("site: hq, enabled: true"), settings("site: plant, enabled: true")];
-    let command =
-        spalla_engine::declare::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, resource::read(&all.join("\n---\n")).unwrap(), Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert_eq!(site.settings.keys().map(AsRef::as_ref).collect::<Vec<&str>>(), ["it/all", "it/all@hq"]);
     let own = ResourceKey::new(ResourceKind::Settings, "it/all@hq");
-    let command = spalla_engine::declare::references::deletion(&mesh, &own, Actor::system()).unwrap();
+    let command = crate::declare::references::deletion(&mesh, &own, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(!site.is_switched_on(site.current_flow("it/all").unwrap(), Some(&"hq".into())));
@@ -151,7 +149,7 @@ fn an_area_without_doors_at_the_site_loses_them_there() {
     sync(&mesh, &mut site);
     let name = site.areas.keys().next().unwrap().clone();
     let moved = Area { doors: Vec::new(), ..mesh.areas[&name].clone() };
-    let command = spalla_engine::declare::validation::deploy(&mesh, vec![Resource::Area(moved)], Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, vec![Resource::Area(moved)], Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert_eq!(site.areas[&name].doors, []);
@@ -163,7 +161,7 @@ fn a_site_knows_the_time_zones_of_all_sites() {
     let (mut mesh, mut site) = (campus(), empty_site());
     let sites =
         resource::read("kind: site\nname: hq\ntime_zone: Europe/Berlin\n---\nkind: site\nname: plant\ntime_zone: Asia/Tokyo\n").unwrap();
-    let command = spalla_engine::declare::validation::deploy(&mesh, sites, Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, sites, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.sites == mesh.sites && site.sites.len() == 2);
@@ -177,7 +175,7 @@ fn a_site_has_the_policies_of_the_mesh() {
     (mesh.semantics, site.semantics) = (spalla_shared::semantics::VERSION, spalla_shared::semantics::VERSION);
     let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/policies.yaml");
     let policies = resource::read(&std::fs::read_to_string(file).unwrap()).unwrap();
-    let command = spalla_engine::declare::validation::deploy(&mesh, policies, Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, policies, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.policies == mesh.policies && !site.policies.is_empty());
@@ -192,10 +190,9 @@ fn people_arrive_in_small_steps_unless_something_else_changes_with_them() {
         let (mut mesh, mut site) = (campus(), empty_site());
         sync(&mesh, &mut site);
         let resources = resource::read(&(people.join("\n---\n") + more)).unwrap();
-        let command = spalla_engine::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
+        let command = crate::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
-        let (commands, _) = super::super::staged_mirror::gather(mirror_commands(&mesh, &site), mesh.semantics);
-        assert_eq!(commands.len(), steps, "{more}");
+        assert_eq!(stage_resources(&mesh, mirror_commands(&mesh, &site)).len(), steps, "{more}");
     }
 }
 
@@ -206,7 +203,7 @@ fn many_resources_are_split_into_several_commands() {
     let many: Vec<Resource> = (0..900)
         .map(|number| Resource::Device(Device { profile: profile.clone(), ..Device::new(DeviceId::new(format!("hq/more-{number}"))) }))
         .collect();
-    let command = spalla_engine::declare::validation::deploy(&mesh, many, Actor::system()).unwrap();
+    let command = crate::declare::validation::deploy(&mesh, many, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
     assert!(sync(&mesh, &mut site) > 4);
     assert!(site.devices.contains_key(&DeviceId::new("hq/more-899")));
@@ -312,6 +309,12 @@ fn a_large_site_gets_its_missing_erasures_one_by_one_and_a_new_site_all_at_once(
     for name in ["erased-1", "erased-2", "erased-3"] {
         mesh.erasures.insert(name.into(), Erasure::empty(name, "salt", Timestamp(1)));
     }
-    let erased = BTreeSet::from(["erased-2".into()]);
-    assert_eq!([20_000, 0].map(|people| erasure_commands(&mesh, &erased, people).len()), [2, 1]);
+    let mut site = empty_site();
+    site.erasures.insert("erased-2".into(), mesh.erasures["erased-2"].clone());
+    assert_eq!(erasure_commands(&mesh, &site).len(), 1);
+    for number in 0..SEARCHED_PEOPLE_MAX {
+        let person = resource::Person { id: format!("p{number}").into(), ..Default::default() };
+        site.people.insert(person.id.clone(), person);
+    }
+    assert_eq!(erasure_commands(&mesh, &site).len(), 2);
 }

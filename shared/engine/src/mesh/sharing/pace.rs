@@ -1,8 +1,9 @@
 //! Leaves gaps between the entries of an import that ends no access. Without them, each step of a card would wait for one entry.
 
-use super::mirror::changes_access;
-use spalla_engine::{SiteCommand, State};
+use crate::mesh::mirror_lag::has_same_access;
+use crate::{SiteCommand, State};
 use spalla_shared::id::GroupId;
+use spalla_shared::resource::{Person, Resource, Variant};
 use std::time::Duration;
 
 /// The site group is then free for three quarters of the time.
@@ -19,7 +20,7 @@ pub struct Pace {
 
 impl Pace {
     /// `None` unless `commands` only add people, and change names and contact data.
-    pub fn of(mesh: &State, site: &State, commands: &[SiteCommand]) -> Option<Self> {
+    pub(super) fn of(mesh: &State, site: &State, commands: &[SiteCommand]) -> Option<Self> {
         let can_wait = |command: &SiteCommand| match command {
             SiteCommand::Mirror { resources, flows: None, deleted, .. } => {
                 deleted.is_empty() && !resources.iter().any(|resource| changes_access(site, resource))
@@ -37,4 +38,9 @@ impl Pace {
             || mesh.relay.outboxes.get(&self.site).is_some_and(|outbox| outbox.acknowledged_seq < outbox.newest_seq);
         (!is_awaited).then(|| PAUSE_MAX.min(commit_time * PAUSE_FACTOR))
     }
+}
+
+/// False only for a new person, and for a new name or new contact data.
+pub(super) fn changes_access(site: &State, resource: &Resource) -> bool {
+    Person::of(resource).is_none_or(|person| site.people.get(&person.id).is_some_and(|known| !has_same_access(known, person)))
 }
