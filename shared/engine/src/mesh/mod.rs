@@ -9,6 +9,7 @@ pub(crate) mod receive;
 #[cfg(test)]
 pub(crate) mod relay_tests;
 pub mod roster;
+pub mod routing;
 pub mod sharing;
 pub mod site_group;
 pub mod skipped_entry;

@@ -3,8 +3,8 @@
 use super::*;
 use crate::command::Command;
 use crate::tests::harness::Harness;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::id::NodeId;
+use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 
 fn block(id: &str, person: &str) -> Block {
