@@ -124,7 +124,7 @@ impl MeshView {
             concerns_door: control::concerns_door(mesh, event),
             doors_need_it,
             is_needed: doors_need_it || mesh.flows_need_event(event),
-            leaves_door_to_site: mesh.semantics >= spalla_shared::semantics::DOORS && is_door_at_site(mesh, device),
+            leaves_door_to_site: mesh.rules().site_decides_its_doors() && is_door_at_site(mesh, device),
         }
     }
 }
@@ -135,7 +135,7 @@ impl SiteView {
         let is_recorded = || muster::needs_event(site, event) || visits::doors::needs_event(site, event);
         Self {
             knows_device: site.devices.contains_key(device),
-            decides_doors: site.semantics >= spalla_shared::semantics::DOORS,
+            decides_doors: site.rules().site_decides_its_doors(),
             concerns_door: control::concerns_door(site, event),
             contradicts_interlock: interlock::contradicts(site, event),
             is_watched,
@@ -151,7 +151,7 @@ pub fn site_may_need_event(mesh: &State, device: &DeviceId, event: &Event) -> bo
         || matches!(&*event.kind, muster::CHECKED_IN | visits::doors::DOCUMENT_READ)
         || door_control::may_need_event(event)
         || mesh.site_flows_may_need_event(&device.site(), event);
-    mesh.semantics >= spalla_shared::semantics::DOORS && may_need_it
+    mesh.rules().site_decides_its_doors() && may_need_it
 }
 
 /// Whether the event has a credential: a presentation, a passage, or an admission by a controller.

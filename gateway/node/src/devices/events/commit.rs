@@ -185,7 +185,7 @@ impl EventCommitter {
             let offset = LogOffset::between(&self.ingress.mesh, site);
             let mesh = self.ingress.mesh.state().read();
             // An older mesh group cannot answer the questions of a site.
-            let can_answer = is_connected && mesh.semantics >= spalla_shared::semantics::DOORS;
+            let can_answer = is_connected && mesh.rules().site_decides_its_doors();
             Box::new(offset.convert_snapshot(site_group::access_snapshot(&mesh, event, holder.as_ref(), can_answer)))
         });
         let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site, reception), historical: normalized.historical, access };

@@ -98,7 +98,7 @@ async fn adapt_items(from: &GroupRef, to: &GroupRef, items: &mut Vec<RelayItem>)
     if to_stamp.is_none() {
         items.retain(|item| is_relevant(&target, item));
     }
-    if target.semantics >= spalla_shared::semantics::DOORS {
+    if target.rules().corrects_relayed_times() {
         items.iter_mut().for_each(|item| convert_time(item, from_now, to_now));
     }
     Ok(())

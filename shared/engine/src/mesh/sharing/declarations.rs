@@ -168,7 +168,7 @@ fn stage_resources(mesh: &State, mut commands: Vec<SiteCommand>) -> Vec<Proposal
     let len = |command: &SiteCommand| if let SiteCommand::Mirror { resources, .. } = command { resources.len() } else { 0 };
     let is_split = commands.iter().filter(|command| len(command) > 0).count() > 1 && !commands.iter().all(changes_only_people);
     let mut parts = Vec::new();
-    if is_split && mesh.semantics >= spalla_shared::semantics::STAGED_DEPLOYS && commands.iter().map(len).sum::<usize>() <= RESOURCES_MAX {
+    if is_split && mesh.rules().allows_large_deploys() && commands.iter().map(len).sum::<usize>() <= RESOURCES_MAX {
         commands.retain_mut(|command| match command {
             SiteCommand::Mirror { resources, flows, upto, deleted, erasures, .. } if !resources.is_empty() => {
                 parts.push(std::mem::take(resources));

@@ -48,5 +48,5 @@ impl Comparison {
 
 /// `None` until the group knows blocks.
 fn changed_index(group: &State) -> Option<u64> {
-    (group.semantics >= spalla_shared::semantics::DOORS).then_some(group.blocks.changed_index)
+    group.rules().site_decides_its_doors().then_some(group.blocks.changed_index)
 }
