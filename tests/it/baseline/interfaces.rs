@@ -55,6 +55,16 @@ async fn the_control_plane_keeps_its_routes() {
 }
 
 #[test]
+fn the_control_plane_keeps_its_parameters_and_fields() {
+    let current = operations(&spalla_cloud::openapi().expect("a document"));
+    // The control plane of release 0.1.0 had no OpenAPI document.
+    for baseline in &releases()[1..] {
+        let document = std::fs::read_to_string(baseline.join("interfaces/control-plane.openapi.json")).expect("a document");
+        assert_compatible(&operations(&parse(&document)), &current);
+    }
+}
+
+#[test]
 fn the_command_line_keeps_its_commands_and_flags() {
     released("commands.txt").iter().for_each(|lines| assert_compatible(&lines.lines().map(str::to_owned).collect(), &commands()));
 }

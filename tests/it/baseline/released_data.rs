@@ -4,7 +4,7 @@
 use super::releases;
 use crate::PROGRAM;
 use serde_json::json;
-use spalla_tests::baseline::building::{Building, post};
+use spalla_tests::baseline::building::{Building, call_webhook, post};
 use spalla_tests::baseline::installation::Installation;
 use spalla_tests::baseline::populate::HOST;
 use spalla_tests::baseline::recording::Recording;
@@ -57,7 +57,12 @@ async fn timers_of_a_release_fire_after_a_day_without_power() {
         let building = Building::connect(&installation.node).await;
         building.wait_status(&recording.instances["lockdown"], "completed").await;
         for (stage, to) in [("expected", "role:guard"), ("waiting", "role:reception"), ("inside", "role:guard")] {
-            building.wait_work_item(&recording.instances[stage], to).await;
+            // The register ends the visits that it manages. An older flow asks somebody.
+            if recording.visits.contains_key(stage) {
+                building.wait_status(&recording.instances[stage], "completed").await;
+            } else {
+                building.wait_work_item(&recording.instances[stage], to).await;
+            }
         }
         assert_ne!(building.present(1, &recording.secrets["pass admitted"]).await, "granted", "the pass has expired");
         until("the roll call has ended", async || building.api.try_get("/muster/hq").await?.data().get("started_at")?.as_null()).await;
@@ -104,12 +109,22 @@ async fn finish_the_day(installation: Installation, recording: &Recording) {
     guard.start_flow("spalla/end-lockdown", &json!({ "site": "hq", "reason": "The drill is over" })).await;
     building.wait_status(instance("lockdown"), "completed").await;
 
+    for (card, decision) in &recording.cards {
+        assert_eq!(building.try_card(card).await, *decision, "the card {card}");
+    }
+    for (path, picture) in &recording.pictures {
+        assert_eq!(building.api.get(path).await.text, *picture, "GET {path}");
+    }
+    if let Some(secret) = recording.secrets.get("webhook") {
+        assert_eq!(call_webhook(&building.api, secret).await, 200, "the gateway decrypts the secret of the webhook");
+    }
+
     assert_eq!(building.present(1, pass("gone")).await, "revoked");
     assert_eq!(building.present(1, pass("inside")).await, "anti-passback");
     building.leave(instance("inside"), pass("inside")).await;
     building.enter(instance("admitted"), pass("admitted")).await;
     building.leave(instance("admitted"), pass("admitted")).await;
-    building.scan_document("expected", instance("expected")).await;
+    building.scan_document(instance("expected")).await;
     for visit in [instance("waiting"), instance("expected")] {
         building.choose(visit, HOST, "anna", "approve").await;
         let qr_code = building.wait_pass(visit).await;

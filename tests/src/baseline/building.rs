@@ -6,6 +6,7 @@ use crate::node::Node;
 use crate::wait::until;
 use serde_json::{Value, json};
 use spalla_api::access::visits::list::ShowVisit;
+use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::flows::instances::{InstanceItem, ShowInstance};
 use spalla_api::flows::work_items::{CompleteWorkItem, ListWorkItems, WorkItemCompletion, WorkItemQuery};
@@ -28,6 +29,9 @@ pub const DEVICES: [(&str, &str); 7] = [
     ("hq/parking-barrier", "parking-barrier"),
     ("hq/muster", "muster-reader"),
 ];
+
+/// Where the flow `visitor` of each release waits while the visitor has a pass.
+const TASKS_WITH_PASS: [&str; 2] = ["leaves", "awaitChange"];
 
 /// Its devices are connected, and report each command as done, until it is dropped.
 pub struct Building {
@@ -76,9 +80,10 @@ impl Building {
         client.publish(message).await.expect("acknowledged");
     }
 
-    /// The visitor of the booking `name` shows a document at the reception.
-    pub async fn scan_document(&self, name: &str, instance: &str) {
-        self.publish("hq/id-scanner", "document-read", json!({ "visitId": name, "valid": true })).await;
+    /// The visitor shows a document at the reception.
+    pub async fn scan_document(&self, instance: &str) {
+        let reference = until(&format!("{instance} has a business key"), async || self.instance(instance).await?.business_key).await;
+        self.publish("hq/id-scanner", "document-read", json!({ "visitId": reference, "valid": true })).await;
         self.wait_visit(instance, "waiting").await;
     }
 
@@ -100,19 +105,37 @@ impl Building {
 
     /// Waits until the flow has granted access and waits for the visitor's passages. Returns the text of the QR code.
     pub async fn wait_pass(&self, instance: &str) -> String {
-        self.wait_position(instance, "leaves").await;
+        self.wait_any_position(instance, &TASKS_WITH_PASS).await;
         self.api.credential_token(&self.credential(instance).await).await
     }
 
     pub async fn wait_position(&self, instance: &str, task: &str) {
-        until(&format!("{instance} waits in the task {task}"), async || {
-            self.instance(instance).await?.positions.iter().any(|position| position.reference.contains(task)).then_some(())
+        self.wait_any_position(instance, &[task]).await;
+    }
+
+    async fn wait_any_position(&self, instance: &str, tasks: &[&str]) {
+        until(&format!("{instance} waits in one of the tasks {tasks:?}"), async || {
+            let positions = self.instance(instance).await?.positions;
+            positions.iter().any(|position| tasks.iter().any(|task| position.reference.contains(task))).then_some(())
         })
         .await;
     }
 
     /// Presents a QR code at a turnstile. Returns `granted`, or the reason of the denial.
     pub async fn present(&self, turnstile: u32, qr_code: &str) -> String {
+        self.request_access(turnstile, json!({ "token": qr_code })).await
+    }
+
+    /// As [`Self::present`], with a card at the entrance. Whoever gets in leaves again.
+    pub async fn try_card(&self, card: &str) -> String {
+        let decision = self.request_access(1, json!({ "card": card })).await;
+        if decision == "granted" {
+            assert_eq!(self.request_access(2, json!({ "card": card })).await, "granted", "the card {card} goes out");
+        }
+        decision
+    }
+
+    async fn request_access(&self, turnstile: u32, presented: Value) -> String {
         let decisions = async || -> Vec<AuditRecord> {
             let query = AuditQuery { action: Some("access".into()), limit: Some(1_000), ..AuditQuery::default() };
             let mut records = self.api.expect(|| SearchAudit { query: query.clone() }).await.data;
@@ -120,7 +143,7 @@ impl Building {
             records
         };
         let before = decisions().await.len();
-        self.publish(&format!("hq/qr-turnstile-{turnstile}"), "presented", json!({ "token": qr_code })).await;
+        self.publish(&format!("hq/qr-turnstile-{turnstile}"), "presented", presented).await;
         let decision = until("access is decided", async || decisions().await.get(before).cloned()).await;
         decision.data["reason"].as_str().unwrap_or("granted").to_owned()
     }
@@ -130,9 +153,16 @@ impl Building {
         self.wait_visit(instance, "inside").await;
     }
 
-    /// Also waits until the flow has completed.
+    /// Also waits until the flow has completed. Reception checks out a visitor who could come back.
     pub async fn leave(&self, instance: &str, qr_code: &str) {
         self.pass_turnstile(2, "out", instance, qr_code).await;
+        let visit = until(&format!("the visitor of {instance} is outside"), async || {
+            self.visit(instance).await.filter(|visit| visit.state != "inside")
+        })
+        .await;
+        if visit.state == "away" {
+            post(&self.api, &format!("/visits/{}/check-out", visit.id), json!({})).await;
+        }
         self.wait_visit(instance, "gone").await;
         self.wait_status(instance, "completed").await;
     }
@@ -144,7 +174,16 @@ impl Building {
     }
 
     async fn credential(&self, instance: &str) -> String {
-        self.api.expect(|| ShowVisit { id: instance.into() }).await.data.credential.expect("a credential")
+        until(&format!("the visit of {instance} has a credential"), async || self.visit(instance).await?.credential).await
+    }
+
+    /// A visit has the id of its instance, or else the business key of the instance is its id.
+    async fn visit(&self, instance: &str) -> Option<VisitRow> {
+        if let Some(visit) = self.api.try_call(ShowVisit { id: instance.into() }).await {
+            return Some(visit.data);
+        }
+        let id = self.instance(instance).await?.business_key?;
+        Some(self.api.try_call(ShowVisit { id: id.as_str().into() }).await?.data)
     }
 
     async fn instance(&self, id: &str) -> Option<InstanceItem> {
@@ -152,10 +191,7 @@ impl Building {
     }
 
     pub async fn wait_visit(&self, instance: &str, state: &str) {
-        until(&format!("the visit {instance} is {state}"), async || {
-            (self.api.try_call(ShowVisit { id: instance.into() }).await?.data.state == state).then_some(())
-        })
-        .await;
+        until(&format!("the visit {instance} is {state}"), async || (self.visit(instance).await?.state == state).then_some(())).await;
     }
 
     pub async fn wait_status(&self, instance: &str, status: &str) {
@@ -169,4 +205,10 @@ pub async fn post(api: &Api, path: &str, body: Value) -> Value {
     let response = api.post_with_retry(path, &body).await;
     assert_eq!(response.status, 200, "POST {path}: {}", response.text);
     response.data().clone()
+}
+
+/// Calls the webhook `desk` with this secret, and returns the status of the response.
+pub async fn call_webhook(api: &Api, secret: &str) -> u16 {
+    let request = api.anonymous("POST", "/hooks/desk").bearer_auth(secret).json(&json!({}));
+    api.send(request).await.expect("a response").status
 }

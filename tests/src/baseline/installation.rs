@@ -14,6 +14,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
 
+/// The folders of an installation that a baseline has. A restore decrypts secrets with the key in `mesh-ca`.
+pub const PARTS: [&str; 3] = ["gateway", "mesh-ca", "cloud"];
+
 pub struct Installation {
     pub node: Node,
     program: PathBuf,
@@ -30,16 +33,14 @@ impl Installation {
             let output = init.arg("init").arg(folder.join("new")).args(["--site", "hq=127.0.0.1"]).envs(machine.env()).output();
             assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
             copy(&folder.join("new/hq"), &folder.join("gateway"));
+            copy(&folder.join("new/mesh-ca"), &folder.join("mesh-ca"));
         })
     }
 
     /// Copies the gateway and the control plane of a baseline. Starts neither.
     pub fn of_baseline(program: &Path, baseline: &Path, now: Timestamp) -> Self {
         Self::new(program, now, |folder, _| {
-            ["gateway", "cloud"]
-                .iter()
-                .filter(|part| baseline.join(part).exists())
-                .for_each(|part| copy(&baseline.join(part), &folder.join(part)))
+            PARTS.iter().filter(|part| baseline.join(part).exists()).for_each(|part| copy(&baseline.join(part), &folder.join(part)))
         })
     }
 

@@ -4,6 +4,7 @@
 //! tool `freeze` -> populate (released program) -> tests/baseline/N -> tests/it/baseline (current build)
 //! ```
 
+mod access;
 pub mod building;
 pub mod installation;
 pub mod interfaces;

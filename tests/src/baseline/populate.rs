@@ -1,8 +1,9 @@
 //! Uses a released program with its configuration as a building would, and keeps the files that it has written.
 
-use super::building::{Building, DEVICES, PASSWORD};
+use super::access;
+use super::building::{Building, DEVICES, PASSWORD, post};
 use super::copy;
-use super::installation::Installation;
+use super::installation::{Installation, PARTS};
 use super::recording::Recording;
 use crate::api::Api;
 use crate::mesh::json_output;
@@ -10,9 +11,8 @@ use crate::node::Node;
 use crate::wait::until;
 use serde_json::json;
 use spalla_api::access::muster::{MarkInRollCall, MarkRequest, MarksRequest};
-use spalla_api::content::Optional;
 use spalla_api::devices::declared::{AddDevice, NewDevice};
-use spalla_api::flows::instances::{InstanceOperation, InstanceQuery, ListInstances, OperateInstance};
+use spalla_api::flows::instances::{InstanceQuery, ListInstances};
 use spalla_api::mesh::status::ShowGatewayStatus;
 use spalla_api::people::login_links::CreateLoginCode;
 use spalla_api::people::sessions::LoginRequest;
@@ -35,7 +35,7 @@ const START: Timestamp = Timestamp(1_767_600_000_000);
 /// The lowest value allowed, so that the mesh group has a snapshot and entries after it.
 const SNAPSHOT_EVERY: i64 = 100;
 /// The parts of `config` that the gateway gets.
-const APPLIED: [&str; 10] = [
+const APPLIED: [&str; 12] = [
     "profiles",
     "sites.yaml",
     "roles.yaml",
@@ -46,11 +46,13 @@ const APPLIED: [&str; 10] = [
     "policies.yaml",
     "flows",
     "site-flows",
+    "three-buildings/visits.yaml",
+    "three-buildings/flow-settings.yaml",
 ];
 const ORGANISATION: &str = "example";
 pub const HOST: &str = "user:anna@example.com";
 
-/// Writes `gateway`, `cloud`, `mesh.backup` and `recording.json` into `baseline`, which has the folder `config`.
+/// Writes `gateway`, `mesh-ca`, `cloud`, `mesh.backup` and `recording.json` into `baseline`, which has the folder `config`.
 pub async fn populate(program: &Path, baseline: &Path) {
     let mut recording = Recording::default();
     let mut installation = Installation::init(program, START);
@@ -69,6 +71,8 @@ pub async fn populate(program: &Path, baseline: &Path) {
     let node = &installation.node;
     declare(node, &baseline.join("config"), &mut recording).await;
     let building = Building::connect(node).await;
+    access::store_files_and_secrets(&node.api, &mut recording).await;
+    access::admit_staff(node, &baseline.join("config"), &building, &mut recording).await;
     receive_visitors(&building, &mut recording).await;
     use_control_plane(&building, &cloud, &mut recording).await;
     start_emergency(&building, &mut recording).await;
@@ -87,7 +91,7 @@ pub async fn populate(program: &Path, baseline: &Path) {
     control_plane.stop();
     recording.stopped_at = installation.now();
 
-    for part in ["gateway", "cloud"] {
+    for part in PARTS {
         copy(&installation.folder.path().join(part), &baseline.join(part));
     }
     // The reserve only takes up space.
@@ -125,31 +129,30 @@ async fn receive_visitors(building: &Building, recording: &mut Recording) {
     let reception = building.log_in("rita").await;
     recording.secrets.insert("session".into(), reception.token.clone());
     for stage in ["gone", "refused", "cancelled", "inside", "admitted", "waiting", "expected"] {
-        let vehicle = ["gone", "admitted"].contains(&stage).then(|| json!({ "plate": "B-AB 123", "ev": true }));
-        let visit = json!({
-            "id": stage, "visitor": { "id": stage, "name": format!("Visitor {stage}"), "phone": "+49 30 0000009", "company": "Acme" },
-            "host": { "email": "anna@example.com" }, "room": null, "vehicle": vehicle,
-            "from": START.to_rfc3339(), "until": START.plus(10 * 3_600_000).to_rfc3339(),
+        let car = ["gone", "admitted"].contains(&stage).then(|| json!({ "plate": "B-AB 123", "charging": true }));
+        let booking = json!({
+            "key": stage, "site": "hq", "visitor": { "name": format!("Visitor {stage}"), "company": "Acme" },
+            "host": "anna@example.com", "car": car, "from": START.to_rfc3339(), "until": START.plus(10 * 3_600_000).to_rfc3339(),
         });
-        let instance = &reception.start_flow("spalla/visitor", &json!({ "visit": visit })).await;
+        let visit = post(&reception, "/visits", booking).await["id"].as_str().expect("an id").to_owned();
+        let instance = &wait_site_instance(&building.api, "spalla/visitor", Some(&visit)).await;
         recording.instances.insert(stage.into(), instance.clone());
-        building.wait_position(instance, "documentScanned").await;
+        recording.visits.insert(stage.into(), visit.clone());
+        building.wait_position(instance, "awaitArrival").await;
         match stage {
             "expected" => {}
             "cancelled" => {
-                let body = InstanceOperation { reason: Some("postponed".into()), ..InstanceOperation::default() };
-                let cancel =
-                    || OperateInstance { id: instance.as_str().into(), action: "cancel".into(), body: Optional(Some(body.clone())) };
-                building.api.expect(cancel).await;
+                post(&reception, &format!("/visits/{visit}/cancel"), json!({ "reason": "postponed" })).await;
+                building.wait_status(instance, "completed").await;
             }
-            _ => building.scan_document(stage, instance).await,
+            _ => building.scan_document(instance).await,
         }
         match stage {
             "expected" | "cancelled" => {}
             "waiting" => drop(building.wait_work_item(instance, HOST).await),
             "refused" => {
                 building.choose(instance, HOST, "anna", "reject").await;
-                building.wait_status(instance, "faulted").await;
+                building.wait_status(instance, "completed").await;
             }
             _ => {
                 building.choose(instance, HOST, "anna", "approve").await;
@@ -200,12 +203,13 @@ async fn use_control_plane(building: &Building, cloud: &Api, recording: &mut Rec
         minutes: 600,
     };
     cloud.expect(|| StartLockdown { body: lockdown.clone() }).await;
-    let instance = wait_site_instance(&building.api, "spalla/lockdown").await;
+    let instance = wait_site_instance(&building.api, "spalla/lockdown", None).await;
     building.wait_position(&instance, "waitForEnd").await;
     recording.instances.insert("lockdown".into(), instance);
     until("the control plane shows the lockdown", async || {
         let lockdowns = cloud.try_call(ListLockdowns { query: LockdownQuery::default() }).await?.data;
-        (lockdowns.first()?.buildings.first()?.state == BuildingState::Locked).then_some(())
+        // Some doors are not connected.
+        (lockdowns.first()?.buildings.first()?.state == BuildingState::Unconfirmed).then_some(())
     })
     .await;
 }
@@ -213,21 +217,28 @@ async fn use_control_plane(building: &Building, cloud: &Api, recording: &mut Rec
 /// Leaves an alarm that waits for a guard, and an open roll call.
 async fn start_emergency(building: &Building, recording: &mut Recording) {
     building.publish("hq/turnstile-1", "forced", json!({})).await;
-    let instance = wait_site_instance(&building.api, "spalla/alarm").await;
+    let instance = wait_site_instance(&building.api, "spalla/alarm", Some("hq/turnstile-1")).await;
     building.wait_work_item(&instance, "role:guard").await;
     recording.instances.insert("alarm".into(), instance);
     building.publish("hq/muster", "checkin", json!({ "personId": "anna@example.com" })).await;
     let marks = vec![
-        MarkRequest { id: Some("1".into()), person: Some("inside".into()), name: None, state: "missing".into(), at: None },
+        MarkRequest {
+            id: Some("1".into()),
+            person: Some(format!("visitor-{}", recording.visits["inside"])),
+            name: None,
+            state: "missing".into(),
+            at: None,
+        },
         MarkRequest { id: Some("2".into()), person: None, name: Some("Bob Plumber".into()), state: "needs-help".into(), at: None },
     ];
     building.log_in("gus").await.expect(|| MarkInRollCall { site: "hq".into(), body: MarksRequest { marks: marks.clone() } }).await;
 }
 
-async fn wait_site_instance(api: &Api, flow: &str) -> String {
+async fn wait_site_instance(api: &Api, flow: &str, business_key: Option<&str>) -> String {
     until(&format!("{flow} runs"), async || {
         let query = InstanceQuery { group: Some("site:hq".into()), flow: Some(flow.into()), ..InstanceQuery::default() };
-        Some(api.try_call(ListInstances { query }).await?.data.first()?.id.to_string())
+        let instances = api.try_call(ListInstances { query }).await?.data;
+        Some(instances.iter().find(|instance| business_key.is_none() || instance.business_key.as_deref() == business_key)?.id.to_string())
     })
     .await
 }
@@ -253,16 +264,36 @@ async fn record_gateway(api: &Api, recording: &mut Recording) {
         "/work-items",
         "/muster/hq",
         "/areas/main-entrance",
+        "/access-groups/staff/members",
+        "/access-rules",
+        "/schedules",
+        "/holiday-calendars",
+        "/people/dana@example.com/badges",
+        "/people/dana@example.com/sources",
+        "/people/leo@example.com/sources",
+        "/people/anna@example.com/access-systems",
+        "/people/leo@example.com/access-systems",
+        "/blocks",
+        "/watch-list",
+        "/organisation",
+        "/secrets/webhook%2Fdesk",
+        "/sites/hq/floors",
+        "/sites/hq/alarms",
+        "/flows/spalla/visitor/settings?site=hq",
     ];
     let mut paths: Vec<String> = lists.map(str::to_owned).into();
     for group in ["mesh", "site:hq"] {
         paths.extend([format!("/instances?status=all&group={group}"), format!("/audit?limit=1000&group={group}")]);
     }
     paths.extend(recording.instances.values().map(|instance| format!("/instances/{instance}")));
+    paths.extend(recording.visits.values().map(|visit| format!("/visits/{visit}")));
     paths.push(format!("/instances/{}/trace", recording.instances["gone"]));
     for path in paths {
-        recording.gateway.record(api, &path, &["local_time", "running", "totals"]).await;
+        recording.gateway.record(api, &path, &["local_time", "running", "totals", "is_restored", "entrances_offline"]).await;
     }
+    // The task of the lockdown lists the doors that are not connected at the moment.
+    let work_items = recording.gateway.0.get_mut("/work-items").and_then(|list| list.as_array_mut()).expect("a list");
+    work_items.retain(|item| item.get("checklist").is_none());
     // Only marks are stored. Who else is on the list is computed for each request.
     let roll_call = recording.gateway.0.get_mut("/muster/hq").and_then(|list| list["people"].as_array_mut()).expect("a list");
     roll_call.retain(|person| !person["mark"].is_null());

@@ -18,6 +18,15 @@ pub struct Recording {
     pub stopped_at: Timestamp,
     /// Ids of instances, by their part in the data.
     pub instances: BTreeMap<String, String>,
+    /// Ids of visits, where they are not those of their instances.
+    #[serde(default)]
+    pub visits: BTreeMap<String, String>,
+    /// What the entrance decided about each card: `granted`, or the reason of the denial.
+    #[serde(default)]
+    pub cards: BTreeMap<String, String>,
+    /// Uploaded SVG pictures, by the path that returns them.
+    #[serde(default)]
+    pub pictures: BTreeMap<String, String>,
     /// QR codes, tokens and passwords that the program created.
     pub secrets: BTreeMap<String, String>,
     pub gateway: Responses,

@@ -64,6 +64,7 @@ async fn write_interfaces(program: &Path, root: &Path, folder: &Path) -> Result<
     let document = installation.node.api.get("/openapi.json").await.body;
     std::fs::write(folder.join("openapi.json"), serde_json::to_string_pretty(&document)? + "\n")?;
     std::fs::copy(root.join("gateway/docs/cloud.asyncapi.json"), folder.join("cloud.asyncapi.json"))?;
+    std::fs::copy(root.join("gateway/cloud/openapi.json"), folder.join("control-plane.openapi.json"))?;
     let lines = |facts: Facts| facts.into_iter().map(|fact| fact + "\n").collect::<String>();
     std::fs::write(folder.join("commands.txt"), lines(interfaces::commands()))?;
     std::fs::write(folder.join("control-plane.txt"), lines(interfaces::control_plane_routes()))?;

@@ -1,0 +1,101 @@
+# Tests of the flow `material-pass`.
+scenario: Returnable material leaves and comes back
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: true } }
+  - person: { who: sam@example.com, complete: { complete: true } }
+expect:
+  status: completed
+  output: { outcome: returned }
+  released: true
+---
+scenario: Material that does not come back leaves
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: true } }
+expect:
+  status: completed
+  output: { outcome: taken out }
+  released: true
+---
+scenario: 'The material does not match the pass: it stays, and the person leaves'
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: false } }
+  - person: { who: sam@example.com, complete: {} }
+expect:
+  status: completed
+  output: { outcome: kept at the gate }
+  released: true
+---
+scenario: The manager refuses
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
+  - person: { who: max@example.com, choose: reject }
+expect:
+  status: completed
+  output: { outcome: refused }
+  called: [ { function: notify.send, with: { template: material-refused } } ]
+---
+scenario: The manager does not answer
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
+  - wait: P1D
+expect:
+  status: completed
+  output: { outcome: refused }
+---
+scenario: The pass is never used
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
+  - person: { who: max@example.com, choose: approve }
+  - wait: P2D
+expect:
+  status: completed
+  output: { outcome: not used }
+---
+scenario: 'The material is late: a reminder, four more weeks, and then it is written off'
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: true } }
+  - wait: P15D
+  - expect: { called: [ { function: notify.send, with: { template: material-due } } ], workItems: [ { to: 'role:facility-manager' } ] }
+  - person: { who: max@example.com, choose: four more weeks }
+  - wait: P36D
+  - person: { who: max@example.com, choose: write it off }
+expect:
+  status: completed
+  output: { outcome: written off }
+  released: true
+---
+scenario: 'The material comes back incomplete: the manager decides'
+given:
+  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: true } }
+  - person: { who: sam@example.com, complete: { complete: false } }
+  - expect: { workItems: [ { to: 'role:facility-manager', text: 'Material of the pass M1 is incomplete. What now? Oscilloscope 4711' } ] }
+  - person: { who: max@example.com, choose: write it off }
+expect:
+  status: completed
+  output: { outcome: written off }

@@ -1,0 +1,5 @@
+# Settings of the flow `lost-badge` in the example buildings. Its scenarios use them.
+kind: settings
+flow: spalla/lost-badge
+values:
+  areas: [ main-entrance ]
