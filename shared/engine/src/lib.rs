@@ -51,8 +51,6 @@ pub mod work;
 #[cfg(test)]
 pub(crate) mod fixture;
 #[cfg(test)]
-mod recording;
-#[cfg(test)]
 pub(crate) mod tests;
 
 pub use crate::core::context::ApplyContext;
@@ -77,9 +75,5 @@ pub struct ApplyOutput {
 
 /// Applies one committed entry. A rejected command is reported in the reply. Must not panic: an entry that does halts its group.
 pub fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
-    #[cfg(test)]
-    if let Some(applied) = recording::apply_and_record(state, entry) {
-        return applied;
-    }
     apply::apply(state, entry)
 }
