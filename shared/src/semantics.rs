@@ -12,7 +12,8 @@
 //! | 4 | [`PLANS`] |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
-//! `tests/baseline/2/COMMIT`. Neither ever changes again. Version 3 can change until a release contains it.
+//! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
+//! version can change until a release contains it.
 //!
 //! The same number guards features. A catalog function, an expression builtin, or a key of a resource or one of its values that is newer than
 //! the baseline is listed in [`INTRODUCED`] with its version. The gateway that proposes a deploy puts the highest one into the command, and `apply`
@@ -27,7 +28,7 @@ pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
 pub const VERSION: u32 = 4;
 /// The newest version that a release contains. `shared/engine/tests/golden` has frozen logs of each version up to this one.
-pub const RELEASED: u32 = 2;
+pub const RELEASED: u32 = 3;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
 pub const EMERGENCIES: u32 = 2;
 /// The command `RevokeSigningKeys`.
