@@ -244,6 +244,7 @@ fn modules_have_no_import_cycles() {
 /// As in the table in `shared/engine/src/lib.rs`. Modules in one line do not use each other either.
 const ENGINE_LAYERS: &[&[&str]] = &[
     &["flow_test"],
+    &["planner"],
     &["apply"],
     &["mesh"],
     &["events", "functions", "erasure"],
@@ -252,7 +253,7 @@ const ENGINE_LAYERS: &[&[&str]] = &[
     &["visits", "emergencies"],
     &["doors"],
     &["people", "flows"],
-    &["command_version", "outside_commands"],
+    &["command_plan", "command_version", "outside_commands"],
     &["core"],
     &["command"],
     &["state"],

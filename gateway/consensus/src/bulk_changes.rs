@@ -39,7 +39,7 @@ impl BulkChanges {
 
 /// Whether `command` can declare more resources than one entry holds.
 pub fn is_large_deploy(state: &State, command: &Command) -> bool {
-    match command {
+    match command.without_plan() {
         Command::Staged(StagedCommand::Commit { .. }) => true,
         Command::WorkItem { id, action: WorkItemAction::DecideChange { .. }, .. } => decides_large_change(state, id),
         _ => false,

@@ -16,6 +16,8 @@ use tokio::sync::watch;
 
 /// Limit for [`Group::propose`]. Below 3 s, to leave time for the response to reach the caller.
 pub const PROPOSE_TIMEOUT: Duration = Duration::from_millis(2_800);
+/// Stays below [`spalla_broker::rpc::BODY_LEN_MAX`] with the overhead of an entry and of a plan.
+pub const COMMAND_LEN_MAX: usize = 768 * 1024;
 
 pub type GroupRef = Arc<dyn Group>;
 
@@ -25,7 +27,7 @@ pub trait Group: Send + Sync + 'static {
     fn node(&self) -> NodeId;
     /// Commits `command` and returns the result of `apply`. Forwards the command to the leader if this gateway is not the leader. Returns
     /// within [`PROPOSE_TIMEOUT`]. If the outcome is unknown by then, it returns [`ProposeError::Unknown`], and the caller repeats the
-    /// command with the same key.
+    /// command with the same key. A command that needs a [plan](spalla_engine::planner) can take longer: it waits for other such commands.
     async fn propose(&self, command: Command) -> Result<Receipt, ProposeError>;
     /// The applied state. Hold the lock briefly, and never across an await.
     fn state(&self) -> &RwLock<State>;

@@ -7,6 +7,7 @@ use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Rec
 use crate::halt::Halt;
 use crate::learner_pace::LearnerPace;
 use crate::peers::Peers;
+use crate::planning::{self, PlanningGroup};
 use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::span::{Span, SpanContext};
 use crate::state_machine::{ApplyPauser, StateMachine};
@@ -36,8 +37,6 @@ use tokio::time::Instant;
 
 /// Queued commands; more are rejected.
 const PROPOSALS_MAX: usize = 1024;
-/// Stays below [`spalla_broker::rpc::BODY_LEN_MAX`] with the overhead of an entry.
-pub const COMMAND_LEN_MAX: usize = 768 * 1024;
 /// Clocks that are synchronised by time servers differ by less than this.
 const CLOCK_LAG_MAX_MS: u64 = 1_000;
 /// Time for a follower to apply what is committed.
@@ -63,6 +62,7 @@ pub struct Replica {
     /// From then on, commands do not wait for a newer semantics version.
     settled_at: Instant,
     incoming_snapshot: tokio::sync::Mutex<PartialSnapshot>,
+    planning_turn: tokio::sync::Mutex<()>,
 }
 
 /// Time for the gateways of a new mesh to start.
@@ -137,6 +137,7 @@ impl Replica {
             first_timestamp: Once::new(),
             settled_at: Instant::now() + SETTLING_TIME,
             incoming_snapshot: Default::default(),
+            planning_turn: Default::default(),
         };
         (Arc::new(replica), proposal_rx, leadership_tx)
     }
@@ -287,6 +288,47 @@ impl Replica {
     }
 }
 
+#[async_trait]
+impl PlanningGroup for Replica {
+    async fn submit(&self, command: &Command, len_max: usize) -> Result<Receipt, ProposeError> {
+        let command = command.to_bytes();
+        if command.len() > len_max {
+            return Err(ProposeError::TooLarge { size: command.len(), max: len_max });
+        }
+        if self.view.halted_since().is_some() && self.route() == Route::Local {
+            return Err(self.halted());
+        }
+        let (reply_tx, reply_rx) = oneshot::channel();
+        let mut span = Span::child(format_args!("commit {}", self.id));
+        let proposal = PendingProposal {
+            command: RawBytes(command.into()),
+            span: span.context(),
+            deadline: Instant::now() + PROPOSE_TIMEOUT,
+            reply_tx,
+        };
+        let result = match self.proposal_tx.try_send(proposal) {
+            // The reply channel closes without a reply only at shutdown; the command may be in the log.
+            Ok(()) => reply_rx.await.unwrap_or(Err(ProposeError::Unknown)),
+            Err(mpsc::error::TrySendError::Full(_)) => Err(ProposeError::Busy(PROPOSALS_MAX)),
+            Err(mpsc::error::TrySendError::Closed(_)) => Err(ProposeError::Stopping),
+        };
+        match &result {
+            Ok(Receipt { reply: Ok(_), index, .. }) => span.set("spalla.log.index", index),
+            Ok(Receipt { reply: Err(rejection), .. }) => span.fail(&rejection.code),
+            Err(error) => span.fail(error),
+        }
+        result
+    }
+
+    fn view(&self) -> Arc<StateView> {
+        self.view.clone()
+    }
+
+    fn planning_turn(&self) -> &tokio::sync::Mutex<()> {
+        &self.planning_turn
+    }
+}
+
 impl Replica {
     /// Fails while a gateway runs a build that cannot decode `command`. A mesh that has just started switches its semantics version on within
     /// moments, and this waits for it.
@@ -321,33 +363,7 @@ impl Group for Replica {
         if command.since() > BASELINE {
             self.wait_known(&command).await?;
         }
-        let command = command.to_bytes();
-        if command.len() > COMMAND_LEN_MAX {
-            return Err(ProposeError::TooLarge { size: command.len(), max: COMMAND_LEN_MAX });
-        }
-        if self.view.halted_since().is_some() && self.route() == Route::Local {
-            return Err(self.halted());
-        }
-        let (reply_tx, reply_rx) = oneshot::channel();
-        let mut span = Span::child(format_args!("commit {}", self.id));
-        let proposal = PendingProposal {
-            command: RawBytes(command.into()),
-            span: span.context(),
-            deadline: Instant::now() + PROPOSE_TIMEOUT,
-            reply_tx,
-        };
-        let result = match self.proposal_tx.try_send(proposal) {
-            // The reply channel closes without a reply only at shutdown; the command may be in the log.
-            Ok(()) => reply_rx.await.unwrap_or(Err(ProposeError::Unknown)),
-            Err(mpsc::error::TrySendError::Full(_)) => Err(ProposeError::Busy(PROPOSALS_MAX)),
-            Err(mpsc::error::TrySendError::Closed(_)) => Err(ProposeError::Stopping),
-        };
-        match &result {
-            Ok(Receipt { reply: Ok(_), index, .. }) => span.set("spalla.log.index", index),
-            Ok(Receipt { reply: Err(rejection), .. }) => span.fail(&rejection.code),
-            Err(error) => span.fail(error),
-        }
-        result
+        planning::propose(self, command).await
     }
 
     fn span_of(&self, index: u64) -> Option<SpanContext> {

@@ -9,6 +9,7 @@ use crate::learner_pace::LearnerPace;
 use crate::log_store::LogStore;
 use crate::network::PeerClientFactory;
 use crate::peers::Peers;
+use crate::planning;
 use crate::propose;
 use crate::replica::{Raft, Replica, ReplicaStatus};
 use crate::snapshot_transfer::SnapshotChunk;
@@ -90,6 +91,9 @@ impl ReplicaHost {
             format!("supervisor of {group}"),
             supervisor::run(replica.clone(), leadership_tx, self.failure.clone()),
         ));
+        if *group == GroupId::mesh() {
+            tokio::spawn(essential::task("reviews of leavers".to_owned(), planning::run_reviews(replica.clone())));
+        }
         self.replicas.write().insert(group.clone(), replica.clone());
         self.started.send_modify(|count| *count += 1);
         Ok(replica)

@@ -4,6 +4,7 @@ mod cluster;
 mod halt;
 mod incarnation;
 mod membership;
+mod planning;
 
 use crate::fatal_error::Failure;
 use crate::log_store::LogStore;

@@ -1,5 +1,6 @@
 //! Applies one committed entry: passes the command, or each timer that is due, to its handler, then runs tokens until all of them wait.
 
+pub(crate) mod plans;
 mod reactions;
 
 use super::command::{Accepted, Command, Entry, FlowSelector, Reply, WorkItemAction};
@@ -8,9 +9,11 @@ use super::state::lineage::{Lineage, Reach};
 use super::state::suspect::CurrentWork;
 use super::state::{State, Timer, TimerKind};
 use crate::ApplyOutput;
+use crate::Rejection;
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
 use crate::core::effect_lifecycle;
+use crate::core::findings::Findings;
 use crate::core::{relay, semantics};
 use crate::declare::sources::{feed, requests, waiting};
 use crate::declare::{change_control, deletion, deploy, pending_change, secret, staged};
@@ -34,6 +37,7 @@ use crate::visits::{self, watch_list};
 use crate::work::answers;
 use reactions::Subjects;
 use spalla_shared::id::Actor;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -49,14 +53,28 @@ pub(super) fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
     state.current_work = CurrentWork::default();
     let mut context = ApplyContext::new(state, entry.index, now);
     let mut interpreter = Interpreter::new(&mut context, &Subjects);
-    let reply = dispatch(&mut interpreter, &entry.command);
+    let reply = plans::handle(&mut interpreter, &entry.command, dispatch);
     lifecycle::end_access_of_leavers(interpreter.context);
     events::run_until_idle(&mut interpreter);
     waiting::update(&mut context);
+    plans::update_index(&mut context);
     if reply.is_err() {
         context.state.counters.rejected += 1;
     }
     ApplyOutput { reply, effects: context.effects, records: context.records }
+}
+
+/// Runs the handler of `command` on a copy of the state, and returns `findings` with the questions that it has asked. No flow runs.
+pub(super) fn rehearse(copy: &mut State, command: &Command, at: Timestamp, findings: Findings) -> Findings {
+    let now = at.max(copy.clock);
+    let index = copy.applied + 1;
+    copy.clock = now;
+    copy.applied = index;
+    let mut context = ApplyContext::new(copy, index, now);
+    context.findings = findings;
+    // A command that is rejected here enters the log all the same, because the state of this gateway can be old.
+    drop(plans::run(&mut Interpreter::new(&mut context, &Subjects), command, dispatch));
+    context.findings
 }
 
 fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
@@ -158,6 +176,9 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::TestDevice { device, command, by } => crate::doors::device_test::handle(context, device, command, by),
         Command::Ledger { connection, command } => provisioning::ledger::handle(context, connection, command),
         Command::Hold(command) => door_control::unlocking::handle(context, command),
+        Command::ReviewLeavers => Ok(Accepted::Applied),
+        // `plans` takes these where they are valid.
+        Command::Planned { .. } | Command::PlanPart(_) => Err(Rejection::new("invalid", "plan")),
         Command::Staged(command) => staged::handle(interpreter, command, dispatch),
     }
 }

@@ -228,8 +228,8 @@ pub enum Command {
         site: SiteId,
         lockdowns: Lockdowns,
     },
-    /// Changes single fields of people. It is never stale, and what ends access in it never waits. `reason` is for approvers. Accepted by the
-    /// mesh group only.
+    /// Changes single fields of people. What ends access in it never waits for an approval. `reason` is for approvers. Accepted by the mesh
+    /// group only.
     People {
         change: Box<PeopleChange>,
         reason: Arc<str>,
@@ -237,6 +237,15 @@ pub enum Command {
     },
     /// Removes what has expired of visitors and other holders of passes.
     Sweep,
+    /// A command with the result of the guesses that it needs. Accepted by the mesh group only.
+    Planned {
+        plan: Box<Plan>,
+        command: Box<Command>,
+    },
+    /// Accepted by the mesh group only.
+    PlanPart(PlanPart),
+    /// Does nothing itself: each planned command begins with the review of leavers.
+    ReviewLeavers,
 }
 
 impl Command {

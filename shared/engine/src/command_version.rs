@@ -113,6 +113,8 @@ impl Command {
             | Self::Erase { .. } => SECOND,
             Self::Visit(_) | Self::WatchList(_) => JOURNEYS,
             Self::People { .. } => spalla_shared::semantics::GOVERNANCE,
+            Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),
+            Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
             Self::Sweep => spalla_shared::semantics::GOVERNANCE,
             Self::Block(_) => spalla_shared::semantics::DOORS,
             Self::DoorReports { .. } | Self::EvacuationReport(_) => spalla_shared::semantics::DOORS,

@@ -11,6 +11,7 @@
 //! | layer | subject |
 //! |---|---|
 //! | `flow_test` | runs flows without a mesh, through `apply` |
+//! | `planner` | guesses who is the same person before a command enters the log |
 //! | `apply` | passes each command to its handler, and has the reactions between subjects |
 //! | `mesh` | gateways, and what arrives from other groups |
 //! | `events`, `functions`, `erasure` | take an event in; what flows can call; take a person out of everything |
@@ -25,6 +26,7 @@
 
 mod apply;
 pub mod command;
+mod command_plan;
 mod command_version;
 pub mod core;
 pub mod declare;
@@ -40,6 +42,7 @@ pub mod legacy;
 pub mod mesh;
 mod outside_commands;
 pub mod people;
+pub mod planner;
 pub mod provisioning;
 pub mod record;
 mod rejection;

@@ -49,6 +49,8 @@ impl Command {
             // Both can contain placeholders of the flow as well, so whoever makes the command marks the rest: the executor of the effect,
             // and the API for a new context.
             Self::EffectDone { .. } | Self::Operator { .. } => {}
+            // Made from a command that is marked already.
+            Self::Planned { .. } | Self::PlanPart(_) | Self::ReviewLeavers => {}
             // Copied from the log of another group.
             Self::Relay(_) | Self::Site(_) => {}
             // No text, or none that reaches a flow.

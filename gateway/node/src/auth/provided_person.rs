@@ -3,7 +3,8 @@
 
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::declare::gains::is_approver;
-use spalla_engine::state::person_names::{full_names_agree, is_same};
+use spalla_engine::people::guesses::names::full_names_agree;
+use spalla_engine::state::person_names::is_same;
 use spalla_engine::{Rejection, State};
 use spalla_service::single_sign_on::ProvidedIdentity;
 use spalla_shared::verb::Verb;

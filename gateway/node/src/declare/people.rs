@@ -9,12 +9,11 @@ use spalla_engine::state::person_change::PeopleChange;
 use spalla_engine::{Command, State};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{Person, Resource};
-use spalla_shared::semantics::GOVERNANCE;
 
-/// `apply` derives the people from the change, so it neither waits for other deploys nor undoes them. `reason` is for approvers.
+/// `apply` derives the people from the change, so it undoes no other deploy. `reason` is for approvers.
 pub async fn change(group: &GroupRef, change: PeopleChange, by: &Actor, reason: &str) -> Result<Deployed, DeployError> {
-    let is_governed = group.state().read().semantics >= GOVERNANCE;
-    if is_governed {
+    let has_sources = group.state().read().rules().merges_people_by_field();
+    if has_sources {
         let receipt = group.propose(Command::People { change: Box::new(change), reason: reason.into(), by: by.clone() }).await?;
         return Ok(Deployed::new(receipt.index, receipt.reply?));
     }

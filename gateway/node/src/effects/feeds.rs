@@ -16,7 +16,6 @@ use spalla_shared::connector::{
     CompiledConnector, CompiledFeed, Connection, Failure, FeedFailure, FeedPage, Meaning, Missing, PAGES_MAX, PageContext, is_greater,
 };
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::CONNECTOR_RULES;
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -275,11 +274,12 @@ impl Run {
         // Such a full run does not see what was closed since the last run, so the next one must still read that time.
         let keeps_cursor = is_full && feed.feed.missing == Some(Missing::Forget) && !known.cursor.is_null();
         let cursor = if replaces && !keeps_cursor { page.cursor } else { Value::Null };
-        if let Some(first) = page.skipped.first().filter(|_| self.group.state().read().semantics < CONNECTOR_RULES) {
+        let skips_records = self.group.state().read().rules().feeds_skip_records();
+        if !skips_records && let Some(first) = page.skipped.first() {
             return Err(Stop::Problem(format!("a record cannot be read: {}", first.problem)));
         }
         let mut all = changes(&feed.feed, &known, is_full, page.records, page.skipped);
-        if self.group.state().read().semantics >= CONNECTOR_RULES {
+        if skips_records {
             all.extend(page.leavers.into_iter().map(|(id, name)| spalla_engine::FeedChange::Leaver { id, name }));
         }
         let mut parts = split(all).into_iter().peekable();

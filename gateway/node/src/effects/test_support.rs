@@ -9,6 +9,7 @@ use spalla_broker::message::Message;
 use spalla_broker::server::DeliverError;
 use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt};
 use spalla_engine::command::Accepted;
+use spalla_engine::planner::{self, Attempt};
 use spalla_engine::state::{Attachment, DeviceState, Node};
 use spalla_engine::{ApplyContext, Command, EffectClass, Entry, Owner, Request, State};
 use spalla_shared::device::{AckSpec, Bound, Capability, CapabilityKind, CommandSpec, Condition, Confirm, EventSpec, FailMode, Profile};
@@ -96,14 +97,17 @@ impl LocalGroup {
         out
     }
 
-    fn commit(&self, command: Command) -> Receipt {
+    fn commit(&self, mut command: Command) -> Receipt {
         let mut state = self.state.write();
+        if planner::is_planned(&state, &command) {
+            command = planner::plan(&*state, command, Attempt { at: wall_now(), is_repeated: false, room: usize::MAX }).remove(0);
+        }
         state.applied += 1;
         let entry = Entry { index: state.applied, at: wall_now().plus(*self.lead_ms.lock()), command };
         let spalla_engine::ApplyOutput { reply, records, .. } = spalla_engine::apply(&mut state, &entry);
         drop(state);
         self.records.lock().extend(records);
-        self.log.lock().push(entry.command);
+        self.log.lock().push(entry.command.without_plan().clone());
         self.applied.send_replace(entry.index);
         Receipt { index: entry.index, at: entry.at, reply }
     }

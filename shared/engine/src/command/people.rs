@@ -1,10 +1,38 @@
 //! Commands about people, and the feeds that report them.
 
+use crate::state::provenance::planning::Answer;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
+
+/// What the proposing gateway has found out about who is the same person, for one command.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Plan {
+    /// [`Planning::index`](crate::state::provenance::planning::Planning::index) of the state that it has read.
+    pub index: u64,
+    pub at: Timestamp,
+    /// An earlier plan for the command was outdated. This one ends the priority that that has got.
+    pub is_repeated: bool,
+    /// How many questions it has considered, also those for which it has found nothing.
+    pub questions: u32,
+    /// The id and the number of the answers that have entered the log as [`PlanPart`]s.
+    pub staged_id: Option<u64>,
+    pub staged_len: u32,
+    pub answers: Vec<Answer>,
+}
+
+/// Answers that do not fit into the entry of their command. `index` and `at` are those of the [`Plan`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PlanPart {
+    pub index: u64,
+    pub at: Timestamp,
+    pub id: u64,
+    /// How many answers the earlier parts have.
+    pub first: u32,
+    pub answers: Vec<Answer>,
+}
 
 /// `connection` and `feed` are names.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,5 +1,6 @@
 //! The state and the collected outputs while one entry is applied. Every handler of the engine receives it.
 
+use super::findings::Findings;
 use super::reactions::Reactions;
 use crate::entry_budget::EntryBudget;
 use crate::record::{Record, RecordBody};
@@ -34,6 +35,9 @@ pub struct ApplyContext<'a> {
     /// Passes whose visit has yet to record who has revoked them.
     pub revoked_passes: VecDeque<(CredentialId, Actor)>,
     pub(crate) people: ChangedPeople,
+    pub(crate) findings: Findings,
+    /// The entry may have changed the result of a guess about who is the same person.
+    pub(crate) outdates_plans: bool,
     /// For the expressions in policies.
     pub(crate) policy_budget: EntryBudget,
     pub(crate) reactions: &'static dyn Reactions,
@@ -53,6 +57,8 @@ impl<'a> ApplyContext<'a> {
             revoked_passes: VecDeque::new(),
             visits_without_flow: VecDeque::new(),
             people: ChangedPeople::default(),
+            findings: Findings::Released,
+            outdates_plans: false,
             policy_budget: EntryBudget::new(),
             reactions,
             ordinal: 0,
@@ -141,6 +147,7 @@ impl<'a> ApplyContext<'a> {
     /// This entry has changed a declaration other than a person. The groups of the sites get a copy, and cards wait for it.
     pub fn configuration_changed(&mut self) {
         (self.state.declared_index, self.state.configured_index) = (self.index, self.index);
+        self.outdates_plans = true;
     }
 
     /// Records a change of a resource. A site has the rules and badges of all buildings, but its trail is read by people who may not see

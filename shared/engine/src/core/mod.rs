@@ -6,6 +6,7 @@ pub mod context;
 pub mod dedupe;
 pub mod effect_lifecycle;
 pub(crate) mod fallback_recipient;
+pub(crate) mod findings;
 pub mod local_time;
 pub mod permission;
 pub(crate) mod reactions;

@@ -11,7 +11,9 @@ use super::kinds::deployable;
 use crate::Rejection;
 use crate::command::{Accepted, Command, Reply, StagedCommand};
 use crate::core::context::ApplyContext;
+use crate::core::findings::Findings;
 use crate::flows::interpreter::Interpreter;
+use crate::people::guesses;
 use crate::state::staged_deploy::{StagedDeploy, StagedOutcome};
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::id::Actor;
@@ -51,6 +53,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, command: &StagedCommand, dis
 pub fn changing(state: &State, mut resources: Vec<Resource>, by: &Actor) -> Vec<Resource> {
     let mut copy = state.snapshot();
     let mut context = ApplyContext::new(&mut copy, state.applied + 1, state.clock);
+    context.findings = Findings::guessed(guesses::guess);
     let departures = |state: &State, id: &str| state.provenance.people.get(id).map_or(0, |sources| sources.departures.len());
     resources.retain(|resource| {
         let mut logged = resource.clone();

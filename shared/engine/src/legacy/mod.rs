@@ -11,5 +11,6 @@
 mod rules;
 pub(crate) mod v1;
 pub(crate) mod v2;
+pub(crate) mod v3;
 
 pub use rules::Rules;

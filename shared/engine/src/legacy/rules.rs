@@ -6,6 +6,7 @@ mod core;
 mod doors;
 mod flows;
 mod identity;
+mod people;
 mod visits;
 
 use spalla_shared::semantics::VERSION;

@@ -3,6 +3,8 @@
 pub(crate) mod credentials;
 pub(crate) mod decision;
 pub(crate) mod erasure;
+pub(crate) mod feeds;
 pub(crate) mod identity;
 pub(crate) mod lockdowns;
+pub(crate) mod people;
 pub(crate) mod upgrade;

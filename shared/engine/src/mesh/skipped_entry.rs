@@ -35,7 +35,7 @@ pub fn find_suspect(state: &State, command: &Command) -> Suspect {
         _ => (None, None),
     };
     // The debug format of an enum starts with the variant's name.
-    let debug = format!("{command:?}");
+    let debug = format!("{:?}", command.without_plan());
     let name = debug.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default();
     Suspect { command: name.into(), instance, flow, event, effect, timer }
 }

@@ -10,10 +10,12 @@
 
 use super::badges::{changes as badges, lookup};
 use super::{doubts, known_leavers, last_day, passed_cards};
+use super::{guesses, inquiry};
 use crate::core::context::ApplyContext;
+use crate::core::findings::{Findings, Occasion, Question};
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
-use crate::state::person_names::{full_names_agree, name_key};
+use crate::state::provenance::planning::Fact;
 use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
 use spalla_shared::id::Actor;
@@ -55,8 +57,12 @@ impl Draft {
         }
     }
 
-    /// What a whole document makes of the person.
+    /// What a whole document would make of the person, by the guesses of this build. Not for `apply`.
     pub fn of_declaration(state: &State, declared: &Person, source: Source) -> Self {
+        Self::of_document(state, &mut Findings::guessed(guesses::guess), declared, source)
+    }
+
+    pub(crate) fn of_document(state: &State, findings: &mut Findings, declared: &Person, source: Source) -> Self {
         let mut draft = Self::new(state, &declared.id, source);
         let mut wanted = declared.with_kept_keys(draft.before.as_ref());
         for (field, value) in Field::differences(&draft.person, &wanted) {
@@ -66,7 +72,7 @@ impl Draft {
                 draft.set(state, &field, value.as_ref());
             }
         }
-        draft.recognise_leaver(state);
+        draft.recognise_leaver(state, findings);
         // A deleted person or a second entry has the deactivation without its day, so only a document with that key can move it.
         let knows_day = draft.before.as_ref().is_some_and(|before| before.last_day().is_some()) || declared.valid_until.is_some();
         if declared.active == Some(true) && knows_day && !last_day::is_over(state, &draft.person) {
@@ -92,26 +98,34 @@ impl Draft {
         !self.departures_before.is_empty() && self.person.is_active()
     }
 
-    /// Somebody who is new, or gets another name, takes over the deactivations of [the leaver whom they match](known_leavers). Call it when
-    /// their fields are set, and before [`Self::activate`].
-    pub fn recognise_leaver(&mut self, state: &State) {
-        let keeps_name = |before: &Person| before.name == self.person.name || name_key(&before.name) == name_key(&self.person.name);
-        if self.before.as_ref().is_some_and(|before| !before.is_active() || keeps_name(before)) {
+    /// The person takes over the deactivations of the leaver whom they are taken for. Call it when their fields are set, and before
+    /// [`Self::activate`].
+    pub(crate) fn recognise_leaver(&mut self, state: &State, findings: &mut Findings) {
+        let before = self.before.as_ref();
+        if !before.is_none_or(Person::is_active) || !inquiry::has_new_identity(before, &self.person) {
             return;
         }
-        let matching = known_leavers::departures(state, &self.person);
-        if !self.departures_before.is_empty() {
-            // The id is that of a deleted leaver. With another name, it can be their successor.
-            self.is_in_doubt = matching.is_empty() && !self.person.name.is_empty() && provenance::has_left(state, &self.person.id);
+        let Some(Fact::Leaver(departures)) = inquiry::find(state, findings, Question::Arrival { person: &self.person }).fact else {
             return;
-        }
-        for departure in matching {
+        };
+        self.is_in_doubt = true;
+        for departure in departures {
             if self.departures_before.iter().all(|known| known.source != departure.source) {
                 self.departures_before.push(departure.clone());
                 self.sources.departures.push(departure);
-                (self.person.active, self.is_in_doubt) = (Some(false), true);
+                self.person.active = Some(false);
             }
         }
+    }
+
+    pub(crate) fn rename_question(&self) -> Option<Question<'_>> {
+        let is_asked = self.before.is_some() && inquiry::has_new_identity(self.before.as_ref(), &self.person);
+        is_asked.then_some(Question::Rename { person: &self.person, source: &self.source })
+    }
+
+    pub(crate) fn cards_question(&self) -> Option<Question<'_>> {
+        let is_asked = self.person.is_active() && inquiry::has_new_card(self.before.as_ref(), &self.person);
+        is_asked.then_some(Question::NewCards { person: &self.person })
     }
 
     /// Whether [`Self::set`] would have an effect.
@@ -180,17 +194,14 @@ impl Draft {
 
     /// Returns whether the person has changed.
     pub(crate) fn commit(self, context: &mut ApplyContext, by: &Actor) -> bool {
-        let is_missing = self.sources.departures.iter().all(|departure| departure.is_missing);
-        for id in self.leaving_duplicates(context.state, is_missing).into_iter().filter(|id| Actor::user(id) != *by) {
-            let mut duplicate = Self::new(context.state, &id, self.source.clone());
-            duplicate.deactivate(is_missing);
-            duplicate.commit_alone(context, by);
+        if self.is_deactivation && self.before.as_ref().is_some_and(Person::is_active) {
+            self.take_duplicates_along(context, by);
         }
-        if let Some(before) = &self.before {
-            doubts::check_rename(context, before, &self.person.name, &self.source);
-            if !before.is_active() && self.person.is_active() {
-                doubts::note_return(context, before);
-            }
+        if let Some(question) = self.rename_question() {
+            inquiry::ask(context, question);
+        }
+        if let Some(before) = self.before.as_ref().filter(|before| !before.is_active() && self.person.is_active()) {
+            doubts::note_return(context, before);
         }
         if self.is_in_doubt && !self.is_deactivation && !self.person.is_active() {
             doubts::note_taken_for_leaver(context, &self.person);
@@ -201,7 +212,7 @@ impl Draft {
         let (id, timer) = (self.person.id.clone(), last_day::timer(context.state, &self.person));
         let is_changed = self.commit_alone(context, by);
         if is_return {
-            known_leavers::forget(context.state, &id);
+            known_leavers::forget(context, &id);
         }
         cards.iter().for_each(|card| take_from_leavers(context, card, by));
         if let Some(timer) = timer {
@@ -210,32 +221,20 @@ impl Draft {
         is_changed
     }
 
-    /// The other entries of a human who leaves. A source that knows them apart decides about each by itself, as a file does.
-    fn leaving_duplicates(&self, state: &State, is_missing: bool) -> BTreeSet<Arc<str>> {
-        let Some(before) = self.before.as_ref().filter(|before| before.is_active() && self.is_deactivation) else { return BTreeSet::new() };
-        let is_listed = |id: &Arc<str>| state.feeds_of_people().any(|(key, _)| state.feed_lists(key, id));
-        // Relatives share a last name, and sometimes an address.
-        let is_alike =
-            |other: &&Person| other.user_name().eq_ignore_ascii_case(before.user_name()) || full_names_agree(&other.name, &before.name);
-        let alike = |id: &Arc<str>| state.people.get(id).filter(is_alike);
-        let follows = |id: &Arc<str>| match &self.source {
-            Source::Feed(_) if is_missing => !is_listed(id),
-            Source::Feed(key) => !state.feed_lists(key, id),
-            Source::Scim => !provenance::is_from_scim(state, id),
-            // A contractor may have become an employee.
-            Source::LastDay => {
-                alike(id).is_some_and(|other| other.last_day().is_none()) && !is_listed(id) && !provenance::is_from_scim(state, id)
-            }
-            Source::Declaration | Source::ControlPlane => false,
-            _ => alike(id).is_some(),
-        };
-        state.people.duplicates_of(before).into_iter().filter(follows).collect()
+    fn take_duplicates_along(&self, context: &mut ApplyContext, by: &Actor) {
+        let id = &self.person.id;
+        let is_missing = self.sources.departures.iter().all(|departure| departure.is_missing);
+        // A day can end between a plan and its entry, so no plan can tell whose last day is over.
+        if self.source == Source::LastDay && !matches!(context.findings, Findings::Released) {
+            inquiry::postpone(context, Question::Duplicates { id, source: &self.source, is_missing });
+        } else {
+            deactivate_duplicates(context, id, &self.source, is_missing, by);
+        }
     }
 
     fn drop_passed_cards(&mut self, context: &mut ApplyContext) {
-        for card in passed_cards::withdrawn_from_namesake(context.state, self.before.as_ref(), &self.person) {
-            self.set(context.state, &Field::Card(card), None);
-            doubts::note_withdrawn_card(context, &self.person);
+        if let Some(Fact::Cards(withdrawn)) = self.cards_question().and_then(|question| inquiry::ask(context, question)) {
+            withdrawn.into_iter().for_each(|card| self.set(context.state, &Field::Card(card), None));
         }
         for card in passed_cards::listed_by(context.state, self.before.as_ref(), &self.person) {
             self.set(context.state, &Field::Card(card), None);
@@ -277,7 +276,7 @@ impl Draft {
             context.state.declared_index = context.index;
         }
         if is_out {
-            known_leavers::remember_former_cards(context.state, &id, context.index);
+            known_leavers::remember(context, &id, Occasion::Change);
         }
         is_changed
     }
@@ -332,6 +331,17 @@ impl Draft {
     }
 }
 
+/// Deactivates the other entries of the human `id`, except that of whoever does it. `is_missing`: see [`Departure::is_missing`].
+pub(super) fn deactivate_duplicates(context: &mut ApplyContext, id: &Arc<str>, source: &Source, is_missing: bool, by: &Actor) {
+    for other in inquiry::ask_for_people(context, Question::Duplicates { id, source, is_missing }) {
+        if other != *id && Actor::user(&other) != *by && context.state.people.contains_key(&other) {
+            let mut duplicate = Draft::new(context.state, &other, source.clone());
+            duplicate.deactivate(is_missing);
+            duplicate.commit_alone(context, by);
+        }
+    }
+}
+
 /// Leavers lose the card with this id if somebody else holds it now.
 pub(crate) fn take_from_leavers(context: &mut ApplyContext, card: &str, by: &Actor) {
     if lookup::holders(context.state, card, context.state.clock).is_empty() {
@@ -360,6 +370,8 @@ pub(super) fn store(context: &mut ApplyContext, person: Person, by: &Actor) {
     if !person.is_active() && known.is_none_or(Person::is_active) {
         context.people.leavers.insert(person.id.clone(), (person.roles.first().cloned(), by.clone()));
     }
+    let keeps_identity = |known: &Person| known.cards == person.cards && !inquiry::has_new_identity(Some(known), &person);
+    context.outdates_plans |= !known.is_some_and(keeps_identity);
     if known.is_none() {
         state.provenance.set_present(&person.id);
     }

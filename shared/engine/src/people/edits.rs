@@ -1,14 +1,17 @@
 //! Applies changes of single fields of people, and finds the part of a change that only ends access.
 
 use super::draft::Draft;
+use super::guesses;
 use super::last_day;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
+use crate::core::findings::Findings;
 use crate::core::permission;
 use crate::state::State;
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
 use crate::state::provenance::Source;
+use crate::state::provenance::planning::Finding;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Person;
 use std::collections::BTreeSet;
@@ -17,9 +20,23 @@ use std::sync::Arc;
 /// People in one change.
 pub const EDITS_MAX: usize = 1_000;
 
-/// The people of the change once it is applied.
+/// The people of the change once it is applied, by the guesses of this build. Not for `apply`.
 pub fn after(state: &State, change: &PeopleChange) -> Vec<Person> {
-    change.edits.iter().map(|edit| draft(state, &change.source, edit).person().clone()).collect()
+    people_after(state, &mut Findings::guessed(guesses::guess), change)
+}
+
+/// The people as approvers are asked about them. No one is taken for a leaver, so the change can only give less than they have seen.
+pub(crate) fn after_for_approval(state: &State, change: &PeopleChange) -> Vec<Person> {
+    let mut findings = if state.rules().guesses_precede_the_log() { no_findings() } else { Findings::Released };
+    people_after(state, &mut findings, change)
+}
+
+pub(crate) fn no_findings() -> Findings {
+    Findings::guessed(|_, _| Finding::default())
+}
+
+fn people_after(state: &State, findings: &mut Findings, change: &PeopleChange) -> Vec<Person> {
+    change.edits.iter().map(|edit| draft(state, findings, &change.source, edit).person().clone()).collect()
 }
 
 /// All or none, without asking for approvals. Rejected as by [`check`].
@@ -51,14 +68,14 @@ pub fn check(state: &State, change: &PeopleChange) -> Result<(), Rejection> {
 
 /// Returns the titles of the people who have changed.
 pub(crate) fn write(context: &mut ApplyContext, change: &PeopleChange, by: &Actor) -> BTreeSet<Arc<str>> {
-    let changed = change.edits.iter().filter(|edit| draft(context.state, &change.source, edit).commit(context, by));
+    let changed = change.edits.iter().filter(|edit| draft(context.state, &mut context.findings, &change.source, edit).commit(context, by));
     changed.map(|edit| Arc::from(format!("person {}", edit.id))).collect()
 }
 
-pub(crate) fn draft(state: &State, source: &Source, edit: &PersonEdit) -> Draft {
+pub(crate) fn draft(state: &State, findings: &mut Findings, source: &Source, edit: &PersonEdit) -> Draft {
     let mut draft = Draft::new(state, &edit.id, source.clone());
     edit.values.iter().for_each(|(field, value)| draft.set(state, field, value.as_ref()));
-    draft.recognise_leaver(state);
+    draft.recognise_leaver(state, findings);
     if edit.active == Some(true) && *source == Source::Manual && last_day::is_over(state, draft.person()) {
         draft.set(state, &Field::LastDay, None);
     }

@@ -3,19 +3,20 @@
 use super::badges::changes as badges;
 use super::credentials;
 use super::draft::{self, Draft};
+use super::inquiry;
 use super::{doubts, identity, known_leavers, last_day};
 use crate::core::context::ApplyContext;
+use crate::core::findings::{Occasion, Question};
 use crate::core::permission;
+use crate::legacy::v2;
 use crate::state::block::Revoked;
 use crate::state::changed_people::Leavers;
 use crate::state::changes::Topic;
-use crate::state::identity::ApiToken;
 pub use crate::state::provenance::has_left;
 use crate::state::provenance::{self, Source};
 use crate::state::work_item::WorkItemKind;
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Person;
-use spalla_shared::semantics::GOVERNANCE;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,10 +27,10 @@ const OPERATOR: &str = "operator";
 /// Declares a person. A declaration that does not state whether the person is active keeps it as it is: applying a file again must not give
 /// somebody back their access. Returns whether anything changed.
 pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -> bool {
-    let is_governed = context.state.semantics >= GOVERNANCE;
+    let has_sources = context.state.rules().merges_people_by_field();
     // A site group copies what the mesh group has decided.
-    if is_governed && context.state.group.site().is_none() {
-        return Draft::of_declaration(context.state, person, Source::of_declaration(by)).commit(context, by);
+    if has_sources && context.state.group.site().is_none() {
+        return Draft::of_document(context.state, &mut context.findings, person, Source::of_declaration(by)).commit(context, by);
     }
     let known = context.state.people.get(&person.id);
     let person = person.with_kept_keys(known);
@@ -37,7 +38,7 @@ pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -
         return false;
     }
     draft::store(context, person, by);
-    if !is_governed {
+    if !has_sources {
         end_access_of_leavers(context);
     }
     true
@@ -49,11 +50,11 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     let Some(person) = context.state.people.get(id) else { return };
     context.people.leavers.insert(id.clone(), (person.roles.first().cloned(), by.clone()));
     end_access(context, Some(id));
-    if context.state.semantics >= GOVERNANCE {
+    if context.state.rules().remembers_deleted_leavers() {
         doubts::note_deletion(context, id);
         let departures = provenance::departures(context.state, id);
         if !departures.is_empty() && context.state.group.site().is_none() {
-            known_leavers::remember(context.state, id, context.index);
+            known_leavers::remember(context, id, Occasion::Deletion);
         }
         context.state.provenance.set_absent(id, departures, true, context.index);
         context.people.note(context.state, id, BTreeSet::new(), true);
@@ -80,6 +81,25 @@ pub(crate) fn review_last_days(context: &mut ApplyContext) {
     end_access_of_leavers(context);
 }
 
+/// Asks the questions about leavers that entries without a plan have left open.
+pub(crate) fn review_leavers(context: &mut ApplyContext) {
+    let unreviewed = std::mem::take(&mut context.state.provenance.planning.unreviewed);
+    for (id, review) in &unreviewed {
+        let departures = provenance::departures(context.state, id);
+        if let Some(departure) = departures.iter().find(|departure| review.source.as_ref() == Some(&departure.source)) {
+            let by = departure.by.clone().unwrap_or_else(Actor::system);
+            draft::deactivate_duplicates(context, id, &departure.source, departure.is_missing, &by);
+        }
+        if !departures.is_empty() {
+            known_leavers::remember(context, id, Occasion::Change);
+        }
+    }
+    end_access_of_leavers(context);
+    for (id, _) in unreviewed.iter().filter(|(_, review)| review.is_new_leaver) {
+        inquiry::ask(context, Question::Relatives { id });
+    }
+}
+
 /// Ends everything with which those who have left in this entry could enter or act, and passes their work items on.
 pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
     end_access(context, None);
@@ -92,33 +112,20 @@ fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
         return;
     }
     credentials::revoke_of_leavers(context, &leavers);
+    let rules = context.state.rules();
     for (person, (_, by)) in &leavers {
         credentials::await_confirmation(context.state, Revoked::Person(person.clone()));
-        if context.state.semantics >= GOVERNANCE {
+        if rules.removes_whole_logins() {
             identity::end_logins(context, person, by);
-            if context.state.group.site().is_none() && Some(person) != deleted {
-                doubts::check_leaver(context, person);
-                doubts::check_former_cards(context, person);
-            }
         } else {
-            end_logins_before_governance(context, person);
+            v2::people::end_logins(context, person);
+        }
+        if rules.asks_about_leavers() && context.state.group.site().is_none() && Some(person) != deleted {
+            inquiry::ask(context, Question::Relatives { id: person });
         }
     }
     doubts::check_hosts(context, |host| leavers.contains_key(&host.id) && Some(&host.id) != deleted);
     pass_work_on(context, &leavers);
-}
-
-fn end_logins_before_governance(context: &mut ApplyContext, person: &Arc<str>) {
-    let (identity, actor) = (&mut context.state.identity, Actor::user(person));
-    if let Some(account) = identity.accounts.get_mut(person) {
-        account.epoch += 1;
-        account.password_hash = None;
-        account.is_blocked = true;
-    }
-    identity.login_codes.retain(|_, code| code.person != *person);
-    let is_own = |token: &ApiToken| token.by == actor || identity.creator_of_token(&token.by) == Some(&actor);
-    let own: Vec<Arc<str>> = identity.api_tokens.iter().filter(|(_, token)| is_own(token)).map(|(hash, _)| hash.clone()).collect();
-    own.iter().for_each(|hash| drop(identity.api_tokens.remove(hash)));
 }
 
 fn pass_work_on(context: &mut ApplyContext, leavers: &Leavers) {
@@ -126,7 +133,8 @@ fn pass_work_on(context: &mut ApplyContext, leavers: &Leavers) {
     let leaver = |actor: &str| leavers.get(actor.strip_prefix("user:")?);
     let changes: BTreeSet<WorkItemId> =
         context.state.pending_changes.values().flat_map(|change| change.work_items.iter().cloned()).collect();
-    let (people, is_governed) = (&context.state.people, context.state.semantics >= GOVERNANCE);
+    let people = &context.state.people;
+    let passes_only_tasks = context.state.rules().passes_only_tasks_to_roles();
     let staying = people.values().filter(|person| person.is_active() && !leavers.contains_key(&person.id));
     let held: LazyCell<BTreeSet<&str>, _> = LazyCell::new(|| staying.flat_map(|person| &person.roles).map(AsRef::as_ref).collect());
     let is_held = |role: &str| held.contains(role) || held.contains(permission::assignment(role).0);
@@ -136,7 +144,7 @@ fn pass_work_on(context: &mut ApplyContext, leavers: &Leavers) {
         if let Some((role, _)) = leaver(&item.to) {
             // Changes of rules and approvals are not for everybody with the first role of the person: whoever has asked can have it too.
             let is_task = matches!(item.kind, WorkItemKind::Task { .. });
-            let role = role.as_deref().filter(|role| !changes.contains(&item.id) && (!is_governed || is_task && is_held(role)));
+            let role = role.as_deref().filter(|role| !changes.contains(&item.id) && (!passes_only_tasks || (is_task && is_held(role))));
             item.to = format!("role:{}", role.unwrap_or(OPERATOR)).into();
         }
     }

@@ -3,8 +3,7 @@
 
 use super::badges::lookup;
 use crate::state::State;
-use crate::state::person_names::are_namesakes;
-use spalla_shared::resource::{BadgeKind, BadgeState, Person};
+use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
 
 /// The entries of `cards` that somebody who is out, or returns now, cannot have.
@@ -23,18 +22,6 @@ pub(super) fn listed_by(state: &State, before: Option<&Person>, person: &Person)
     person.cards.iter().filter(is_passed).cloned().collect()
 }
 
-/// The entries of `cards` that are suspended or expired badges of a leaver with the same full name. Another id must not revive them.
-pub(super) fn withdrawn_from_namesake(state: &State, before: Option<&Person>, person: &Person) -> Vec<Arc<str>> {
-    let is_withdrawn = |card: &&Arc<str>| {
-        let Some(badge) = BadgeKind::Card.id_of(card).and_then(|id| state.badges.declared.get(&id)) else { return false };
-        let leaver = state.people.get(&badge.holder).filter(|holder| holder.id != person.id && !holder.is_active());
-        matches!(badge.state_at(state.clock), BadgeState::Suspended | BadgeState::Expired)
-            && leaver.is_some_and(|leaver| are_namesakes(person, leaver))
-    };
-    let is_new = |card: &&Arc<str>| before.is_none_or(|before| !before.cards.contains(card));
-    person.cards.iter().filter(|_| person.is_active()).filter(is_new).filter(is_withdrawn).cloned().collect()
-}
-
 /// The ids of the declared badges of a leaver that somebody else holds. A lost one stays, because it blocks its number.
 pub(super) fn declared_for(state: &State, leaver: &str) -> Vec<Arc<str>> {
     let ids = state.index.badges.held.get(leaver).filter(|id| state.badges.declared.get(*id).is_some_and(|badge| !badge.is_lost()));
@@ -42,7 +29,7 @@ pub(super) fn declared_for(state: &State, leaver: &str) -> Vec<Arc<str>> {
 }
 
 /// The leavers who still have the card with this id.
-pub(super) fn former_holders(state: &State, id: &str) -> Vec<Arc<str>> {
+pub(crate) fn former_holders(state: &State, id: &str) -> Vec<Arc<str>> {
     let declared = state.badges.declared.get(id).and_then(|badge| state.people.get(&badge.holder));
     lookup::listing(state, id).chain(declared).filter(|person| !person.is_active()).map(|person| person.id.clone()).collect()
 }

@@ -2,20 +2,17 @@
 //!
 //! Only equal people are shared, and a change replaces the person, so no group can observe another one.
 
-use super::person_names::{NameIndex, fold, full_names_agree, has_name, is_same, last_names_agree};
+use super::person_names::{NameIndex, fold, has_name, is_same};
 use serde::{Deserialize, Deserializer, Serialize};
 use spalla_shared::resource::Person;
 use std::borrow::Borrow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::{Index, RangeBounds};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 /// Fewer entries of [`SHARED`] are not worth a sweep.
 const SWEEP_LEN_MIN: usize = 1024;
-
-/// An address that more people have is a placeholder or that of an agency, where two of them can well have the same name.
-const DUPLICATES_MAX: usize = 4;
 
 static SHARED: Mutex<Shared> = Mutex::new(Shared { people: BTreeMap::new(), sweep_at_len: SWEEP_LEN_MIN });
 
@@ -61,49 +58,6 @@ impl DeclaredPeople {
             .or_else(|| only(self.named(name).filter(has_address)))
             .or_else(|| self.find_id(name))
             .or_else(|| only(self.named(name)))
-    }
-
-    /// The person whom another system lists with this id, address and full name. An address alone is not enough if the full names differ:
-    /// contractors often have that of their agency or their manager.
-    pub fn find_same(&self, id: &str, email: Option<&str>, full_name: &str) -> Option<&Person> {
-        let by_address = |address: &str| only(self.named(address)).filter(|person| full_names_agree(&person.name, full_name));
-        only(self.named(id).filter(|person| is_same(person.user_name(), id)))
-            .or_else(|| self.find_id(id))
-            .or_else(|| by_address(id))
-            .or_else(|| by_address(email.filter(|_| !full_name.trim().is_empty())?).filter(|person| !person.name.trim().is_empty()))
-    }
-
-    /// The ids of the other entries for the same human: with the same user name, or with a common address and last name.
-    /// This only ever ends access, so it asks for less than [`Self::find_same`].
-    pub fn duplicates_of(&self, person: &Person) -> BTreeSet<Arc<str>> {
-        let has_full_name = |one: &Person| one.name.contains(char::is_alphabetic);
-        let is_namesake = |other: &Person| {
-            has_full_name(person)
-                && has_full_name(other)
-                && (full_names_agree(&person.name, &other.name) || last_names_agree(&person.name, &other.name))
-        };
-        let is_duplicate = |other: &&Person| is_same(other.user_name(), person.user_name()) || is_namesake(other);
-        self.sharing_a_name(person).into_iter().filter(is_duplicate).map(|other| other.id.clone()).collect()
-    }
-
-    /// The user name and the address of a person, unless they are the id or somebody else has them too.
-    pub(crate) fn own_aliases(&self, id: &str) -> Vec<Arc<str>> {
-        let names = self.get(id).into_iter().flat_map(|person| std::iter::once(person.user_name()).chain(person.email()));
-        names.filter(|name| !is_same(name, id) && self.named(name).all(|other| *other.id == *id)).map(|name| name.trim().into()).collect()
-    }
-
-    /// The others who have the user name or the address of this person today.
-    pub(crate) fn sharing_a_name(&self, person: &Person) -> Vec<&Person> {
-        let mut others = BTreeMap::new();
-        for name in std::iter::once(person.user_name()).chain(person.email()).filter(|name| self.named(name).nth(DUPLICATES_MAX).is_none())
-        {
-            for other in self.named(name).filter(|other| other.id != person.id) {
-                if is_same(other.user_name(), name) || other.email().is_some_and(|own| is_same(own, name)) {
-                    others.insert(&other.id, other);
-                }
-            }
-        }
-        others.into_values().collect()
     }
 
     pub fn get<Q: Ord + ?Sized>(&self, id: &Q) -> Option<&Person>
@@ -203,7 +157,8 @@ impl<'de> Deserialize<'de> for DeclaredPeople {
     }
 }
 
-fn only<'a>(mut people: impl Iterator<Item = &'a Person>) -> Option<&'a Person> {
+/// `None` if there are several.
+pub(crate) fn only<'a>(mut people: impl Iterator<Item = &'a Person>) -> Option<&'a Person> {
     people.next().filter(|_| people.next().is_none())
 }
 
@@ -235,6 +190,7 @@ impl Shared {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::people::guesses::people::find_same;
     use spalla_shared::envelope;
 
     #[test]
@@ -272,7 +228,7 @@ mod tests {
                 ("4714", Some("jörg@a"), "Ida Berg", ""),
                 ("c3", Some("agency@b"), "Cem", ""),
             ] {
-                assert_eq!(id(people.find_same(other_id, email, name)), expected, "{other_id}");
+                assert_eq!(id(find_same(&people, other_id, email, name)), expected, "{other_id}");
             }
         }
     }

@@ -1,8 +1,11 @@
 //! Which source has set which field of a person, and which sources have deactivated them. Since semantics version 3.
 
+pub mod planning;
+
 use super::State;
 use super::feed::FeedKey;
 use super::person_field::Field;
+use planning::Planning;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_shared::erasure::Erasure;
@@ -30,6 +33,9 @@ pub struct Provenance {
     /// The tasks that ask whether somebody has left. Some may be completed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) tasks: Vec<WorkItemId>,
+    /// Since semantics version 4.
+    #[serde(default, skip_serializing_if = "Planning::is_empty")]
+    pub planning: Planning,
 }
 
 /// What the identity provider calls a role. Flows and policies refer to the name of the role, so that never changes.
@@ -145,15 +151,21 @@ pub fn departures(state: &State, id: &str) -> Vec<Departure> {
 
 impl Provenance {
     pub fn is_empty(&self) -> bool {
-        self.people.is_empty() && self.absent.is_empty() && self.groups.is_empty() && self.asked.is_empty() && self.tasks.is_empty()
+        self.people.is_empty()
+            && self.absent.is_empty()
+            && self.groups.is_empty()
+            && self.asked.is_empty()
+            && self.tasks.is_empty()
+            && self.planning.is_empty()
     }
 
     pub fn version(&self, id: &str) -> u64 {
         self.people.get(id).map_or(0, |sources| sources.version)
     }
 
-    /// Replaces the erased person where they have deactivated somebody else.
+    /// Replaces the erased person where they have deactivated somebody else, and drops staged answers, which can name them.
     pub(crate) fn erase(&mut self, erasure: &Erasure) {
+        self.planning.staged = None;
         let name_of = |by: &Actor| by.as_str().split_once(':').map_or("", |(_, name)| name).to_owned();
         let is_named = |departure: &Departure| departure.by.as_ref().is_some_and(|by| erasure.is_person(&name_of(by)));
         for sources in self.people.values_mut().filter(|sources| sources.departures.iter().any(is_named)) {
@@ -164,15 +176,21 @@ impl Provenance {
     }
 
     /// Keeps the deactivations of an id without a person, but not who made them.
-    pub(crate) fn set_absent(&mut self, id: &str, mut departures: Vec<Departure>, was_declared: bool, index: u64) {
-        departures.iter_mut().for_each(|departure| departure.by = None);
+    pub(crate) fn set_absent(&mut self, id: &str, departures: Vec<Departure>, was_declared: bool, index: u64) {
         self.people.remove(id);
+        self.planning.unreviewed.remove(id);
+        self.remember(digest(id), departures, was_declared, index);
+    }
+
+    /// As [`Self::set_absent`], for the digest of an id or of a trait of a leaver.
+    pub(crate) fn remember(&mut self, digest: u64, mut departures: Vec<Departure>, was_declared: bool, index: u64) {
+        departures.iter_mut().for_each(|departure| departure.by = None);
         if self.absent.len() >= ABSENT_MAX {
             let mut ranked: Vec<_> = self.absent.iter().map(|(key, absent)| (absent.was_declared, absent.index, *key)).collect();
             ranked.sort_unstable();
             ranked.iter().take(ABSENT_MAX / 10).for_each(|(.., key)| drop(self.absent.remove(key)));
         }
-        let absent = self.absent.entry(digest(id)).or_default();
+        let absent = self.absent.entry(digest).or_default();
         *absent = Absent { index, was_declared: absent.was_declared || was_declared, departures };
     }
 
@@ -184,6 +202,10 @@ impl Provenance {
         if !self.absent.is_empty() {
             self.absent.remove(&digest(id));
         }
+    }
+
+    pub(crate) fn forget(&mut self, digest: u64) {
+        self.absent.remove(&digest);
     }
 
     fn absent(&self, id: &str) -> Option<&Absent> {

@@ -1,6 +1,7 @@
 //! Test harness: a group with deployed flows, and helpers to apply commands and inspect the results.
 
 use crate::command::{Accepted, Command, Entry, FlowSelector, OperatorAction};
+use crate::planner::{self, Attempt};
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::effect::Outcome;
 use crate::state::index::Index;
@@ -16,8 +17,10 @@ use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 
 pub const START: i64 = 1_795_424_400_000;
+/// Small, so that tests also stage the answers of plans.
+const PLAN_ROOM: usize = 400;
 
-/// A group with deployed flows. Each call applies one log entry.
+/// A group with deployed flows.
 pub struct Harness {
     pub state: State,
     pub at: Timestamp,
@@ -63,7 +66,23 @@ impl Harness {
         Self::new(&[&named("flow", fields)])
     }
 
+    /// As a gateway does it: with a plan if the command needs one, and followed by the review of leavers.
     pub fn apply(&mut self, command: Command) -> ApplyOutput {
+        let mut outputs: Vec<_> = self.plan(command).into_iter().map(|command| self.apply_entry(command)).collect();
+        if planner::is_review_due(&self.state) {
+            self.apply(Command::ReviewLeavers).reply.unwrap();
+        }
+        outputs.pop().unwrap()
+    }
+
+    pub fn plan(&self, command: Command) -> Vec<Command> {
+        if !planner::is_planned(&self.state, &command) {
+            return vec![command];
+        }
+        planner::plan(&self.state, command, Attempt { at: self.at, is_repeated: false, room: PLAN_ROOM })
+    }
+
+    pub fn apply_entry(&mut self, command: Command) -> ApplyOutput {
         let entry = Entry { index: self.state.applied + 1, at: self.at, command };
         self.log.push(entry.clone());
         let replica = self.check_replica.then(|| envelope::encode(&self.state));

@@ -27,7 +27,8 @@ use axum::routing::{any, get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
-use spalla_engine::people::doubts::{has_other_name, holds_access};
+use spalla_engine::people::guesses::names::has_other_name;
+use spalla_engine::people::guesses::people::{find_same, holds_access};
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::Source;
@@ -234,7 +235,7 @@ fn person_for(state: &spalla_engine::State, sent: &Person) -> Result<(Person, bo
         [Person::USER_NAME, Person::EXTERNAL_ID].iter().any(|key| person.contact.contains_key(*key))
             || sources.is_some_and(|sources| sources.fields.iter().any(|(source, _)| *source == Source::Scim))
     };
-    if let Some(known) = state.people.find_same(name, sent.email(), &sent.name).filter(|known| !is_provided(known)) {
+    if let Some(known) = find_same(&state.people, name, sent.email(), &sent.name).filter(|known| !is_provided(known)) {
         return Ok((known.clone(), false));
     }
     // Whoever gets the former name of somebody else does not get their cards.

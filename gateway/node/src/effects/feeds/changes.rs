@@ -1,6 +1,7 @@
 //! The records of a page as the changes that enter the log.
 
 use spalla_api::people::card_list;
+use spalla_engine::people::guesses::people::find_same;
 use spalla_engine::state::feed::FeedState;
 use spalla_engine::{FeedChange, State};
 use spalla_shared::connector::{Feed, FeedRecord, SkippedRecord, is_greater};
@@ -46,7 +47,7 @@ pub fn name_declared_people(state: &State, records: &mut [FeedRecord]) {
     let listed: BTreeSet<Arc<str>> = records.iter().map(|record| record.id.clone()).collect();
     for record in records.iter_mut().filter(|record| record.key.is_none() && !state.people.contains_key(&record.id)) {
         let name = record.data.as_ref().and_then(|data| data.get("name")?.as_str());
-        let found = state.people.find_same(&record.id, None, name.unwrap_or_default());
+        let found = find_same(&state.people, &record.id, None, name.unwrap_or_default());
         if let Some(person) = found.filter(|person| !listed.contains(&person.id)) {
             record.id = person.id.clone();
         }

@@ -10,13 +10,13 @@ mod keys;
 mod losses;
 mod names;
 mod records;
-mod released;
 
 use crate::Rejection;
 use crate::command::{Accepted, FeedChange, FeedCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::{relay, semantics};
+use crate::core::relay;
 use crate::flows::restore;
+use crate::legacy::v2;
 use crate::state::State;
 use crate::state::feed::{FeedState, KnownRecord, feed_key};
 use crate::state::provenance::Source;
@@ -26,7 +26,6 @@ use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{FlowKey, Schedule};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::Person;
-use spalla_shared::semantics::{CONNECTIONS, CONNECTOR_RULES, GOVERNANCE};
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,9 +33,8 @@ use std::sync::Arc;
 /// Type of the alarm if a feed would remove too many records.
 const DELETIONS_HELD: &str = "spalla.feed.confirmation-needed";
 
-/// Rejected with `not-found`, `invalid`, `limit` or `unsupported`.
+/// Rejected with `not-found`, `invalid` or `limit`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply {
-    semantics::require(context.state, CONNECTIONS)?;
     if context.state.group != GroupId::mesh() {
         return Err(Rejection::new("invalid", "only the mesh group reads feeds"));
     }
@@ -72,12 +70,12 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
         }
         FeedCommand::Failed { problem, .. } => {
             let now = context.now;
+            let pauses = context.state.rules().pauses_failed_feeds();
             losses::settle(&feed, context);
             let state = context.state.feeds.entry(feed.key.clone()).or_default();
             // The address of a page can expire: the next run starts with the first one.
             let was_running = state.end_run();
-            // Otherwise the request would end the pause after each failure.
-            state.is_requested &= context.state.semantics < CONNECTOR_RULES;
+            state.is_requested &= !pauses;
             if state.problem.as_ref().is_some_and(|(_, known)| known == problem) {
                 return Ok(if was_running { Accepted::Applied } else { Accepted::Duplicate });
             }
@@ -150,7 +148,8 @@ pub(crate) fn retire(state: &mut State, connection: &str) {
         retired_system: state.connections.get(connection).map(|known| system_digest(known)),
         ..FeedState::default()
     };
-    let own = state.feeds_of_people().filter(|(key, feed)| state.semantics >= GOVERNANCE && key.starts_with(&*prefix) && !feed.is_empty());
+    let own =
+        state.feeds_of_people().filter(|(key, feed)| state.rules().keeps_retired_feeds() && key.starts_with(&*prefix) && !feed.is_empty());
     let kept: Vec<_> = own.map(|(key, feed)| (key.clone(), rest(feed))).collect();
     state.feeds.retain(|key, _| !key.starts_with(&*prefix));
     state.feeds.extend(kept);
@@ -221,7 +220,8 @@ impl Declared {
 
     fn apply_changes(&self, context: &mut ApplyContext, changes: &[FeedChange]) {
         let lacks_flow = self.lacks_flow(context.state);
-        let (people, is_governed) = (&context.state.people, context.state.semantics >= GOVERNANCE);
+        let people = &context.state.people;
+        let has_sources = context.state.rules().merges_people_by_field();
         let Some(state) = context.state.feeds.get_mut(&self.key) else { return };
         let run = state.run;
         let is_first_run = state.completed_at.is_none();
@@ -229,10 +229,10 @@ impl Declared {
         let records = Arc::make_mut(&mut state.records);
         if records.len() + changes.len() > RECORDS_MAX {
             // Otherwise, the feed would deactivate again whom an operator has brought back.
-            let is_back = |id: &str| is_governed && people.get(id).is_some_and(|person| person.is_active());
+            let is_back = |id: &str| has_sources && people.get(id).is_some_and(|person| person.is_active());
             records.retain(|id, known| !known.is_deleted || known.is_deactivated && is_back(id));
         }
-        if is_governed && self.is_people() {
+        if has_sources && self.is_people() {
             return changes.iter().for_each(|change| records::apply(self, context, change));
         }
         let (mut reported, mut skipped) = (Vec::new(), Vec::new());
@@ -285,7 +285,7 @@ impl Declared {
         skipped.into_iter().for_each(|(id, problem)| state.skip(id, problem));
         for (id, change, data, known) in reported {
             if self.is_people() {
-                let roles = released::update(context, &self.connection, id, data, &known.roles, known.is_deleted);
+                let roles = v2::feeds::update(context, &self.connection, id, data, &known.roles, known.is_deleted);
                 self.change_record(context.state, id, |record| record.roles = roles);
             } else {
                 self.report(context, id, change, data, is_first_run);
@@ -319,7 +319,7 @@ impl Declared {
             events.filters().iter().any(|filter| filter.literal_type() == self.feed.emit.as_ref())
                 && (state.is_switched_on(key, None) || state.site_names().iter().any(|site| state.is_switched_on(key, Some(site))))
         };
-        self.feed.emit_existing && state.semantics >= CONNECTOR_RULES && !state.current_flows.iter().any(starts)
+        self.feed.emit_existing && state.rules().repeats_unhandled_records() && !state.current_flows.iter().any(starts)
     }
 
     fn complete(&self, context: &mut ApplyContext) {
@@ -414,11 +414,11 @@ impl Declared {
         for id in missing {
             let is_known_elsewhere = context.state.feeds.keys().any(|other| *other != self.key && context.state.feed_lists(other, &id));
             match self.feed.into {
-                Some(RecordKind::Person) if context.state.semantics >= GOVERNANCE => {
+                Some(RecordKind::Person) if context.state.rules().merges_people_by_field() => {
                     records::remove(self, context, &id, is_known_elsewhere)
                 }
                 Some(RecordKind::Person) if is_known_elsewhere => {}
-                Some(RecordKind::Person) => released::deactivate(context, &self.connection, &id),
+                Some(RecordKind::Person) => v2::feeds::deactivate(context, &self.connection, &id),
                 None => self.report(context, &id, "deleted", &Value::object([("id", Value::String(id.clone()))]), false),
             }
         }

@@ -3,7 +3,6 @@
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
 use crate::declare::change_control::approvals_for;
 use crate::declare::proposal;
 use crate::people::edits;
@@ -12,11 +11,9 @@ use crate::state::pending_change::Change;
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
 use crate::state::provenance::Source;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::GOVERNANCE;
 
-/// Rejected with `unsupported`, `invalid`, and as by [`edits::check`] and [`proposal::hold`]. If only the latter refuses, the access has ended.
+/// Rejected with `invalid`, and as by [`edits::check`] and [`proposal::hold`]. If only the latter refuses, the access has ended.
 pub(crate) fn handle(context: &mut ApplyContext, change: &PeopleChange, reason: &str, by: &Actor) -> Reply {
-    semantics::require(context.state, GOVERNANCE)?;
     if context.state.group.site().is_some() {
         return Err(Rejection::new("invalid", "people are changed in the mesh group"));
     }
@@ -56,7 +53,7 @@ fn ending_part(state: &State, change: &PeopleChange, by: &Actor) -> PeopleChange
 fn remaining_part(state: &State, change: &PeopleChange) -> PeopleChange {
     let part = |edit: &PersonEdit| {
         let Some(known) = state.people.get(&edit.id) else { return Some(PersonEdit { version: None, ..edit.clone() }) };
-        let draft = edits::draft(state, &change.source, edit);
+        let draft = edits::draft(state, &mut edits::no_findings(), &change.source, edit);
         let active = (draft.person().is_active() && !known.is_active()).then_some(true);
         let rest = PersonEdit { active, values: Field::differences(known, draft.person()), ..PersonEdit::of(&edit.id) };
         (!rest.is_empty()).then_some(rest)

@@ -263,6 +263,23 @@ fn an_approved_end_of_the_released_flow_does_not_wait_for_a_door_that_is_offline
 }
 
 #[test]
+fn an_upgrade_does_not_repeat_a_lockdown_that_has_ended_while_its_flow_runs() {
+    let flow = "document: { dsl: '1.0.3', namespace: test, name: own, version: '1.0.0', tags: { form: lockdown }, metadata: { spalla/scope: site } }
+do:
+  - unlock: { call: device.command, with: { target: 'group:doors', command: resume } }
+  - stay: { wait: P1D }";
+    let mut building = Building::new("turnstile");
+    building.declare(&format!("{{ kind: device, id: {DOOR}, profile: turnstile, groups: [ doors ] }}\n---\n{flow}"));
+    building.group.state.semantics = DOORS;
+    let instance = building.start("test/own", "{}");
+    assert!(building.group.state.instances.contains_key(&instance) && locked_since(&building.group.state).is_none());
+    let version = spalla_shared::semantics::VERSION;
+    building.apply(Command::ReportSemantics { node: super::building::NODE, semantics: version });
+    building.apply(Command::EnableSemantics { version });
+    assert_eq!(locked_since(&building.group.state), None);
+}
+
+#[test]
 fn a_lockdown_from_before_an_upgrade_covers_every_door_after_it() {
     let mut building = with_released_flows("shelly-strike");
     building.group.state.semantics = RELEASED;

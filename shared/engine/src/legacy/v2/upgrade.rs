@@ -15,8 +15,12 @@ use crate::state::pending_change::PendingChange;
 use crate::state::work_item::WorkItem;
 use spalla_shared::id::InstanceId;
 
-/// Follows every accepted `EnableSemantics`, also a repeated one. `before`: the rules until this entry.
+/// Follows an accepted `EnableSemantics`, up to version 3 also a repeated one. `before`: the rules until this entry.
 pub(crate) fn adopt(context: &mut ApplyContext, before: Rules) {
+    // A second adoption would lock a building down again whose lockdown has ended while its flow still runs.
+    if before >= Rules::of_version(3) && context.state.rules() > Rules::of_version(3) {
+        return;
+    }
     if !before.expires_personal_data() && context.state.rules().expires_personal_data() {
         begin_retention(context.state);
     }

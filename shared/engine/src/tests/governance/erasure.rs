@@ -24,7 +24,7 @@ use rand::rngs::StdRng;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId, InstanceId, NodeId};
 use spalla_shared::resource::{Resource, ResourceKind};
-use spalla_shared::semantics::{GOVERNANCE, RELEASED};
+use spalla_shared::semantics::{GOVERNANCE, RELEASED, VERSION};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
@@ -105,7 +105,7 @@ fn the_address_of_the_host_in_a_visit_deleted_the_host_in_the_release() {
 
 #[test]
 fn what_is_not_an_id_or_belongs_to_others_is_refused() {
-    let mut world = World::new(GOVERNANCE);
+    let mut world = World::new(VERSION);
     deploy(&mut world.mesh, "{ kind: person, id: vera@example.com, name: Vera Vogel }");
     world.visit(VISITORS[2], "vera@example.com", "pass-1");
     for (text, also, obstacle) in [
@@ -131,7 +131,7 @@ fn what_is_not_an_id_or_belongs_to_others_is_refused() {
 
 #[test]
 fn only_a_flow_about_the_person_prevents_the_erasure() {
-    let mut world = World::new(GOVERNANCE);
+    let mut world = World::new(VERSION);
     deploy(&mut world.mesh, "{ kind: person, id: vera@example.com, name: Vera Vogel }\n{ kind: person, id: quirin, name: Quirin Berger }");
     world.start("ask", STAFF[0], "pass-1", "hana", Actor::user("quirin"));
     assert_eq!(world.plan("vera@example.com", &[], true).obstacles[0].kind, "running");
@@ -142,7 +142,7 @@ fn only_a_flow_about_the_person_prevents_the_erasure() {
 
 #[test]
 fn a_visitor_takes_nothing_from_the_records_of_staff_whatever_they_have_typed() {
-    let mut world = World::new(GOVERNANCE);
+    let mut world = World::new(VERSION);
     deploy(&mut world.mesh, "{ kind: person, id: vera@example.com, name: Vera Vogel }");
     world.visit(Human { name: "user:olga", phone: "role:guard", ..VISITORS[2] }, "vera@example.com", "pass-1");
     world.delete(STAFF[0]);

@@ -10,10 +10,10 @@ use crate::state::retention::DAY_MS;
 use crate::tests::harness::Harness;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::ResourceKind;
-use spalla_shared::semantics::GOVERNANCE;
+use spalla_shared::semantics::VERSION;
 
 pub(super) fn mesh() -> Harness {
-    let mut mesh = company(GOVERNANCE, &[]);
+    let mut mesh = company(VERSION, &[]);
     mesh.check_replica = true;
     deploy(&mut mesh, &format!("{}\n{{ kind: organisation, leavers_kept_days: 30 }}", FEEDS.trim()));
     mesh

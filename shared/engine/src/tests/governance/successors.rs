@@ -11,7 +11,7 @@ use crate::tests::harness::Harness;
 use spalla_shared::connector::FeedRecord;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{BadgeKind, ResourceKind};
-use spalla_shared::semantics::GOVERNANCE;
+use spalla_shared::semantics::VERSION;
 use spalla_shared::value::Value;
 
 /// The key or nothing, the address, the name, and whether the person is employed.
@@ -20,7 +20,7 @@ type Record = (&'static str, &'static str, &'static str, bool);
 const EVA: &str = "Eva Ernst";
 
 fn mesh(name: &str) -> Harness {
-    let mut mesh = company(GOVERNANCE, &[]);
+    let mut mesh = company(VERSION, &[]);
     deploy(&mut mesh, &format!("{}\n{{ kind: person, id: e@a, name: '{name}', cards: [ '7' ] }}", FEEDS.trim()));
     mesh
 }
@@ -187,7 +187,7 @@ fn a_rehire_does_not_get_back_a_card_that_was_passed_on() {
 #[test]
 fn whoever_one_of_two_feeds_drops_has_left_or_is_asked_about() {
     for (keys, expected) in [("", (true, true)), ("missing: delete, ", (false, false))] {
-        let mut mesh = company(GOVERNANCE, &[]);
+        let mut mesh = company(VERSION, &[]);
         deploy(&mut mesh, &FEEDS.trim().replace("into:", &format!("{keys}into:")));
         deploy(&mut mesh, "{ kind: person, id: e@a, cards: [ '7' ] }");
         let both = [("2", "k@a", "Kai Berg", true), ("1", "e@a", EVA, true)];

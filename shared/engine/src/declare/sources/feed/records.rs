@@ -1,17 +1,20 @@
 //! What the records of a feed do to people. What a record gives applies at once; what it takes away is collected for [`super::losses`].
 
-use super::names::{self, Match, OTHER_NAME};
+use super::names;
 use super::{Declared, keys};
 use crate::command::FeedChange;
 use crate::core::context::ApplyContext;
+use crate::core::findings::{Question, Record};
 use crate::declare::proposal;
 use crate::people::badges::lookup;
 use crate::people::doubts;
 use crate::people::draft::Draft;
+use crate::people::inquiry;
 use crate::state::State;
 use crate::state::feed::{KnownRecord, Loss, PendingLoss};
 use crate::state::pending_change::Change;
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
+use crate::state::provenance::planning::Fact;
 use spalla_shared::connector::Missing;
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::value::Value;
@@ -23,16 +26,17 @@ const DEPARTMENT_LEN_MAX: usize = 200;
 
 pub(super) fn apply(feed: &Declared, context: &mut ApplyContext, change: &FeedChange) {
     let FeedChange::Changed { id, digest, data } = change else { return apply_matched(feed, context, change) };
-    let found = names::compare(context, &feed.key, id, (*digest, data), false);
-    if found == Match::Same {
+    let record = Record { feed: &feed.key, id, digest: *digest, data };
+    let Some(Fact::Skipped { problem, doubted, is_successor }) = inquiry::ask(context, Question::Record { record }) else {
         return apply_matched(feed, context, change);
-    }
-    apply_matched(feed, context, &FeedChange::Skipped { id: id.clone(), problem: OTHER_NAME.into() });
+    };
+    apply_matched(feed, context, &FeedChange::Skipped { id: id.clone(), problem });
+    let Some(person) = doubted else { return };
     if let Some(state) = context.state.feeds.get_mut(&feed.key) {
-        Arc::make_mut(&mut state.keys).doubt(id, id, state.run);
+        Arc::make_mut(&mut state.keys).doubt(id, &person, state.run);
     }
-    if found == Match::Successor {
-        note_deactivation(feed, context, id);
+    if is_successor {
+        note_deactivation(feed, context, &person);
     }
 }
 
@@ -50,9 +54,11 @@ fn apply_matched(feed: &Declared, context: &mut ApplyContext, change: &FeedChang
         FeedChange::Changed { id, digest, data } => update(feed, context, id, *digest, data),
         FeedChange::Deleted { id } | FeedChange::Closed { id, .. } => note_deactivation(feed, context, id),
         FeedChange::Keyed { key, id, digest, data } => {
-            for change in keys::resolve(context, &feed.key, key, id, data.as_ref().map(|data| (*digest, data))) {
-                apply_matched(feed, context, &change);
-            }
+            let changes = match data {
+                Some(data) => keys::resolve(context, key, Record { feed: &feed.key, id, digest: *digest, data }),
+                None => keys::resolve_deleted(context, &feed.key, key, id),
+            };
+            changes.iter().for_each(|change| apply_matched(feed, context, change));
         }
         FeedChange::Skipped { id, problem } => context.state.feeds.get_mut(&feed.key).into_iter().for_each(|state| state.skip(id, problem)),
     }
@@ -127,7 +133,7 @@ fn update(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, digest: u6
         roles.retain(|role| !losses.contains(&Loss::Role(role.clone())));
         losses.drain(..).for_each(|loss| take_from(state, &mut draft, &loss));
     } else {
-        draft.recognise_leaver(state);
+        draft.recognise_leaver(state, &mut context.findings);
         draft.activate();
     }
     draft.commit(context, &feed.actor());

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// `earlier`: the roles that the connection gave before. `returns`: the record was deleted before. Returns the roles that it gives now.
-pub(super) fn update(
+pub(crate) fn update(
     context: &mut ApplyContext,
     connection: &Connection,
     id: &Arc<str>,
@@ -54,7 +54,7 @@ pub(super) fn update(
     given.into_iter().cloned().collect()
 }
 
-pub(super) fn deactivate(context: &mut ApplyContext, connection: &Connection, id: &Arc<str>) {
+pub(crate) fn deactivate(context: &mut ApplyContext, connection: &Connection, id: &Arc<str>) {
     if let Some(person) = context.state.people.get(id).cloned() {
         write(context, connection, &Person { active: Some(false), ..person }, "person.deactivated");
     }

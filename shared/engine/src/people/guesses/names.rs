@@ -1,0 +1,61 @@
+//! Compares the full names of people.
+
+use crate::state::person_names::is_same;
+use spalla_shared::resource::Person;
+use std::collections::BTreeSet;
+
+/// Whether one has all words of the other, as `Berg, Dr. Kai` and `Kai Berg`.
+pub fn full_names_agree(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|name| BTreeSet::from_iter(words(name)));
+    one.is_subset(&other) || other.is_subset(&one)
+}
+
+/// Whether `name` contradicts the full name of the person.
+pub fn has_other_name(person: &Person, name: &str) -> bool {
+    *person.name != *name && !is_nameless(person) && !full_names_agree(&person.name, name)
+}
+
+pub(super) fn is_nameless(person: &Person) -> bool {
+    person.name.trim().is_empty() || (person.name.contains('@') && is_same(&person.name, &person.id))
+}
+
+pub(super) fn are_namesakes(one: &Person, other: &Person) -> bool {
+    let name = name_key(&one.name);
+    !name.is_empty() && name == name_key(&other.name)
+}
+
+/// Equal for `Müller, Kai` and `Kai Mueller`.
+pub(super) fn name_key(name: &str) -> String {
+    let mut words = words(name);
+    words.sort();
+    words.join(" ")
+}
+
+/// As `Bob Braun` and `Braun, Robert`. What follows in brackets is a remark.
+pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|name| name.split([',', '(']).next().and_then(|name| words(name).pop()));
+    one.is_some() && one == other
+}
+
+pub(super) fn share_a_word(one: &str, other: &str) -> bool {
+    let other = words(other);
+    words(one).iter().any(|word| other.contains(word))
+}
+
+/// Each two words of a full name, or its only one. Names with a common pair are alike, whatever their order, titles and middle names.
+pub(super) fn word_pairs(name: &str) -> Vec<String> {
+    /// The pairs grow with its square.
+    const WORDS_MAX: usize = 6;
+    let mut words: Vec<String> = words(name).into_iter().take(WORDS_MAX).collect();
+    words.sort();
+    if words.len() == 1 {
+        return words;
+    }
+    words.iter().enumerate().flat_map(|(at, one)| words.iter().skip(at + 1).map(move |other| format!("{one} {other}"))).collect()
+}
+
+/// Systems write `Müller` as `Mueller` or `Muller`.
+fn words(name: &str) -> Vec<String> {
+    let plain = any_ascii::any_ascii(name).to_ascii_lowercase().replace("ae", "a").replace("oe", "o").replace("ue", "u");
+    plain.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
