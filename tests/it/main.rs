@@ -66,6 +66,7 @@ mod secrets;
 mod shutdown;
 mod site_groups;
 mod snapshots;
+mod state_queries;
 mod tidy;
 mod traces;
 mod typed_client;

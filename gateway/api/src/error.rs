@@ -20,6 +20,9 @@ pub struct ApiError {
     /// Depends on the endpoint, such as the refused field, or the findings in a document.
     #[serde(default, skip_serializing_if = "Value::is_null")]
     pub details: Value,
+    /// The caller is a person, and none of their roles has the permission.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_missing_role: bool,
 }
 
 /// The details of an error about one of several resources.
@@ -38,7 +41,7 @@ pub struct ErrorBody {
 impl ApiError {
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         let status = StatusCode::from_u16(code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        Self { status, code, message: message.into(), details: Value::Null }
+        Self { status, code, message: message.into(), details: Value::Null, is_missing_role: false }
     }
 
     pub fn invalid(message: impl Into<String>) -> Self {

@@ -10,6 +10,7 @@ use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
 use spalla_engine::command::SkippedEntry;
+use spalla_engine::core::log_offset::SLOW_CLOCK_RATE_TENTHS;
 use spalla_engine::mesh::skipped_entry::find_suspect;
 use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;
@@ -24,9 +25,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// While the leaders' clocks are behind the log, the log time advances at nine tenths of the normal rate until the clocks have caught up:
-/// one hour takes ten. During that time, deadlines are at most one ninth longer.
-pub const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
 /// After this time, the results of a batch so far are announced before its next entry is applied.
 const WAKE_INTERVAL: Duration = Duration::from_millis(2);
 /// Entries whose span is remembered. An effect that starts even later is not traced.
@@ -302,7 +300,7 @@ impl Applier {
                         return Ok(());
                     }
                 };
-                self.view.clock.observe(state.clock, Instant::now());
+                self.view.clock.observe(state.log_time(), Instant::now());
                 state.check_supported(self.engine.supported_semantics).map_err(|reason| format!("log entry {index}: {reason}"))?;
                 (ApplyResponse(Some((at, applied.reply))), applied.records)
             }
@@ -331,7 +329,7 @@ impl Applier {
         }
         let entry = Entry { index, at: *at, command: self.replace_skipped(index, command.clone()) };
         let mut state = self.view.state.read().snapshot();
-        let base = state.applied;
+        let base = state.applied_index();
         let output = catch_unwind(AssertUnwindSafe(|| (self.engine.apply)(&mut state, &entry))).ok()?;
         Some(Prepared { base, state, output: Some(output) })
     }
@@ -343,7 +341,7 @@ impl Applier {
     /// Fails if this replica has applied an entry that the others have skipped: its state differs from theirs.
     fn check_not_applied(&self, state: &State, entry: &Entry) -> Result<(), String> {
         match &entry.command {
-            Command::SkipEntry(skipped) if skipped.index < entry.index && !state.skipped_entries.contains(&skipped.index) => Err(format!(
+            Command::SkipEntry(skipped) if skipped.index < entry.index && !state.was_skipped(skipped.index) => Err(format!(
                 "this gateway has applied log entry {}, which an operator has skipped at the other gateways; \
                  remove this gateway from the mesh, and let it join again with an empty data folder",
                 skipped.index
@@ -424,8 +422,8 @@ impl Applier {
     fn decode_state(&self, snapshot: &EncodedSnapshot) -> Result<State, String> {
         let mut state =
             State::from_bytes(&snapshot.state()).map_err(|error| format!("cannot decode the state in the snapshot: {error}"))?;
-        if state.group != self.group {
-            return Err(format!("the snapshot belongs to group `{}`, not to `{}`", state.group, self.group));
+        if *state.group_id() != self.group {
+            return Err(format!("the snapshot belongs to group `{}`, not to `{}`", state.group_id(), self.group));
         }
         state.rebuild_plans(self.engine.supported_semantics)?;
         Ok(state)
@@ -435,9 +433,9 @@ impl Applier {
     pub fn install(&self, meta: &SnapshotMeta, snapshot: &EncodedSnapshot) -> Result<(), String> {
         let state = self.decode_state(snapshot)?;
         // Before the state becomes visible, and so before any record of a later entry.
-        self.sink.snapshot_installed(&self.group, index_of(meta), &state.audit, state.switch_point);
+        self.sink.snapshot_installed(&self.group, index_of(meta), state.audit_chain(), state.start_of_incarnation());
         let mut position = self.view.position.lock();
-        self.view.clock.observe(state.clock, Instant::now());
+        self.view.clock.observe(state.log_time(), Instant::now());
         *self.view.state.write() = state;
         *position = meta.clone();
         self.view.note_members(&meta.last_membership);
@@ -474,7 +472,7 @@ struct Prepared {
 impl Prepared {
     /// Puts the copy in the place of `state`, unless that has changed meanwhile.
     fn exchange(&mut self, state: &mut State) -> Option<ApplyOutput> {
-        let output = self.output.take().filter(|_| state.applied == self.base)?;
+        let output = self.output.take().filter(|_| state.applied_index() == self.base)?;
         std::mem::swap(state, &mut self.state);
         Some(output)
     }

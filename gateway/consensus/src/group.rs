@@ -35,7 +35,7 @@ pub trait Group: Send + Sync + 'static {
     /// the wall clock shows an earlier time, so that timers fire and deadlines pass whatever the machines' clocks do.
     fn now(&self) -> Timestamp {
         // Enough for tests, which replace the group.
-        wall_now().max(self.state().read().clock)
+        wall_now().max(self.state().read().log_time())
     }
     /// Index of the newest applied entry.
     fn applied(&self) -> watch::Receiver<u64>;

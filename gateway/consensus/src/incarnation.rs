@@ -26,7 +26,8 @@ impl Mesh {
             state.log_ids.last().is_none() && leader.term > 0 && leader.voted_for == NO_NODE
         });
         let is_interrupted = is_interrupted.await.map_err(failed)?;
-        if !is_interrupted && replica.raft.is_initialized().await.map_err(failed)? && replica.view.state.read().incarnation >= number {
+        if !is_interrupted && replica.raft.is_initialized().await.map_err(failed)? && replica.view.state.read().own_incarnation() >= number
+        {
             return Ok(());
         }
         let mut state = replica.view.state.read().snapshot();

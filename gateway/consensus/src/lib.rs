@@ -51,7 +51,7 @@ mod types;
 mod wiped_disk_check;
 mod wire;
 
-pub use applier::{Engine, NullSink, RecordSink, SLOW_CLOCK_RATE_TENTHS};
+pub use applier::{Engine, NullSink, RecordSink};
 pub use bulk_changes::{BULK_RECORDS_MIN, decides_large_change, is_large_deploy};
 pub use error::{GroupError, StartError};
 pub use group::{COMMAND_LEN_MAX, Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};

@@ -22,7 +22,7 @@ impl Mesh {
         for replica in replicas {
             let log = self.host.log.group(&replica.id);
             let removed = log.get(REMOVED).map_err(failed)?.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes);
-            let wanted = replica.view.state.read().retention.purge_upto;
+            let wanted = replica.view.state.read().log_purge_index();
             if wanted <= removed {
                 continue;
             }

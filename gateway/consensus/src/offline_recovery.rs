@@ -50,7 +50,7 @@ pub struct RecoveryPoint {
 /// because entries that are not committed may still be replaced.
 pub async fn inspect(survivor: &Survivor<'_>, group: &GroupId) -> Result<RecoveryPoint, StartError> {
     let offline = OfflineGroup::open(survivor, group, Arc::new(NullSink)).await?;
-    let (position, clock) = offline.state_machine.view.read_with_position(|state| state.clock);
+    let (position, clock) = offline.state_machine.view.read_with_position(|state| state.log_time());
     offline.log.close();
     Ok(RecoveryPoint {
         index: index_of(&position),
@@ -72,7 +72,8 @@ pub async fn recover_group(
 ) -> Result<RecoveryPoint, StartError> {
     let fail = |reason: String| StartError::Group { group: group.clone(), reason };
     let mut offline = OfflineGroup::open(survivor, group, sink).await?;
-    let (position, (clock, recoveries)) = offline.state_machine.view.read_with_position(|state| (state.clock, state.roster.recoveries));
+    let (position, (clock, recoveries)) =
+        offline.state_machine.view.read_with_position(|state| (state.log_time(), state.count_recoveries()));
     let (term, missing_sites) = (offline.newest_term() + 1, offline.missing_sites(survivor.data));
     let at = at.max(clock);
     let members = BTreeMap::from([(survivor.node.0, BasicNode::new(survivor.address))]);
@@ -84,7 +85,7 @@ pub async fn recover_group(
     let entries: Vec<RaftEntry> = proposals.chain([EntryPayload::Membership(membership)]).zip(first..).map(entry).collect();
     let last = LogId::new_term_index(term, first + commands.len() as u64);
     offline.replay(entries).await?;
-    if offline.state_machine.view.state.read().roster.recoveries <= recoveries {
+    if offline.state_machine.view.state.read().count_recoveries() <= recoveries {
         return Err(fail("the engine rejected the recovery command".into()));
     }
     let mut builder = offline.state_machine.get_snapshot_builder().await;

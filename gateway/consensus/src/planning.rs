@@ -139,7 +139,7 @@ async fn give_way(group: &impl PlanningGroup) {
     let mut applied = group.applied();
     loop {
         applied.borrow_and_update();
-        let until = group.state().read().provenance.planning.priority_until;
+        let until = group.state().read().plan_priority_until();
         let remaining = Duration::from_millis(until.since(group.now())).min(deadline.saturating_duration_since(Instant::now()));
         if remaining.is_zero() || !matches!(tokio::time::timeout(remaining, applied.changed()).await, Ok(Ok(()))) {
             return;

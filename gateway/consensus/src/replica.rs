@@ -242,7 +242,7 @@ impl Replica {
 
     /// `None` if nothing is applied yet.
     pub fn status(&self) -> Option<ReplicaStatus> {
-        let (position, incarnation) = self.view.read_with_position(|state| state.incarnation);
+        let (position, incarnation) = self.view.read_with_position(|state| state.own_incarnation());
         let last = position.last_log_id?;
         let (voters, membership_index, is_leader) = self.with_metrics(|metrics| {
             let node_ids = |config: &BTreeSet<u64>| config.iter().copied().map(NodeId).collect();

@@ -74,7 +74,7 @@ impl ReplicaHost {
         // Peer addresses and removed gateways must be known before the first request is accepted. Only the mesh group has a roster; the
         // empty one of a site group would re-admit removed gateways.
         if *group == GroupId::mesh() {
-            let roster = view.state.read().roster.clone();
+            let roster = view.state.read().membership().clone();
             self.peers.update_roster(&roster, &BTreeSet::new())?;
         }
         let pace = Arc::<LearnerPace>::default();
@@ -116,7 +116,7 @@ impl ReplicaHost {
     fn is_site_of_mesh(&self, group: &GroupId) -> bool {
         let Some(site) = group.site() else { return false };
         let mesh = self.replica(&GroupId::mesh());
-        mesh.is_some_and(|mesh| mesh.view.state.read().roster.members.values().any(|member| member.site == site))
+        mesh.is_some_and(|mesh| mesh.view.state.read().has_member_at(&site))
     }
 
     /// The replicas of all site groups that have data at this gateway. `None` while the gateway starts.
@@ -130,7 +130,7 @@ impl ReplicaHost {
 
     /// The highest start number of `node` in the replicas; 0 if they have none.
     pub fn recorded_boot(&self, node: NodeId) -> u64 {
-        self.replicas.read().values().filter_map(|replica| Some(replica.view.state.read().nodes.get(&node)?.boot)).max().unwrap_or(0)
+        self.replicas.read().values().filter_map(|replica| Some(replica.view.state.read().started_gateway(&node)?.boot)).max().unwrap_or(0)
     }
 
     /// Reports what this gateway knows about earlier starts of `peer`.

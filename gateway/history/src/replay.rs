@@ -39,7 +39,7 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
                 input: instance.input,
             })
         };
-        let (index, seq) = start(connection, &state.group, since)?;
+        let (index, seq) = start(connection, state.group_id(), since)?;
         let mut statement = connection.prepare_cached(
             "SELECT log_index, 0 AS part, ordinal AS position, at, instance AS subject, '' AS actor, what, data FROM tasks
              WHERE grp = ?1 AND log_index >= ?2 AND what IN ('called', 'answered', '')
@@ -48,7 +48,7 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
              WHERE grp = ?1 AND seq >= ?3 AND action IN ('credential.issued', 'access.grant')
              ORDER BY log_index, part, position",
         )?;
-        let mut rows = statement.query(rusqlite::params![state.group.as_str(), signed(index), signed(seq)])?;
+        let mut rows = statement.query(rusqlite::params![state.group_id().as_str(), signed(index), signed(seq)])?;
         while let Some(row) = rows.next()? {
             let at = Timestamp(row.get(3)?);
             if all.records >= RECORDS_MAX {

@@ -22,8 +22,7 @@ pub const DEFAULT_FLOWS: &[&str] = &[
 
 /// The default flows of which the mesh has no version, has removed none, and has no flow of its own for the same form.
 pub fn default_flows(state: &State) -> Vec<&'static Item> {
-    let known = || state.flows.keys().chain(state.removed_flows.iter().map(|removed| &removed.key));
-    let new = DEFAULT_FLOWS.iter().filter(|name| !known().any(|key| key.has_name(name))).filter_map(|name| Kind::Flow.get(name));
+    let new = DEFAULT_FLOWS.iter().filter(|name| !state.has_had_flow(name)).filter_map(|name| Kind::Flow.get(name));
     new.filter(|item| item.form().is_none_or(|form| state.flows_with_form(form).is_empty())).collect()
 }
 
@@ -80,7 +79,7 @@ pub fn fit_to_mesh(state: &State, resources: &mut [Resource]) {
 fn off_elsewhere(state: &State, resources: &[Resource], flow: &str) -> Option<Resource> {
     let declared = resources.iter().filter_map(|resource| if let Resource::Settings(settings) = resource { Some(settings) } else { None });
     let own: Vec<&FlowSettings> = declared.filter(|settings| *settings.flow == *flow).collect();
-    let has_one_for_all = state.settings.contains_key(flow) || own.iter().any(|settings| settings.site.is_none());
+    let has_one_for_all = state.settings_declared_for(flow, None).is_some() || own.iter().any(|settings| settings.site.is_none());
     let is_switched_on = own.iter().any(|settings| settings.enabled == Some(true));
     (is_switched_on && !has_one_for_all).then(|| Resource::Settings(FlowSettings { enabled: Some(false), ..FlowSettings::new(flow, None) }))
 }
@@ -95,9 +94,9 @@ fn check_spelling(resource: &Resource, kind: Kind, name: &str) -> Result<(), Rej
 
 fn is_deployed(state: &State, kind: Kind, name: &str) -> bool {
     match kind {
-        Kind::Profile => state.profiles.contains_key(name),
-        Kind::Connector => state.connectors.contains_key(name),
-        Kind::Flow => state.flows.keys().any(|key| key.has_name(name)),
+        Kind::Profile => state.has_profile(name),
+        Kind::Connector => state.connector(name).is_some(),
+        Kind::Flow => state.versions_of_flow(name).next().is_some(),
     }
 }
 

@@ -167,8 +167,8 @@ impl Item {
             Kind::Profile => ResourceKind::Profile,
             Kind::Connector => ResourceKind::Connector,
             Kind::Flow => {
-                let key = state.current_flow(&self.name).or_else(|| self.newest_flow(state))?;
-                return Some(Resource::Flow(FlowDocument::new(state.flows.get(key)?.document.clone())));
+                let key = state.current_flow(&self.name).or_else(|| state.newest_version_of(&self.name))?;
+                return Some(Resource::Flow(FlowDocument::new(state.flow(key)?.document.clone())));
             }
         };
         state.declared(&ResourceKey::new(kind, &*self.name))
@@ -181,7 +181,9 @@ impl Item {
     /// Whether the mesh has only older versions. One that an operator has disabled, to go back, is not offered again.
     pub fn is_newer(&self, state: &State) -> bool {
         match self.kind {
-            Kind::Flow => self.newest_flow(state).is_some_and(|newest| version_order::order(&newest.version, &self.version()).is_lt()),
+            Kind::Flow => {
+                state.newest_version_of(&self.name).is_some_and(|newest| version_order::order(&newest.version, &self.version()).is_lt())
+            }
             Kind::Profile | Kind::Connector => {
                 let number = |version: String| version.parse::<u32>().ok();
                 self.deployed_version(state).is_some_and(|deployed| number(deployed) < number(self.version())) || self.lacks_modes(state)
@@ -191,12 +193,8 @@ impl Item {
 
     /// Whether this profile was deployed without its `modes`, which the mesh supports by now.
     fn lacks_modes(&self, state: &State) -> bool {
-        let (Some(deployed), Some(own)) = (state.profiles.get(&*self.name), profile(&self.name)) else { return false };
+        let (Some(deployed), Some(own)) = (state.profile(&self.name), profile(&self.name)) else { return false };
         state.semantics >= DOORS && own.modes.is_some() && **deployed == Profile { modes: None, ..own.clone() }
-    }
-
-    fn newest_flow<'a>(&self, state: &'a State) -> Option<&'a FlowKey> {
-        state.flows.keys().filter(|key| key.has_name(&self.name)).max_by(|a, b| version_order::order(&a.version, &b.version))
     }
 }
 

@@ -17,7 +17,7 @@ pub fn of(group: &GroupRef) -> Option<ModeReport> {
     }
     let is_stale = group.state_freshness().stale;
     let state = group.state().read();
-    let summary = summary(&state, &state.group.site().filter(|_| state.semantics >= DOORS)?);
+    let summary = summary(&state, &state.group_id().site().filter(|_| state.semantics >= DOORS)?);
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     Some(ModeReport {
         lockdowns: modes(summary.lockdowns),

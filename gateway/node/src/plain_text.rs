@@ -1,6 +1,5 @@
 //! Texts that flows have composed from ids, as people read them.
 
-use crate::visits::{person_name, place_title};
 use spalla_engine::State;
 use spalla_shared::id::DeviceId;
 
@@ -17,14 +16,14 @@ pub fn with_names(mesh: &State, text: &str) -> String {
 /// The name of a person, device or area, by its id, its actor or its event source.
 pub fn name_of(mesh: &State, id: &str) -> Option<String> {
     let person = id.strip_prefix("user:").unwrap_or(id);
-    if mesh.people.contains_key(person) {
-        return Some(person_name(mesh, person));
+    if mesh.has_person(person) {
+        return Some(mesh.person_name(person));
     }
     let place = match id.strip_prefix("/sites/") {
         Some(source) => source.replacen("/devices/", "/", 1),
         None => id.strip_prefix("device:").unwrap_or(id).to_owned(),
     };
-    (mesh.devices.contains_key(&DeviceId::new(&place)) || mesh.areas.contains_key(&*place)).then(|| place_title(mesh, &place))
+    (mesh.has_device(&DeviceId::new(&place)) || mesh.area(&place).is_some()).then(|| mesh.place_title(&place))
 }
 
 #[cfg(test)]

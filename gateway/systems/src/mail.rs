@@ -14,7 +14,7 @@ mod smtp;
 mod transport;
 mod web_service;
 
-pub use failure::{is_queued, is_refusal};
+pub use failure::{NotSent, is_refusal};
 pub use letter::{Attachment, Letter, Occasion};
 pub use queue::WaitingRecipient;
 
@@ -162,11 +162,11 @@ impl Outbox {
         self.queue.lock().waiting()
     }
 
-    /// Returns the problem for the caller, which says whether there was room.
-    fn defer(&self, id: &str, to: &Address, letter: Arc<Letter>, failure: Failure) -> Problem {
+    /// The result says whether there was room.
+    fn defer(&self, id: &str, to: &Address, letter: Arc<Letter>, failure: Failure) -> NotSent {
         let has_room =
             self.queue.lock().add(to, Queued { id: id.into(), letter, until: Instant::now() + AGE_MAX }, failure.detail(), Instant::now());
-        if has_room { failure.queued() } else { failure.problem }
+        if has_room { failure.queued() } else { failure.problem.into() }
     }
 }
 
@@ -204,16 +204,16 @@ impl Mailer {
         self.attempt(id, &to, letter, until).await.map_err(|failure| failure.problem)
     }
 
-    /// As [`Self::send_once`]. After a temporary error, the letter [is queued](is_queued).
-    pub async fn send_or_queue(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, Problem> {
+    /// As [`Self::send_once`]. After a temporary error, the letter is queued.
+    pub async fn send_or_queue(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, NotSent> {
         self.attempt(id, &to, letter, until).await.map_err(|failure| match failure.is_temporary() {
             true => self.outbox.defer(id, &to, Arc::new(letter.clone()), failure),
-            false => failure.problem,
+            false => failure.problem.into(),
         })
     }
 
     /// Sends a notification to any number of addresses. Returns those for which the server has not accepted it, each with the problem. If
-    /// the server has deferred it, it [is queued](is_queued).
+    /// the server has deferred it, it is queued.
     pub async fn send(&self, id: &str, recipients: Vec<Address>, template: &str, data: &Value, until: Instant) -> Vec<(Address, Problem)> {
         let (subject, text) = text(template, data);
         let letter = Arc::new(Letter { subject, text, ..Letter::default() });
@@ -226,7 +226,7 @@ impl Mailer {
             self.outbox.note_attempt(failed.first().filter(|_| failed.len() == count).map(|(_, failure)| failure));
         }
         let settle = |(to, failure): (Address, Failure)| {
-            let problem = if failure.is_deferral { self.outbox.defer(id, &to, letter.clone(), failure) } else { failure.problem };
+            let problem = if failure.is_deferral { self.outbox.defer(id, &to, letter.clone(), failure).problem } else { failure.problem };
             (to, problem)
         };
         failed.into_iter().map(settle).collect()
@@ -340,7 +340,7 @@ pub fn text(template: &str, data: &Value) -> (String, String) {
 
 /// The address in the contact data of a person, or their id if that is one.
 pub fn address_of(state: &State, person: &str) -> Option<Address> {
-    let contact = state.people.get(person).and_then(|person| person.contact.get("email"));
+    let contact = state.contact_of(person, "email");
     contact.map_or(person, |email| email).trim().parse().ok()
 }
 

@@ -125,8 +125,9 @@ impl Client {
         applied.map(|applied| applied.data).map_err(|error| self.translate(error))
     }
 
-    fn translate(&self, ApiError { status, code, message, details }: ApiError) -> ApiRefusal {
-        ApiRefusal { status: status.as_u16(), code, message: translations::refusal(&self.language, code, message), details }
+    fn translate(&self, error: ApiError) -> ApiRefusal {
+        let message = translations::refusal(&self.language, &error);
+        ApiRefusal { status: error.status.as_u16(), code: error.code, message, details: error.details }
     }
 
     /// Whether the browser uses the host and port of `url`.

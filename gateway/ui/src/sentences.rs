@@ -5,6 +5,7 @@ use fluent_bundle::FluentArgs;
 use minijinja::Value;
 use minijinja::value::ValueKind;
 use spalla_api::records::names::id_in;
+use spalla_api::stored_sentences::{AcknowledgementNote, read_acknowledgement_note, read_device_answer};
 use spalla_shared::diagram::sentence_case;
 
 /// Fields of the data that hold a code, which the message `recorded-CODE` puts into words.
@@ -32,7 +33,7 @@ impl Words {
                 _ => "not-opened-unconfirmed",
             };
             let detail = field("detail");
-            let answer = detail.strip_prefix("the device rejected the command: ").filter(|answer| is_words(answer));
+            let answer = read_device_answer(&detail).filter(|answer| is_words(answer));
             values.set("answer", answer.unwrap_or_default().to_owned());
             return format!("{subject}: {}", self.get(language, if answer.is_some() { "not-opened-answer" } else { key }, &values));
         }
@@ -82,10 +83,10 @@ impl Words {
 
     /// The note of the ready flow `alarm`, which has the code of the alarm, in words. What the guard has typed follows it.
     fn acknowledgement(&self, language: &str, note: &str) -> Option<String> {
-        let (alarm, typed) = note.strip_prefix("alarm “")?.split_once("” acknowledged")?;
+        let AcknowledgementNote { alarm, comment } = read_acknowledgement_note(note)?;
         let key = format!("alarm-{alarm}");
         let kind = Some(self.get(language, &key, &FluentArgs::new())).filter(|words| *words != key).unwrap_or_else(|| sentence_case(alarm));
-        Some(format!("{}{typed}", self.get(language, "note-alarm-acknowledged", &FluentArgs::from_iter([("kind", kind.as_str())]))))
+        Some(format!("{}{comment}", self.get(language, "note-alarm-acknowledged", &FluentArgs::from_iter([("kind", kind.as_str())]))))
     }
 
     /// An actor, a subject or a text in the data of a record, for people.

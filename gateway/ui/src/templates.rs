@@ -94,6 +94,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("id_in", spalla_api::records::names::id_in);
     environment.add_filter("segment", |text: &str| super::segment(text));
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
+    environment.add_filter("skip_reason", |problem: &str| spalla_api::stored_sentences::read_skip_reason(problem));
     environment.add_filter("initials", initials);
     environment.add_filter("site_name", site_name);
     environment.add_filter("role_name", role_name);

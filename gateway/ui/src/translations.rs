@@ -3,6 +3,7 @@
 use super::assets;
 use fluent_bundle::concurrent::FluentBundle;
 use fluent_bundle::{FluentArgs, FluentResource};
+use spalla_api::ApiError;
 use spalla_api::ErrorCode;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -169,12 +170,14 @@ pub fn text(language: &str, key: &str, arguments: &[(&str, String)]) -> String {
 
 /// The sentence of the API for people. It is English, so other languages have a more general one for each code; where the details matter, they
 /// follow in brackets.
-pub fn refusal(language: &str, code: ErrorCode, message: String) -> String {
+pub fn refusal(language: &str, error: &ApiError) -> String {
+    let code = error.code;
+    let message = error.message.clone();
     let key = format!("api-{}", code.name());
     // These messages are for engineers, in every language.
     let is_technical =
         matches!(code, ErrorCode::NoQuorum | ErrorCode::Halted | ErrorCode::Stopping | ErrorCode::Busy | ErrorCode::UnknownOutcome)
-            || code == ErrorCode::Forbidden && message.contains("; own roles: ");
+            || error.is_missing_role;
     match WORDS.get(language, &key, &FluentArgs::new()) {
         _ if language == "en" && !is_technical => message,
         missing if missing == key => message,
@@ -275,13 +278,20 @@ mod tests {
 
     #[test]
     fn errors_of_the_api_are_in_the_language_of_the_page() {
-        let shown = |language, code| refusal(language, code, "unit `a` is leased".into());
+        let shown = |language, code| refusal(language, &ApiError::new(code, "unit `a` is leased"));
         assert_eq!(shown("en", ErrorCode::Conflict), "unit `a` is leased");
         assert!(
             shown("de", ErrorCode::Conflict).starts_with("Inzwischen")
                 && shown("de", ErrorCode::Conflict).ends_with("(unit `a` is leased)")
         );
         assert_eq!(shown("de", ErrorCode::Invalid), "unit `a` is leased");
+    }
+
+    #[test]
+    fn a_missing_role_is_explained_without_the_list_of_roles() {
+        let error = ApiError::new(ErrorCode::Forbidden, "for engineers");
+        assert_eq!(refusal("en", &error), "for engineers");
+        assert_eq!(refusal("en", &ApiError { is_missing_role: true, ..error }), text("en", "api-forbidden", &[]));
     }
 
     #[test]

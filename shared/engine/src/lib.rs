@@ -6,6 +6,8 @@
 //! ```
 //! `apply` is synchronous and total, and gives the same result on every replica, build and CPU. It performs no I/O and reads no clock.
 //!
+//! Gateways read the state through the module `queries` of each subject, and never through its fields.
+//!
 //! Its modules form layers. Each uses only those in the lines below it, and `tests/it/import_cycles.rs` checks that.
 //!
 //! | layer | subject |

@@ -123,7 +123,7 @@ impl Principal {
             if self.records_refusals {
                 app.denials.record(self.actor.clone(), ClientAuditAction::RequestDenied, &format!("{verb} {place}"));
             }
-            ApiError::new(ErrorCode::Forbidden, reason)
+            ApiError { is_missing_role: self.person().is_some(), ..ApiError::new(ErrorCode::Forbidden, reason) }
         })
     }
 

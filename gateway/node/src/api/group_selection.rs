@@ -9,7 +9,6 @@ use spalla_api::{ApiError, ErrorCode};
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::command::FlowSelector;
-use spalla_engine::doors::modes::mesh_copy;
 use spalla_shared::flow::plan::Scope;
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
@@ -59,11 +58,11 @@ impl App {
             )));
         }
         let elsewhere = self.sites_elsewhere(|site| GroupId::of_site(site) == *id);
-        let members = &self.group.state().read().roster.members;
-        let is_at_site = |node: &NodeId| members.get(node).map(|member| GroupId::of_site(&member.site)).as_ref() == Some(id);
-        let nodes: Vec<String> = members.keys().filter(|node| is_at_site(node)).map(ToString::to_string).collect();
+        let mesh = self.group.state().read();
+        let at_site = mesh.mesh_members().filter(|(_, member)| GroupId::of_site(&member.site) == *id);
+        let nodes: Vec<String> = at_site.map(|(node, _)| node.to_string()).collect();
         let error = ApiError::not_found(if nodes.is_empty() {
-            let sites: BTreeSet<&SiteId> = members.values().map(|member| &member.site).collect();
+            let sites: BTreeSet<&SiteId> = mesh.mesh_members().map(|(_, member)| &member.site).collect();
             let groups: Vec<String> = sites.into_iter().map(|site| GroupId::of_site(site).to_string()).collect();
             format!("group `{id}` does not exist; existing groups: mesh, {}", groups.join(", "))
         } else {
@@ -97,12 +96,11 @@ impl App {
     pub(super) fn sites_elsewhere(&self, is_wanted: impl Fn(&SiteId) -> bool) -> Vec<SiteElsewhere> {
         let local = self.loaded_sites();
         let mesh = self.group.state().read();
-        let sites: BTreeSet<&SiteId> = mesh.nodes.values().map(|node| &node.site).collect();
+        let sites = mesh.sites_with_started_gateway();
         let describe = |site: &SiteId| {
-            let title = mesh.sites.get(site.as_str()).map(|site| &*site.title).filter(|title| !title.is_empty());
-            let mut others = mesh.nodes.iter().filter(|(id, node)| node.site == *site && **id != self.config.node);
+            let mut others = mesh.started_gateways_at(site).filter(|(id, _)| **id != self.config.node);
             let gateway = others.find_map(|(_, node)| node.api.as_deref()).map(str::to_owned);
-            SiteElsewhere { name: site.clone(), title: title.unwrap_or(site.as_str()).into(), gateway }
+            SiteElsewhere { name: site.clone(), title: mesh.site_title(site.as_str()).into(), gateway }
         };
         sites
             .into_iter()
@@ -116,11 +114,7 @@ impl App {
         let local: BTreeSet<SiteId> =
             self.local_groups().iter().filter(|group| knows_lockdowns(group, &self.group)).filter_map(|group| group.id().site()).collect();
         let mesh = self.group.state().read();
-        mesh.site_lockdowns
-            .keys()
-            .filter(|site| !local.contains(*site) && mesh_copy::is_building_locked_down(&mesh, site))
-            .cloned()
-            .collect()
+        mesh.sites_reporting_lockdown().filter(|site| !local.contains(*site)).cloned().collect()
     }
 
     pub(super) fn loaded_sites(&self) -> BTreeSet<SiteId> {
@@ -146,8 +140,7 @@ impl App {
 /// The scope of the selected version of a flow, or else of its current one. `None` if the group does not have that version.
 pub(super) fn scope_of(group: &GroupRef, flow: &FlowSelector) -> Option<Scope> {
     let state = group.state().read();
-    let mut versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
-    let selected =
-        versions.find(|(key, _)| flow.version.as_ref().map_or_else(|| state.current_flows.contains(*key), |v| key.version == *v));
+    let mut versions = state.plans_named(&flow.namespace, &flow.name);
+    let selected = versions.find(|(key, _)| flow.version.as_ref().map_or_else(|| state.is_current_version(key), |v| key.version == *v));
     selected.map(|(_, plan)| plan.scope)
 }

@@ -54,7 +54,7 @@ impl Sight {
         let mesh = app.group.state().read();
         let [view, start, flows, audit, approve] =
             [Verb::View, Verb::Start, Verb::Flows, Verb::Audit, Verb::Approve].map(|verb| principal.sites(&mesh, verb));
-        let person = principal.person().and_then(|id| mesh.people.get(id)).cloned();
+        let person = principal.person().and_then(|id| mesh.person(id)).cloned();
         let (is_remote, is_responder) = (principal.is_remote(), principal.is_responder());
         Self { actor: principal.actor.clone(), person, is_remote, is_responder, view, start, flows, audit, approve }
     }
@@ -96,7 +96,7 @@ impl Sight {
     pub async fn instance(&self, app: &App, id: &InstanceId) -> Result<SeenInstance, ApiError> {
         let running = app.local_groups().into_iter().find_map(|group| {
             let state = group.state().read();
-            let (instance, site) = (state.instances.get(id)?.clone(), state.building_of_instance(id));
+            let (instance, site) = (state.instance(id)?.clone(), state.building_of_instance(id));
             Some((site, (group.clone(), instance)))
         });
         let stored = app.history.instance(id.clone()).await.map_err(|error| ApiError::internal(error.to_string()))?;
@@ -149,7 +149,7 @@ impl Sight {
 
     /// A change can be about any building, so it is for those who see all, and for those who have proposed it or are asked.
     pub fn sees_change(&self, mesh: &State, change: &PendingChange) -> bool {
-        let mut asked = change.work_items.iter().filter_map(|id| mesh.work_items.get(id));
+        let mut asked = change.work_items.iter().filter_map(|id| mesh.open_work_item(id));
         self.views(None) || change.by == self.actor || asked.any(|item| self.is_recipient(mesh, &item.to, None))
     }
 }

@@ -12,7 +12,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Returns when the log contains the key. `group` is the mesh group.
 pub async fn register_signing_key(group: GroupRef, node: NodeId, key: Arc<str>) {
-    while !group.state().read().identity.signing_keys.contains_key(&key) {
+    while !group.state().read().has_signing_key(&key) {
         match group.propose(Command::Identity(IdentityCommand::AddSigningKey { node, key: key.clone() })).await.map(|receipt| receipt.reply)
         {
             Ok(Ok(_)) => return,

@@ -73,7 +73,7 @@ impl Authenticator {
         let person = &*account_id(&self.group.state().read(), person);
         let origin = LoginOrigin::new(Some(person), "", network_of(address));
         let Some(attempt) = LoginAttempt::start(&self.throttle, &origin) else { return Err(LoginError::Delayed) };
-        let account = self.group.state().read().identity.accounts.get(person).cloned().unwrap_or_default();
+        let account = self.group.state().read().account_of(person).cloned().unwrap_or_default();
         let check = match account.password_hash {
             Some(hash) => self.passwords.check(person, &hash, password.as_bytes()).await,
             None => self.passwords.check_unknown_login(password.as_bytes()).await,
@@ -94,7 +94,7 @@ impl Authenticator {
     /// Uses up a one-time code, and sets a new password if there is one. The setup code of a new mesh creates `person`, its first operator.
     pub async fn log_in_with_code(&self, code: &str, person: Option<&str>, new_password: Option<&str>) -> Result<Login, LoginError> {
         let code: Arc<str> = hash_secret(code).into();
-        let is_setup = self.setup_code.as_deref() == Some(&*code) && self.group.state().read().identity.accounts.is_empty();
+        let is_setup = self.setup_code.as_deref() == Some(&*code) && !self.group.state().read().has_any_account();
         if !is_setup {
             self.wait_for_code(&code).await?;
         }
@@ -112,8 +112,7 @@ impl Authenticator {
     /// Requests without a valid code must neither reach the log nor cost a password hash.
     async fn wait_for_code(&self, code: &Arc<str>) -> Result<(), LoginError> {
         let now = self.group.now();
-        let is_valid =
-            |state: &State| state.identity.login_codes.get(code).map(|code| may_still_invite(state, &code.by, &code.person, now));
+        let is_valid = |state: &State| state.login_code(code).map(|code| may_still_invite(state, &code.by, &code.person, now));
         if self.wait_for(is_valid).await == Some(true) { Ok(()) } else { Err(LoginError::InvalidCode) }
     }
 
@@ -210,7 +209,6 @@ async fn hash_new(password: &str) -> Result<Arc<str>, LoginError> {
 
 /// Phones begin a name with a capital letter, and people know their address better than their id.
 fn account_id(state: &State, typed: &str) -> Arc<str> {
-    let has_password = |id: &&Arc<str>| state.identity.accounts.get(*id).is_some_and(|account| account.password_hash.is_some());
-    let found = [state.people.find_id(typed), state.people.find_current(typed)];
-    found.into_iter().flatten().map(|person| &person.id).find(has_password).map_or_else(|| typed.into(), Arc::clone)
+    let found = [state.find_person_by_id(typed), state.find_person_by_current_name(typed)];
+    found.into_iter().flatten().map(|person| &person.id).find(|id| state.has_password(id)).map_or_else(|| typed.into(), Arc::clone)
 }

@@ -42,7 +42,7 @@ impl Authenticator {
             semantics::require(&state, MACHINE_LOGINS)?;
             // Not left to `apply`, because a rejected command is in the log as well.
             let now = self.group.now();
-            if state.identity.machine_logins.values().filter(|login| login.expires_at > now).count() >= MACHINE_LOGINS_MAX {
+            if state.count_valid_machine_logins(now) >= MACHINE_LOGINS_MAX {
                 return Err(LoginError::TooManyRequests);
             }
         }
@@ -74,7 +74,7 @@ impl Authenticator {
     /// The session of the machine, or `None` while no person has answered. Each login yields one session.
     pub async fn take_machine_session(&self, code: &str, secret: &str) -> Result<Option<Login>, LoginError> {
         let code = normalized(code);
-        let login = self.wait_for(|state| state.identity.machine_logins.get(&code).cloned()).await;
+        let login = self.wait_for(|state| state.machine_login(&code).cloned()).await;
         let login = login.filter(|login| *login.secret == hash_secret(secret) && login.expires_at > self.group.now());
         match login.ok_or(LoginError::InvalidMachineCode)?.answer {
             MachineLoginAnswer::Pending => Ok(None),
@@ -88,7 +88,7 @@ impl Authenticator {
         let origin = LoginOrigin::new(Some(person), "", network_of(address));
         let Some(attempt) = LoginAttempt::start(&self.machine_throttle, &origin) else { return Err(LoginError::TooManyRequests) };
         let code = normalized(code);
-        let login = self.wait_for(|state| state.identity.machine_logins.get(&code).cloned()).await;
+        let login = self.wait_for(|state| state.machine_login(&code).cloned()).await;
         let is_open = |login: &MachineLogin| login.answer == MachineLoginAnswer::Pending && login.expires_at > self.group.now();
         match login.filter(is_open) {
             Some(login) => Ok((code, login)),

@@ -176,7 +176,7 @@ impl Authenticator {
             return Ok(principal);
         }
         let ended = |reason: String| Err(TokenError { reason, may_be_new: false });
-        match state.identity.api_tokens.get(hash.as_str()) {
+        match state.token_with_hash(hash.as_str()) {
             Some(token) if token.expires_at > now => ended("the owner of this API token has left, or their login was removed".into()),
             Some(token) if token.needs_renewal(now) => {
                 ended(format!("the API token has expired; renew it with `spalla token renew {}`", token.name))

@@ -28,7 +28,7 @@ impl Authenticator {
     }
 
     pub fn passkeys_of(&self, person: &str) -> Vec<Passkey> {
-        self.group.state().read().identity.accounts.get(person).map(|account| account.passkeys.clone()).unwrap_or_default()
+        self.group.state().read().account_of(person).map(|account| account.passkeys.clone()).unwrap_or_default()
     }
 
     pub fn start_passkey_registration(&self, session: &Session) -> Result<Value, LoginError> {
@@ -36,7 +36,7 @@ impl Authenticator {
         if session.expires_at.since(self.group.now()) + RECENT_LOGIN_MS < SESSION_MS {
             return Err(LoginError::OldSession);
         }
-        let name = self.group.state().read().people.get(&session.person).map(|person| person.name.clone()).unwrap_or_default();
+        let name = self.group.state().read().person(&session.person).map(|person| person.name.clone()).unwrap_or_default();
         Ok(self.passkeys()?.start_registration(&session.person, &name, &self.passkeys_of(&session.person))?)
     }
 

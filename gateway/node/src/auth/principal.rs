@@ -53,14 +53,14 @@ impl Principal {
 
     /// The program that has the secret with this hash. `None`: no such token works at `now`.
     pub fn of_token(state: &State, hash: &str, now: Timestamp) -> Option<Self> {
-        let token = state.identity.api_tokens.get(hash).filter(|token| token.expires_at > now && is_backed(state, token))?;
+        let token = state.token_with_hash(hash).filter(|token| token.expires_at > now && is_backed(state, token))?;
         let kind = token_kind(state, token, token.allows.clone(), TokenProof::Secret(hash.into()));
         Some(Self::new(Actor::new(format!("token:{}", token.name)), kind))
     }
 
     /// An operator of the control plane may do what the API token [`CLOUD_TOKEN`] allows. The error says why they may do nothing.
     pub fn of_cloud_operator(state: &State, name: &str, is_responder: bool, now: Timestamp) -> Result<Self, String> {
-        let token = match state.identity.token_named(CLOUD_TOKEN) {
+        let token = match state.token_named(CLOUD_TOKEN) {
             Some((_, token)) if token.expires_at > now => token,
             Some((_, token)) if token.needs_renewal(now) => {
                 return Err(format!(
@@ -97,7 +97,7 @@ impl Principal {
         let (name, allows, sites, owner) = match &self.kind {
             PrincipalKind::Local => return Ok("the token of this gateway allows everything".into()),
             PrincipalKind::Person(session) => {
-                let role = permission::decide(state, roles_of(state, &session.person), verb, place)?;
+                let role = permission::decide(state, state.roles_in_force(&session.person), verb, place)?;
                 return Ok(format!("the role `{role}` allows `{verb}` {place}"));
             }
             PrincipalKind::Token { name, allows, sites, owner, .. } => (name, allows, sites, owner),
@@ -167,7 +167,7 @@ impl Principal {
 
     /// The first permission that the caller lacks to create a login code for `person`. Whoever has the code acts, and votes, as that person.
     pub fn lacks_of_login(&self, state: &State, person: &str) -> Option<(Verb, Place)> {
-        let person = state.people.get(person)?;
+        let person = state.person(person)?;
         let of_roles = person.roles.iter().find_map(|name| self.lacks_of_role(state, &permission::role(state, name)));
         let lacks_vote = || is_approver(state, person) && self.decide(state, Verb::Approve, &Place::Everywhere).is_err();
         of_roles.or_else(|| lacks_vote().then_some((Verb::Approve, Place::Everywhere)))
@@ -178,7 +178,7 @@ impl Principal {
 pub(super) fn may_still_invite(state: &State, by: &Actor, person: &str, now: Timestamp) -> bool {
     let creator = match by.as_str().split_once(':') {
         Some(("user", id)) => Some(Principal::new(by.clone(), PrincipalKind::Person(Session::start(id, 0, now)))),
-        Some(("token", name)) => state.identity.token_named(name).and_then(|(hash, _)| Principal::of_token(state, hash, now)),
+        Some(("token", name)) => state.token_named(name).and_then(|(hash, _)| Principal::of_token(state, hash, now)),
         Some(("cloud", name)) => Principal::of_cloud_operator(state, name, false, now).ok(),
         _ => return true,
     };
@@ -189,17 +189,12 @@ pub(super) fn may_still_invite(state: &State, by: &Actor, person: &str, now: Tim
 }
 
 fn token_kind(state: &State, token: &ApiToken, allows: Vec<Verb>, proof: TokenProof) -> PrincipalKind {
-    let owner = state.identity.kind_of(token).owner().cloned();
+    let owner = state.kind_of_token(token).owner().cloned();
     PrincipalKind::Token { name: token.name.clone(), allows, sites: token.sites.clone(), owner, proof }
 }
 
-/// Whoever has left has none.
-fn roles_of<'a>(state: &'a State, person: &str) -> &'a [Arc<str>] {
-    state.people.get(person).filter(|person| person.is_active()).map_or(&[], |person| &person.roles)
-}
-
 fn sites_of_person(state: &State, person: &str, verb: Verb) -> Sites {
-    Sites::of(roles_of(state, person).iter().map(|name| permission::role(state, name)), verb)
+    Sites::of(state.roles_in_force(person).iter().map(|name| permission::role(state, name)), verb)
 }
 
 fn sites_of_token(allows: &[Verb], sites: &[Arc<str>], verb: Verb) -> Sites {

@@ -13,8 +13,7 @@ use std::sync::Arc;
 /// The id of the person, who can be new. Rejected with `forbidden`.
 pub(super) fn resolve(state: &State, provided: &ProvidedIdentity) -> Result<Arc<str>, Rejection> {
     let refuse = |message: String| Err(Rejection::new("forbidden", message));
-    let mut links = state.identity.accounts.iter().filter_map(|(id, account)| Some((id, account.provider.as_deref()?)));
-    if let Some((id, link)) = links.find(|(_, link)| link.subject == provided.subject) {
+    if let Some((id, link)) = state.find_provider_link(&provided.subject) {
         return match &provided.groups_problem {
             Some(problem) if !link.roles.is_empty() => {
                 refuse(format!("the identity provider has not sent your groups: {problem}; try again, or log in with your password"))
@@ -22,13 +21,13 @@ pub(super) fn resolve(state: &State, provided: &ProvidedIdentity) -> Result<Arc<
             _ => Ok(id.clone()),
         };
     }
-    let (name, people) = (&*provided.person, &state.people);
+    let name = &*provided.person;
     // At many providers, people choose their other names themselves. So these can refuse a login, and never allow one.
-    let Some(person) = people.find_current(name) else {
-        if people.named(name).next().is_some() {
+    let Some(person) = state.find_person_by_current_name(name) else {
+        if state.people_named(name).next().is_some() {
             return refuse(format!("several people have the address {name}; an operator can remove it from the others"));
         }
-        return match provided.other_names.iter().find(|other| other.contains('@') && people.find_current(other).is_some()) {
+        return match provided.other_names.iter().find(|other| other.contains('@') && state.find_person_by_current_name(other).is_some()) {
             Some(other) => refuse(format!("{other} is known here, but not as {name}; an operator can enter that as their e-mail address")),
             None => Ok(provided.person.clone()),
         };

@@ -29,7 +29,7 @@ impl Providers {
         let declared: Declared = {
             let state = self.entered.mesh.state().read();
             let provider = state.identity_provider().filter(|provider| provider.enabled)?.clone();
-            (provider, state.secrets.stored.get(IdentityProvider::SECRET).map(|stored| stored.version))
+            (provider, state.stored_secret(IdentityProvider::SECRET).map(|stored| stored.version))
         };
         if let Some((_, known)) = self.of_mesh.lock().as_ref().filter(|(known, _)| *known == declared) {
             return Some(known.clone());

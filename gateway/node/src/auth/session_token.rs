@@ -68,19 +68,18 @@ impl Session {
 
     /// Whether the session is still valid at `now`.
     pub fn check(&self, state: &State, now: Timestamp) -> Result<(), SessionError> {
-        let identity = &state.identity;
         if self.expires_at <= now {
             return Err(SessionError::Expired);
         }
-        if state.people.get(&self.person).is_some_and(|person| !person.is_active()) {
+        if state.is_deactivated(&self.person) {
             return Err(SessionError::Ended);
         }
         // The long session of a tablet must not get more permissions later.
         if self.expires_at.since(now) > 2 * signed_claims::SESSION_MS && !permission::is_only_kiosk(state, &self.person) {
             return Err(SessionError::Ended);
         }
-        match identity.accounts.get(&self.person).map(|account| account.epoch) {
-            Some(epoch) if epoch == self.epoch && !identity.ended_sessions.contains_key(&self.id) => Ok(()),
+        match state.account_of(&self.person).map(|account| account.epoch) {
+            Some(epoch) if epoch == self.epoch && !state.has_session_ended(&self.id) => Ok(()),
             Some(epoch) if epoch >= self.epoch => Err(SessionError::Ended),
             _ => Err(SessionError::Unknown),
         }

@@ -64,15 +64,14 @@ pub fn public_key(key: &SigningKey) -> String {
 /// sessions never. A key that was replaced signs no new sessions, so it verifies them only as long as the last one can be valid.
 pub fn public_keys(state: &State, purpose: Purpose, key_id: &[u8]) -> Vec<VerifyingKey> {
     let prefix = hex::encode(key_id);
-    let keys = state.identity.signing_keys_with(&prefix);
-    let replaced_at = |key: &PublicKey| {
-        let of_node = state.identity.signing_keys.values().filter(|other| other.node == key.node);
-        of_node.map(|other| other.since).filter(|since| *since > key.since).min()
-    };
+    let keys = state.signing_keys_with(&prefix);
+
     let is_accepted = |key: &PublicKey| match purpose {
         Purpose::Credential | Purpose::Visit | Purpose::AuditCheckpoint => true,
-        Purpose::WorkItem | Purpose::RollCall => !state.roster.is_removed(key.node),
-        Purpose::Session => !state.roster.is_removed(key.node) && replaced_at(key).is_none_or(|at| state.clock < at.plus(SESSION_MS)),
+        Purpose::WorkItem | Purpose::RollCall => !state.is_gateway_removed(key.node),
+        Purpose::Session => {
+            !state.is_gateway_removed(key.node) && state.key_replaced_at(key).is_none_or(|at| state.log_time() < at.plus(SESSION_MS))
+        }
     };
     let accepted = keys.filter(|(_, key)| is_accepted(key));
     accepted.filter_map(|(key, _)| VerifyingKey::from_bytes(&hex::decode(&**key).ok()?.try_into().ok()?).ok()).collect()

@@ -43,11 +43,9 @@ impl Question {
     pub fn is_open_to(&self, mesh: &State, person: &str) -> bool {
         let is_host = self.host.as_deref() == Some(person) && self.item.to.strip_prefix("user:") == Some(person);
         // A flow can name any address as the host, also that of the visitor.
-        let is_host = is_host && mesh.people.find(person).is_some_and(|host| host.is_active());
-        let may_approve = mesh.people.get(person).is_some_and(|person| {
-            permission::is_recipient(mesh, person, &self.item.to, self.site.as_ref())
-                && permission::decide(mesh, &person.roles, Verb::Approve, &self.place(mesh)).is_ok()
-        });
+        let is_host = is_host && mesh.find_person(person).is_some_and(|host| host.is_active());
+        let may_approve =
+            mesh.is_recipient(person, &self.item.to, self.site.as_ref()) && mesh.roles_allow(person, Verb::Approve, &self.place(mesh));
         (is_host || may_approve) && !lifecycle::has_left(mesh, person) && mesh.change_of(&self.item.id).is_none()
     }
 }

@@ -89,10 +89,10 @@ async fn run_blocking<T: Send + 'static>(turn: &Turn, work: impl FnOnce() -> T +
 async fn finish_erasures(mesh: &Mesh, history: &History, turn: &Turn) -> Result<(), BackupError> {
     let groups = mesh.groups();
     let newest =
-        |group: &GroupRef| group.state().read().erasures.values().max_by_key(|erasure| erasure.at).map(|erasure| erasure.pseudonym.clone());
+        |group: &GroupRef| group.state().read().all_erasures().max_by_key(|erasure| erasure.at).map(|erasure| erasure.pseudonym.clone());
     if let Some(newest) = mesh.group(&GroupId::mesh()).as_ref().and_then(newest) {
         let until = Instant::now() + SITES_WAIT_MAX;
-        while Instant::now() < until && groups.iter().any(|group| !group.state().read().erasures.contains_key(&newest)) {
+        while Instant::now() < until && groups.iter().any(|group| !group.state().read().has_erasure(&newest)) {
             tokio::time::sleep(SITES_WAIT_MAX / 50).await;
         }
     }
@@ -104,9 +104,9 @@ async fn finish_erasures(mesh: &Mesh, history: &History, turn: &Turn) -> Result<
 /// The group of a site that is cut off has not received the newest erasures.
 async fn erase_from_sites(snapshots: &mut [GroupSnapshot]) -> Result<(), BackupError> {
     let mesh = snapshots.iter().find(|snapshot| snapshot.group == GroupId::mesh());
-    let all: Vec<Erasure> = mesh.map(|mesh| mesh.state.erasures.values().cloned().collect()).unwrap_or_default();
+    let all: Vec<Erasure> = mesh.map(|mesh| mesh.state.all_erasures().cloned().collect()).unwrap_or_default();
     for snapshot in snapshots {
-        let missing: Vec<Erasure> = all.iter().filter(|known| !snapshot.state.erasures.contains_key(&known.pseudonym)).cloned().collect();
+        let missing: Vec<Erasure> = all.iter().filter(|known| !snapshot.state.has_erasure(&known.pseudonym)).cloned().collect();
         if !missing.is_empty() {
             let encoded = snapshot.encoded.clone();
             let erased = offline_recovery::edit_snapshot(&snapshot.group, encoded, move |state| erase_before_restore(state, &missing));
@@ -126,12 +126,13 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     }
     // A restore of an older backup erases these people again.
     let mesh = snapshots.iter().find(|snapshot| snapshot.group == GroupId::mesh());
-    if let Some(mesh) = mesh.filter(|mesh| !mesh.state.erasures.is_empty()) {
-        files.push(write_part(path, ERASURES, &mesh.state.erasures)?);
+    if let Some(mesh) = mesh.filter(|mesh| mesh.state.all_erasures().next().is_some()) {
+        let erasures: std::collections::BTreeMap<_, _> = mesh.state.all_erasures().map(|erasure| (&erasure.pseudonym, erasure)).collect();
+        files.push(write_part(path, ERASURES, &erasures)?);
     }
     // A restore checks that it can decrypt them before it writes anything.
-    if let Some(mesh) = mesh.filter(|mesh| !mesh.state.secrets.stored.is_empty()) {
-        files.push(write_part(path, SECRETS, &mesh.state.secrets.stored)?);
+    if let Some(secrets) = mesh.map(|mesh| mesh.state.export_secrets()).filter(|secrets| !secrets.is_empty()) {
+        files.push(write_part(path, SECRETS, &secrets)?);
     }
     let used = used_files(&snapshots);
     if !used.is_empty() {
@@ -147,8 +148,8 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     let entry = |snapshot: &GroupSnapshot| GroupEntry {
         group: snapshot.group.clone(),
         applied: snapshot.applied,
-        audit_seq: snapshot.state.audit.seq,
-        audit_head: snapshot.state.audit.head.to_string(),
+        audit_seq: snapshot.state.audit_chain().seq,
+        audit_head: snapshot.state.audit_chain().head.to_string(),
     };
     let mut manifest = Manifest {
         format: FORMAT,
@@ -158,7 +159,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
         taken_at: wall_now().to_rfc3339(),
         version: env!("CARGO_PKG_VERSION").into(),
         semantics: snapshots.iter().map(|snapshot| snapshot.state.semantics).max().unwrap_or_default(),
-        epoch: mesh.map_or(0, |mesh| mesh.state.roster.recoveries),
+        epoch: mesh.map_or(0, |mesh| mesh.state.count_recoveries()),
         groups: snapshots.iter().map(entry).collect(),
         missing_sites: Vec::new(),
         parts,
@@ -178,7 +179,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
 }
 
 fn used_files(snapshots: &[GroupSnapshot]) -> BTreeSet<FileId> {
-    snapshots.iter().flat_map(|snapshot| files::in_use(&snapshot.state)).collect()
+    snapshots.iter().flat_map(|snapshot| snapshot.state.files_in_use()).collect()
 }
 
 /// Writes JSON into a file next to `backup`. Returns the name of the part and the file.

@@ -76,8 +76,8 @@ impl ScheduledBackups {
     /// With the name of the time zone of this building. `None`: this gateway is not to make backups.
     fn schedule(&self) -> Option<(BackupSchedule, String)> {
         let (state, site) = (self.members.group.state().read(), self.config.site.as_str());
-        let schedule = state.organisation.as_ref()?.backups.as_ref().filter(|schedule| schedule.applies_at(site))?;
-        Some((schedule.clone(), state.sites.get(site).map(|site| site.time_zone.to_string()).unwrap_or_default()))
+        let schedule = state.declared_organisation()?.backups.as_ref().filter(|schedule| schedule.applies_at(site))?;
+        Some((schedule.clone(), state.time_zone_of(site).unwrap_or_default().to_owned()))
     }
 
     fn folder(&self) -> PathBuf {

@@ -82,7 +82,7 @@ pub(super) fn deploy_or_hold(state: &State, deploy: Command, reason: &Reason) ->
 pub async fn change_token(group: &GroupRef, change: &TokenChange, by: &Actor) -> Result<Deployed, DeployError> {
     propose(group, |state| {
         tokens::check(state, change, by)?;
-        let checked = Checked { semantics: GOVERNANCE, declared_index: state.declared_index };
+        let checked = state.checked_now(GOVERNANCE);
         let held = hold(state, &Change::Token(change.clone()), checked, by, &Reason::default())?;
         Ok(held.unwrap_or_else(|| Command::Identity(IdentityCommand::ChangeApiToken { change: change.clone(), by: by.clone() })))
     })
@@ -92,7 +92,7 @@ pub async fn change_token(group: &GroupRef, change: &TokenChange, by: &Actor) ->
 /// Enables, disables or removes a version of a flow, or proposes that as a change.
 pub async fn change_flow(group: &GroupRef, flow: &FlowKey, action: FlowAction, by: &Actor) -> Result<Deployed, DeployError> {
     propose(group, |state| {
-        let checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
+        let checked = state.checked_now(BASELINE);
         let held = hold(state, &Change::Flow { flow: flow.clone(), action }, checked, by, &Reason::default())?;
         Ok(held.unwrap_or_else(|| Command::Flow { flow: flow.clone(), action, by: by.clone() }))
     })
@@ -103,7 +103,7 @@ pub async fn change_flow(group: &GroupRef, flow: &FlowKey, action: FlowAction, b
 pub async fn change_members(group: &GroupRef, change: &MembersChange, by: &Actor, reason: &Reason) -> Result<Deployed, DeployError> {
     propose(group, |state| {
         members::check(state, change)?;
-        let checked = Checked { semantics: DOORS, declared_index: state.declared_index };
+        let checked = state.checked_now(DOORS);
         let held = hold(state, &Change::Members(change.clone()), checked, by, reason)?;
         Ok(held.unwrap_or_else(|| Command::GroupMembers { change: change.clone(), checked, by: by.clone() }))
     })
@@ -158,7 +158,7 @@ pub async fn vote(
     let (item, choice, by, key) = (item.clone(), choice.clone(), by.clone(), key.clone());
     let command = move |state: &State| -> Result<Command, DeployError> {
         let change = state.change_of(&item).map(|(_, pending)| pending.clone());
-        let mut checked = Checked { semantics: BASELINE, declared_index: state.declared_index };
+        let mut checked = state.checked_now(BASELINE);
         // If it is closed by now, `apply` tells a repeated vote from a late one.
         if let Some(change) = change.filter(|change| *choice == *APPROVE && !change.is_in_effect) {
             check_current(state, &change)?;

@@ -91,7 +91,7 @@ pub async fn update<T, E: From<DeployError>>(
 pub(super) fn is_enabling_semantics(group: &GroupRef) -> bool {
     let (state, supported) = (group.state().read(), supported_semantics::supported());
     // A gateway that has just started reports in a moment what its build supports.
-    let has_reported = |node| state.supported_semantics.contains_key(&node);
+    let has_reported = |node| state.reported_semantics(node).is_some();
     state.semantics < supported && !semantics::unsupported_by(&state, supported).is_some_and(has_reported)
 }
 

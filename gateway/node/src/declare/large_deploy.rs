@@ -84,7 +84,7 @@ impl LargeDeploy {
             let (deploy, source) = (self.clone(), group.clone());
             let (index, proposal) = in_background(move || {
                 let state = copy_of_state(&source);
-                (state.applied, deploy.proposal(&state))
+                (state.applied_index(), deploy.proposal(&state))
             })
             .await;
             let Proposal { command, parts, changed } = proposal?;

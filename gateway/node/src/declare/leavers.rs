@@ -27,7 +27,7 @@ pub async fn delete_expired(group: GroupRef) {
         }
         let expired: Vec<Arc<str>> = {
             let state = group.state().read();
-            state.provenance.people.keys().filter(|id| is_expired(&state, id, now)).cloned().collect()
+            state.expired_leavers(now)
         };
         for id in expired.iter().take_while(|_| group.current_leadership().is_self) {
             // A refused deletion is tried again in the next search.

@@ -22,7 +22,7 @@ pub async fn change(group: &GroupRef, change: PeopleChange, by: &Actor, reason: 
     propose(group, |state: &State| -> Result<Command, DeployError> {
         edits::check(state, &change)?;
         let declare = |person: Person| {
-            let was_active = state.people.get(&person.id).is_none_or(Person::is_active);
+            let was_active = !state.is_deactivated(&person.id);
             Resource::Person(Person { active: person.active.filter(|active| *active != was_active), ..person })
         };
         let people = edits::after(state, &change).into_iter().map(declare).collect();

@@ -61,12 +61,13 @@ pub struct Erasures {
 impl Erasures {
     pub fn of(groups: &[GroupRef]) -> Self {
         let Some(mesh) = groups.iter().find(|group| *group.id() == GroupId::mesh()) else { return Self::default() };
-        let people = mesh.state().read().erasures.clone();
+        let people: std::collections::BTreeMap<_, _> =
+            mesh.state().read().all_erasures().map(|erasure| (erasure.pseudonym.clone(), erasure.clone())).collect();
         let mut all = Self { now: mesh.now(), ..Self::default() };
         for group in groups {
             let state = group.state().read();
-            all.expiries.extend(state.retention.closed_expiries().cloned());
-            for own in state.erasures.values() {
+            all.expiries.extend(state.closed_expiries().cloned());
+            for own in state.all_erasures() {
                 if let Some(first) = people.get(&own.pseudonym).filter(|first| first.at < own.at) {
                     all.at_sites.push((group.id().clone(), Erasure { since: Some(first.at), ..own.clone() }));
                 }
@@ -117,7 +118,7 @@ impl Eraser {
         while let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) {
             let mark = |group: &GroupRef| {
                 let state = group.state().read();
-                (state.erasures.len(), state.retention.purge_upto)
+                (state.all_erasures().len(), state.log_purge_index())
             };
             let marks: Vec<(usize, u64)> = groups.iter().map(mark).collect();
             if marks != known {

@@ -77,7 +77,7 @@ impl Staging {
 
     /// Frees the parts, and ends the priority. If that fails, they expire.
     pub async fn discard(&self) {
-        let is_staged = self.group.state().read().staged_deploys.contains_key(&self.id);
+        let is_staged = self.group.state().read().is_deploy_staged(&self.id);
         if is_staged && let Err(error) = self.group.propose(Command::Staged(StagedCommand::Discard { id: self.id.clone() })).await {
             tracing::debug!(%error, "cannot discard a staged deploy; it will expire");
         }

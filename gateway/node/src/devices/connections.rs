@@ -120,12 +120,11 @@ impl ConnectionReporter {
         let availability = self.availability.lock();
         let is_unavailable = |device: &DeviceId| availability.get(device).is_some_and(|parts| parts.values().any(|online| !online));
         let bridged: BTreeMap<&DeviceId, (&DeviceId, Owner, u64)> = state
-            .devices
-            .iter()
-            .filter_map(|(id, declared)| {
-                let bridge = declared.device.bridge.as_ref()?;
+            .all_devices()
+            .filter_map(|device| {
+                let bridge = device.bridge.as_ref()?;
                 let at = connections.get(bridge).filter(|at| at.via.is_none())?;
-                (!is_unavailable(id)).then_some((id, (bridge, at.owner, at.session)))
+                (!is_unavailable(&device.id)).then_some((&device.id, (bridge, at.owner, at.session)))
             })
             .collect();
         connections.retain(|id, connection| {
@@ -190,13 +189,13 @@ impl ConnectionReporter {
             let (index, is_unchanged) = {
                 let state = group.state().read();
                 let has_same_devices =
-                    |index| state.declared_index <= index && state.changes.since(index).all(|topic| topic != Topic::Devices);
-                (state.applied, agreed_at.is_some_and(|(agreed_count, index)| agreed_count == count && has_same_devices(index)))
+                    |index| state.declarations_index() <= index && state.changed_topics().since(index).all(|topic| topic != Topic::Devices);
+                (state.applied_index(), agreed_at.is_some_and(|(agreed_count, index)| agreed_count == count && has_same_devices(index)))
             };
             let differences = if is_unchanged { Vec::new() } else { self.differences(group) };
             agreed_at = differences.is_empty().then_some((count, index));
             // `NodeUp` disconnects all devices of this gateway, also those that this boot has reported before it.
-            let awaits_node_up = group.state().read().nodes.get(&self.node).is_some_and(|own| own.boot < boot);
+            let awaits_node_up = group.state().read().started_gateway(&self.node).is_some_and(|own| own.boot < boot);
             if !awaits_node_up {
                 stream::iter(differences).for_each_concurrent(PROPOSALS_MAX, |change| self.report(group, change)).await;
             }
@@ -225,13 +224,14 @@ impl ConnectionReporter {
         let connections = self.connections.lock();
         let mut changes = Vec::new();
         for (device, connection) in connections.iter() {
-            let Some(declared) = state.devices.get(device) else { continue };
+            let Some(declared) = state.device_state(device) else { continue };
             let is_recorded = declared.attached.as_ref().is_some_and(|at| at.node == self.node && at.session == connection.session);
             if !is_recorded && (!connection.reported_to.contains(group.id()) || declared.attached.is_none()) {
                 changes.push(ConnectionChange { device: device.clone(), session: connection.session, online: true });
             }
         }
-        for (device, declared) in &state.devices {
+        for declared in state.device_states() {
+            let device = &declared.device.id;
             let Some(attached) = declared.attached.as_ref().filter(|at| at.node == self.node) else { continue };
             // This includes devices that an earlier boot of this gateway left attached.
             if !connections.contains_key(device) {

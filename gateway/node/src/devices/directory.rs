@@ -33,8 +33,8 @@ impl Directory {
     pub fn find<'a>(&self, id: &'a DeviceId) -> Option<KnownDevice<'a>> {
         self.ingress.groups().find_map(|group| {
             let state = group.state().read();
-            let device = &state.devices.get(id)?.device;
-            let (profile, owner) = (state.profiles.get(&device.profile).cloned(), self.owner(&state, device));
+            let device = state.device(id)?;
+            let (profile, owner) = (state.profile(&device.profile).cloned(), self.owner(&state, device));
             Some(KnownDevice { id, profile, opens_door: device.opens.is_some(), owner })
         })
     }
@@ -48,17 +48,20 @@ impl Directory {
     pub fn devices_of(&self, owner: Owner) -> Vec<DeclaredDevice> {
         let site = self.ingress.site.as_ref().and_then(|group| group.id().site());
         let state = self.ingress.mesh.state().read();
-        let devices = state.devices.values().map(|declared| &declared.device);
+        let devices = state.all_devices();
         devices
             .filter(|device| site.as_ref().is_none_or(|site| device.id.site() == *site) && self.owner(&state, device) == owner)
-            .filter_map(|device| Some(DeclaredDevice { device: device.clone(), profile: state.profiles.get(&device.profile)?.clone() }))
+            .filter_map(|device| Some(DeclaredDevice { device: device.clone(), profile: state.profile(&device.profile)?.clone() }))
             .collect()
     }
 
     /// The clock of a device, for times that it reports without an offset.
     pub fn clock_of(&self, device: &DeviceId, received_at: Timestamp) -> DeviceClock {
         let states = self.ingress.groups().map(|group| group.state().read());
-        let rules = states.filter(|state| !state.sites.is_empty()).map(|state| local_time::of_site(&state, &device.site()).rules).next();
+        let rules = states
+            .filter(|state| state.declared_sites().next().is_some())
+            .map(|state| local_time::of_site(&state, &device.site()).rules)
+            .next();
         DeviceClock { rules: rules.unwrap_or_default(), received_at }
     }
 
@@ -69,6 +72,6 @@ impl Directory {
 
 /// The first of `drivers` that claims the device.
 pub(super) fn claimant<'a>(drivers: &'a [Arc<dyn Driver>], state: &State, device: &Device) -> Option<&'a dyn Driver> {
-    let claims = |driver: &&Arc<dyn Driver>| state.profiles.get(&device.profile).is_some_and(|profile| driver.claims(device, profile));
+    let claims = |driver: &&Arc<dyn Driver>| state.profile(&device.profile).is_some_and(|profile| driver.claims(device, profile));
     drivers.iter().find(claims).map(|driver| &**driver)
 }

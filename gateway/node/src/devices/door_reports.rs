@@ -25,7 +25,7 @@ pub async fn report_doors(site: GroupRef, mesh: GroupRef, telemetry: Arc<Telemet
         site_applied.borrow_and_update();
         mesh_applied.borrow_and_update();
         readings_changed.borrow_and_update();
-        let is_idle = site.state().read().door_modes.doors.is_empty();
+        let is_idle = !site.state().read().has_doors_in_a_mode();
         if !is_idle {
             let is_cut_off = mesh.freshness().stale;
             let holds = MeshHolds::of(&mesh.state().read(), is_cut_off);

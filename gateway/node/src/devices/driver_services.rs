@@ -9,7 +9,7 @@ use spalla_engine::State;
 use spalla_engine::declare::unused_secrets;
 use spalla_engine::state::secret::{DEVICE_PREFIX, StoredSecret};
 use spalla_shared::device::wiring::{Host, Owner};
-use spalla_shared::id::{DeviceId, NodeId, SiteId};
+use spalla_shared::id::{DeviceId, NodeId};
 use spalla_systems::http::HttpClient;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -34,7 +34,7 @@ impl DriverServices {
         let version = stored_secret(mesh, device)?.version;
         let mut opened = self.opened.lock();
         if opened.get(device).is_none_or(|(known, _)| *known != version) {
-            opened.retain(|id, _| mesh.devices.contains_key(id));
+            opened.retain(|id, _| mesh.has_device(id));
             opened.insert(device.clone(), (version, open_secret(self.secrets.as_ref()?, mesh, device)?));
         }
         opened.get(device).map(|(_, secret)| secret.clone())
@@ -56,7 +56,7 @@ pub fn secret_name(device: &DeviceId) -> String {
 pub fn stored_secret<'a>(mesh: &'a State, device: &DeviceId) -> Option<&'a StoredSecret> {
     let name = secret_name(device);
     let destination = unused_secrets::destination(mesh, &name)?;
-    mesh.secrets.stored.get(&*name).filter(|stored| *stored.sealed.destination == *destination)
+    mesh.secret_for(&name, &destination)
 }
 
 /// `None`: there is none, or this gateway cannot read it yet.
@@ -65,14 +65,9 @@ pub fn open_secret(secrets: &MeshSecrets, mesh: &State, device: &DeviceId) -> Op
     serde_json::from_str(&secrets.open(mesh, &name, &unused_secrets::destination(mesh, &name)?).ok()?).ok()
 }
 
-/// In the order of their numbers.
-pub fn gateways_of(mesh: &State, site: &SiteId) -> Vec<NodeId> {
-    mesh.nodes.iter().filter(|(id, node)| node.site == *site && !mesh.roster.is_removed(**id)).map(|(id, _)| *id).collect()
-}
-
 pub(super) fn is_owner(ingress: &Ingress, owner: Owner) -> bool {
     let Some((group, site)) = ingress.site.as_ref().and_then(|group| Some((group, group.id().site()?))) else { return true };
-    let gateways = gateways_of(&ingress.mesh.state().read(), &site);
+    let gateways = ingress.mesh.state().read().gateways_of(&site);
     choose(owner, &gateways, group.freshness().current_leader()) == Some(ingress.node)
 }
 
@@ -88,6 +83,6 @@ fn choose(owner: Owner, gateways: &[NodeId], leader: Option<NodeId>) -> Option<N
 pub(super) fn revision(ingress: &Ingress) -> u64 {
     let owned = [Owner::First, Owner::Leader].map(|owner| is_owner(ingress, owner));
     let mesh = ingress.mesh.state().read();
-    let secrets = mesh.secrets.stored.values().map(|stored| stored.version).max();
-    BuildHasherDefault::<DefaultHasher>::default().hash_one((owned, mesh.declared_index, mesh.devices.len(), secrets))
+    let secrets = mesh.newest_secret_version();
+    BuildHasherDefault::<DefaultHasher>::default().hash_one((owned, mesh.declarations_index(), mesh.count_devices(), secrets))
 }

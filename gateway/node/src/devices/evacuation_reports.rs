@@ -1,8 +1,9 @@
 //! Tells the group of a site whether the mesh group evacuates its building. Runs at the leader of the site group.
 
-use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
+use crate::ingress::log_offset::leader_time_if_behind;
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
+use spalla_engine::core::log_offset::LogOffset;
 use spalla_engine::emergencies::evacuation_release;
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
@@ -67,7 +68,7 @@ impl MeshClock {
         };
         let Some((at, asked)) = self.stamp else { return Some(mesh.now()) };
         let now = mesh.now().max(at.plus(u64::try_from(asked.elapsed().as_millis()).ok()?));
-        (now.since(mesh.state().read().clock) <= LAG_MAX_MS).then_some(now)
+        (now.since(mesh.state().read().log_time()) <= LAG_MAX_MS).then_some(now)
     }
 }
 

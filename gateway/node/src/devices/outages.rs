@@ -85,8 +85,8 @@ impl OutageWatch {
 
     /// The commands to propose now. `silent`: gateways that are down.
     fn check(&mut self, site: &SiteId, state: &State, silent: &BTreeSet<NodeId>, now: Instant) -> Vec<Command> {
-        self.gateways.retain(|id, _| state.nodes.contains_key(id));
-        for (id, node) in state.nodes.iter().filter(|(_, node)| node.site == *site) {
+        self.gateways.retain(|id, _| state.started_gateway(id).is_some());
+        for (id, node) in state.started_gateways_at(site) {
             let new = GatewayWatch { boot: node.boot, down_since: None, stable_since: now };
             let gateway = self.gateways.entry(*id).or_insert(new);
             gateway.down_since = silent.contains(id).then(|| gateway.down_since.unwrap_or(now));
@@ -96,8 +96,10 @@ impl OutageWatch {
             }
         }
         let is_connected = |device: &DeviceState| device.attached.as_ref().is_some_and(|attached| !silent.contains(&attached.node));
-        let affected =
-            state.devices.iter().filter(|(_, device)| device.outage.is_some() || device.attached.is_some() && !is_connected(device));
+        let affected = state
+            .device_states()
+            .map(|known| (&known.device.id, known))
+            .filter(|(_, device)| device.outage.is_some() || device.attached.is_some() && !is_connected(device));
         let devices = std::mem::take(&mut self.devices);
         let (mut commands, mut lost, mut restored) = (Vec::new(), Vec::new(), Vec::new());
         for (id, device) in affected {
@@ -105,7 +107,7 @@ impl OutageWatch {
             let is_same = |known: &&Observation| (known.is_connected, known.changed_at) == (is_connected, changed_at);
             let since = devices.get(id).filter(is_same).map_or(now, |known| known.since);
             self.devices.insert(id.clone(), Observation { is_connected, changed_at, since });
-            let (age, profile) = (now.duration_since(since), state.profiles.get(&device.device.profile));
+            let (age, profile) = (now.duration_since(since), state.profile(&device.device.profile));
             let lost_after = Duration::from_millis(profile.map_or(0, |profile| Profile::lost_after_ms(profile)));
             let is_reported = device.outage.as_ref().is_some_and(|outage| outage.is_reported);
             let last_gateway = device.outage.as_ref().and_then(|outage| self.gateways.get(&outage.last_node));

@@ -1,17 +1,15 @@
 //! Who gets a notification. For a building, it errs towards more people: a needless evacuation message costs less than a missing one.
 
 use super::channels::is_phone_number;
-use crate::visits::people_inside::{Known, is_due};
 use lettre::Address;
 use spalla_engine::State;
 use spalla_engine::core::permission::{holds, holds_anywhere, is_only_kiosk};
-use spalla_engine::doors::presence;
+use spalla_engine::emergencies::people_inside::{Known, is_due};
 use spalla_engine::state::muster::NotReached;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
-use spalla_shared::resource::Direction;
 use spalla_shared::time::Timestamp;
 use spalla_systems::mail::address_of;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,8 +45,8 @@ pub fn sites(mesh: &State, to: &str) -> Result<Option<BTreeSet<SiteId>>, Problem
     if to != ALL && !to.starts_with(SITES) {
         return Ok(None);
     }
-    let declared = mesh.sites.keys().map(|site| SiteId::new(&**site));
-    let used = mesh.nodes.values().map(|node| node.site.clone()).chain(mesh.devices.keys().map(|device| device.site()));
+    let declared = mesh.declared_sites().map(|site| SiteId::new(&site.name));
+    let used = mesh.sites_with_started_gateway().into_iter().cloned().chain(mesh.all_devices().map(|device| device.id.site()));
     let known: BTreeSet<SiteId> = declared.chain(used).collect();
     let Some(names) = to.strip_prefix(SITES) else { return Ok(Some(known)) };
     // One wrong name must not keep the message from the other buildings.
@@ -71,13 +69,12 @@ impl Audience {
         let recipients = match to.split_once(':') {
             Some(("user", person)) => [(Arc::from(person), recipient(address_of(state, person)))].into(),
             Some(("role", role)) => {
-                let site = sender.map_or_else(|| state.group.site(), |sender| state.building_of_instance(sender));
-                let plan = sender.and_then(|sender| state.plans.get(&state.instances.get(sender)?.flow));
+                let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
+                let plan = sender.and_then(|sender| state.plan_of_instance(sender));
                 let is_life_safety = plan.is_some_and(|plan| plan.life_safety);
-                let has_role =
-                    state.people.values().filter(|person| person.is_active()).filter(|person| {
-                        holds(state, person, role, site.as_ref()) || is_life_safety && holds_anywhere(state, person, role)
-                    });
+                let has_role = state
+                    .active_people()
+                    .filter(|person| holds(state, person, role, site.as_ref()) || is_life_safety && holds_anywhere(state, person, role));
                 has_role.map(|person| (person.id.clone(), recipient(address_of(state, &person.id)))).collect()
             }
             _ => [(Arc::from(to), Recipient { phone: is_phone_number(to).then(|| to.into()), ..recipient(to.parse().ok()) })].into(),
@@ -88,10 +85,10 @@ impl Audience {
     /// Adds everybody who may be at `site`. `to`: what was addressed.
     pub fn add_building(&mut self, mesh: &State, to: &str, site: &SiteId, known: &Known, now: Timestamp) {
         let mut people: BTreeSet<Arc<str>> = known.people_at(site).cloned().collect();
-        let has_staff = people.iter().any(|person| mesh.people.contains_key(person));
-        let is_everybody = to == ALL || !has_staff || !records_presence(mesh, site);
+        let has_staff = people.iter().any(|person| mesh.has_person(person));
+        let is_everybody = to == ALL || !has_staff || !mesh.records_presence(site);
         if is_everybody {
-            let staff = mesh.people.values().filter(|person| person.is_active() && !is_only_kiosk(mesh, &person.id));
+            let staff = mesh.active_people().filter(|person| !is_only_kiosk(mesh, &person.id));
             people.extend(staff.map(|person| person.id.clone()));
             people.extend(known.visits.iter().filter(|(_, visit)| is_due(visit, now)).map(|(person, _)| person.clone()));
         }
@@ -106,7 +103,7 @@ impl Audience {
 }
 
 fn recipient(mesh: &State, person: &str, visit: Option<&Visit>) -> Recipient {
-    if mesh.people.get(person).is_some_and(|known| !known.is_active()) {
+    if mesh.is_deactivated(person) {
         return Recipient { address: Err(NotReached::Inactive), phone: None };
     }
     let as_entered = |text: &Arc<str>| unmark(text).unwrap_or_else(|| text.to_string());
@@ -115,17 +112,6 @@ fn recipient(mesh: &State, person: &str, visit: Option<&Visit>) -> Recipient {
         address: of_guest.or_else(|| address_of(mesh, person)).ok_or(NotReached::NoAddress),
         phone: visit.and_then(|visit| visit.visitor.phone.as_ref()).map(as_entered),
     }
-}
-
-/// Whether the site records exits, lets no one in unrecorded by a schedule, and its passages are up to date.
-fn records_presence(mesh: &State, site: &SiteId) -> bool {
-    let devices = || mesh.devices_at(site).map(|known| &known.device);
-    let is_ever_unlocked = devices().any(|device| device.unlock.is_some());
-    let records_exits = devices().filter(|device| !presence::is_inner(mesh, device)).any(|device| {
-        device.direction == Some(Direction::Out)
-            || mesh.profiles.get(&device.profile).is_some_and(|profile| profile.declares_event("passed"))
-    });
-    records_exits && !is_ever_unlocked && !mesh.anti_passback.unreachable_sites.contains(site)
 }
 
 #[cfg(test)]

@@ -70,7 +70,7 @@ impl<'a> Channels<'a> {
             let (connection, connector) = connections.find(state, &declared.name, None).ok()?;
             Some(Channel { connection, connector, reaches })
         };
-        Self { connections, all: state.connections.values().filter_map(channel).collect() }
+        Self { connections, all: state.all_connections().filter_map(channel).collect() }
     }
 
     /// Only the connection with this name, or those that reach this key.

@@ -175,7 +175,7 @@ impl Running<'_> {
             let remaining = attempt.at.plus(self.request.timeout_ms + TAKEOVER_MARGIN_MS).since(self.context.group.now());
             tokio::time::sleep_until(until.min(Instant::now() + Duration::from_millis(remaining))).await;
             // The other gateway may have tried again meanwhile.
-            let newest = self.context.group.state().read().effects.get(&self.effect.id).and_then(|effect| effect.attempt.clone());
+            let newest = self.context.group.state().read().open_effect(&self.effect.id).and_then(|effect| effect.attempt.clone());
             if newest.as_ref().is_some_and(|newest| newest.at > attempt.at) && Instant::now() < until {
                 self.open_attempt = newest;
                 continue;
@@ -331,7 +331,7 @@ impl Running<'_> {
         let command = Command::EffectAttempt { effect: self.effect.id, node: self.context.options.node };
         match self.context.group.propose(command).await {
             Ok(receipt) if receipt.reply == Ok(Accepted::AttemptGranted) => Claim::Granted,
-            Ok(_) => match self.context.group.state().read().effects.get(&self.effect.id) {
+            Ok(_) => match self.context.group.state().read().open_effect(&self.effect.id) {
                 Some(effect) => effect.attempt.clone().map_or(Claim::NotCommitted, Claim::TakenBy),
                 None => Claim::Closed,
             },

@@ -152,7 +152,7 @@ impl ExecutorContext {
 
     /// Whether `effect` is still open in the local copy of the state.
     pub(super) fn is_open(&self, effect: EffectId) -> bool {
-        self.group.state().read().effects.contains_key(&effect)
+        self.group.state().read().is_effect_open(&effect)
     }
 
     /// Records that an opening command is about to be published. `false` if it was published before.

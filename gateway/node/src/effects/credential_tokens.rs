@@ -190,7 +190,7 @@ impl<'a> TokenInserter<'a> {
         let instances = self.instances();
         let newest = self.groups().into_iter().find_map(|group| {
             let state = group.state().read();
-            let own = state.work_items.values().filter(|item| item.owner.instance().is_some_and(|owner| instances.contains(owner)));
+            let own = state.open_work_items().filter(|item| item.owner.instance().is_some_and(|owner| instances.contains(owner)));
             let assigned = own.filter(|item| work_items::is_assigned(&state, item, person));
             assigned.max_by_key(|item| (item.created_at, item.id.clone())).map(|item| (group.clone(), Question::of(&state, item)))
         });
@@ -249,7 +249,7 @@ impl<'a> TokenInserter<'a> {
     /// The credential, if the instance of the effect or one of its callers issued it. Others could have the placeholder from a text that a
     /// visitor entered.
     fn find_credential(&self, id: &CredentialId) -> Option<Credential> {
-        let credential = self.groups().iter().find_map(|group| group.state().read().credentials.get(id).cloned())?;
+        let credential = self.groups().iter().find_map(|group| group.state().read().credential(id).cloned())?;
         let issuer = credential.owner.instance()?;
         self.instances().contains(issuer).then_some(credential)
     }
@@ -266,7 +266,7 @@ impl<'a> TokenInserter<'a> {
         while let Some(Owner::Token { instance, .. } | Owner::GroupMember { instance, .. } | Owner::RemoteToken { instance, .. }) = owner
             && instances.len() < CALLERS_MAX
         {
-            let caller = groups.iter().find_map(|group| group.state().read().instances.get(&instance)?.parent.clone());
+            let caller = groups.iter().find_map(|group| group.state().read().instance(&instance)?.parent.clone());
             instances.push(instance);
             owner = caller.map(|caller| *caller);
         }

@@ -44,9 +44,9 @@ impl QueueOwner for DeferredMail {
 }
 
 fn has_ended(state: &State, occasion: &Occasion) -> bool {
-    let visit = occasion.visit.as_ref().and_then(|id| state.visits.get(id));
+    let visit = occasion.visit.as_ref().and_then(|id| state.visit(id));
     let is_withdrawn = occasion.pass.is_some() && visit.is_none_or(|visit| visit.state.has_ended() || visit.credential != occasion.pass);
-    is_withdrawn || occasion.work_item.as_ref().is_some_and(|id| !state.work_items.contains_key(id))
+    is_withdrawn || occasion.work_item.as_ref().is_some_and(|id| !state.is_work_item_open(id))
 }
 
 #[cfg(test)]

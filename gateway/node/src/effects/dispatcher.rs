@@ -16,7 +16,6 @@ use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use spalla_systems::outcome::failed;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -68,7 +67,7 @@ impl Lane {
             Self::Device => limits.device_max,
             Self::Mode => limits.mode_max,
             Self::Connection(name) => {
-                let connector = state.connections.get(name).and_then(|connection| state.connector(&connection.connector));
+                let connector = state.connector_of(name);
                 connector.map_or(1, |connector| connector.limits.concurrent as usize)
             }
             Self::Grant | Self::Other => limits.other_max,
@@ -178,16 +177,17 @@ impl Dispatcher {
             let state = group.state().read();
             let (node, boot) = (self.context.options.node, self.context.options.boot);
             // Until the log contains this boot, an attempt would be recorded under the previous one.
-            let registered = state.nodes.get(&node).is_some_and(|entry| entry.boot == boot);
+            let registered = state.started_gateway(&node).is_some_and(|entry| entry.boot == boot);
             if scan == Scan::All {
                 self.abort_obsolete(&state, is_leader);
                 self.blocked.clear();
                 self.scanned_upto = None;
             }
             let blocked = std::mem::take(&mut self.blocked);
-            let new = (self.scanned_upto.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
+
             let mut free_slots = None;
-            for (id, effect) in blocked.iter().filter_map(|id| state.effects.get_key_value(id)).chain(state.effects.range(new)) {
+            for effect in blocked.iter().filter_map(|id| state.open_effect(id)).chain(state.effects_after(self.scanned_upto)) {
+                let id = &effect.id;
                 if self.running.contains_key(id) || self.completed.contains(id) {
                     continue;
                 }
@@ -215,7 +215,7 @@ impl Dispatcher {
                     self.blocked.insert(*id);
                 }
             }
-            self.scanned_upto = state.effects.last_key_value().map(|(id, _)| *id).max(self.scanned_upto);
+            self.scanned_upto = state.open_effects().next_back().map(|effect| effect.id).max(self.scanned_upto);
         }
         for (effect, lane) in start {
             self.start(effect, lane);
@@ -226,7 +226,7 @@ impl Dispatcher {
     fn abort_obsolete(&mut self, state: &State, is_leader: bool) {
         let node = self.context.options.node;
         self.running.retain(|id, running| {
-            let is_ours = state.effects.get(id).is_some_and(|effect| match effect.executor(state) {
+            let is_ours = state.open_effect(id).is_some_and(|effect| match effect.executor(state) {
                 _ if running.reporting.load(Ordering::Relaxed) || effect.attempt.as_ref().is_some_and(|by| by.node == node) => true,
                 Executor::Leader => is_leader,
                 Executor::Node(at) => at == node,
@@ -238,8 +238,8 @@ impl Dispatcher {
             }
             is_ours
         });
-        self.completed.retain(|id| state.effects.contains_key(id));
-        self.context.forget_published(|id| state.effects.contains_key(id));
+        self.completed.retain(|id| state.is_effect_open(id));
+        self.context.forget_published(|id| state.is_effect_open(id));
     }
 
     /// The free slots of each lane in which effects run. All slots of other lanes are free.

@@ -64,8 +64,8 @@ impl<'a> Evacuation<'a> {
         let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
         let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
         let subject = format!("{prefix}{subject}");
-        let title = |site: &SiteId| mesh.sites.get(site.as_str()).map(|known| known.title.to_string()).filter(|title| !title.is_empty());
-        let names: Vec<String> = sites.iter().map(|site| title(site).unwrap_or_else(|| site.to_string())).collect();
+
+        let names: Vec<String> = sites.iter().map(|site| mesh.site_title(site.as_str()).to_owned()).collect();
         let others = data.as_object().into_iter().flatten().map(|(key, value)| (&**key, value.clone()));
         let texts = [("subject", Value::from(subject)), ("text", Value::from(format!("{text}\n\n{}", names.join("\n"))))];
         Value::object(others.filter(|(key, _)| !matches!(*key, "subject" | "text")).chain(texts))
@@ -82,10 +82,7 @@ impl<'a> Evacuation<'a> {
             let (recipients, reached) = (count(building.people.len()), count(sent.len()));
             let named: Vec<&Arc<str>> = {
                 let mesh = context.mesh().state().read();
-                missed
-                    .into_iter()
-                    .chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.people.contains_key(*person)))
-                    .collect()
+                missed.into_iter().chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.has_person(person))).collect()
             };
             for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
                 let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
@@ -121,14 +118,14 @@ fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
 /// A replica that is not current can have a drill that is over.
 fn expects_alarm(site: &GroupRef) -> bool {
     let now = site.now();
-    !site.state_freshness().stale && site.state().read().roll_call.expects_alarm(now)
+    !site.state_freshness().stale && site.state().read().expects_drill_alarm(now)
 }
 
 /// Removes the label of a drill from the roll calls of the buildings. The message does not wait for it. If it fails, the roll call asks the
 /// wardens to do it.
 fn end_drills(context: &ExecutorContext, sites: &BTreeSet<SiteId>) {
     let groups = sites.iter().filter_map(|site| context.replica_of(site));
-    for group in groups.filter(|group| group.state().read().roll_call.drill_since.is_some()) {
+    for group in groups.filter(|group| group.state().read().is_drill()) {
         tokio::spawn(async move {
             if let Err(error) = group.propose(Command::Muster(MusterCommand::Label { is_drill: false, by: Actor::system() })).await {
                 tracing::warn!(group = %group.id(), %error, "cannot remove the label of a drill at a fire");
@@ -139,7 +136,7 @@ fn end_drills(context: &ExecutorContext, sites: &BTreeSet<SiteId>) {
 
 /// Whether the newest evacuation message of one of the buildings was that of a drill.
 fn follows_drill(state: &State, sites: &BTreeSet<SiteId>) -> bool {
-    sites.iter().any(|site| state.roll_call.messages.get(site).is_some_and(|message| message.is_drill))
+    sites.iter().any(|site| state.was_last_message_a_drill(site))
 }
 
 async fn commit(context: &ExecutorContext, command: MusterCommand) {

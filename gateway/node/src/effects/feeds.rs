@@ -2,7 +2,7 @@
 //! log entry, so a new leader continues where the last one stopped.
 //!
 //! ```text
-//! state.feeds: due? -> request of a page -> records -> FeedCommand::Page, in parts of a bounded size -> next page
+//! a feed: due? -> request of a page -> records -> FeedCommand::Page, in parts of a bounded size -> next page
 //! ```
 
 mod changes;
@@ -10,7 +10,7 @@ mod changes;
 use crate::effects::Connections;
 use changes::{changes, drop_mangled_cards, split};
 use spalla_consensus::{GroupRef, ProposeError};
-use spalla_engine::state::feed::{FeedState, feed_key};
+use spalla_engine::state::feed::FeedState;
 use spalla_engine::{Accepted, Command, FeedCommand, State};
 use spalla_shared::connector::{
     CompiledConnector, CompiledFeed, Connection, Failure, FeedFailure, FeedPage, Meaning, Missing, PAGES_MAX, PageContext, is_greater,
@@ -87,12 +87,12 @@ pub async fn read_feeds(group: GroupRef, connections: Connections) {
 /// The feeds that are switched on and due, and whether a person has asked for the run.
 fn due(state: &State, now: Timestamp) -> Vec<(FeedName, bool)> {
     let mut due = Vec::new();
-    for connection in state.connections.values() {
+    for connection in state.all_connections() {
         let Some(connector) = state.connector(&connection.connector) else { continue };
         for name in &connection.feeds {
             let every_ms = connector.feeds.get(name).and_then(|feed| parse_duration_ms(&feed.every));
             let Some(every_ms) = every_ms else { continue };
-            let known = state.feeds.get(&feed_key(&connection.name, name));
+            let known = state.feed_progress(&connection.name, name);
             if known.is_none_or(|feed| feed.next_run_at(every_ms, now) <= now) {
                 due.push(((connection.name.clone(), name.clone()), known.is_some_and(|feed| feed.is_requested)));
             }
@@ -146,7 +146,7 @@ impl Run {
     }
 
     fn is_requested(&self) -> bool {
-        self.group.state().read().feeds.get(&feed_key(&self.name.0, &self.name.1)).is_some_and(|feed| feed.is_requested)
+        self.group.state().read().feed_progress(&self.name.0, &self.name.1).is_some_and(|feed| feed.is_requested)
     }
 
     /// The next run starts with the first page. Returns whether this gateway can begin it.
@@ -198,7 +198,7 @@ impl Run {
         let state = self.group.state().read();
         let found = self.connections.find(&state, &self.name.0, None);
         let (connection, connector) = found.map_err(|problem| Stop::Problem(problem.detail.as_deref().unwrap_or_default().into()))?;
-        let known = state.feeds.get(&feed_key(&self.name.0, &self.name.1)).cloned().unwrap_or_default();
+        let known = state.feed_progress(&self.name.0, &self.name.1).cloned().unwrap_or_default();
         Ok((connection, connector, known))
     }
 
@@ -325,7 +325,7 @@ impl Run {
 
 /// The parameter `time_zone`, or else that of the first site that reaches the system.
 fn time_zone(state: &State, connection: &Connection, parameters: &Value) -> Arc<str> {
-    let site = connection.reachable_from.first().and_then(|name| state.sites.get(name)).or_else(|| state.sites.values().next());
+    let site = connection.reachable_from.first().and_then(|name| state.declared_site(name)).or_else(|| state.declared_sites().next());
     parameters.get("time_zone").and_then(Value::as_str).or(site.map(|site| &*site.time_zone)).unwrap_or("UTC").into()
 }
 

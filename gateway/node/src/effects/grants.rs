@@ -26,7 +26,7 @@ pub(super) async fn confirm(context: &ExecutorContext, grant: &GrantId, doors: &
 fn unconfirmed(context: &ExecutorContext, grant: &GrantId, doors: &[DeviceId]) -> Vec<DeviceId> {
     let mut by_connection = BTreeMap::new();
     let is_missing = |door: &&DeviceId| {
-        let connection = context.group.state().read().devices.get(*door).and_then(|known| known.device.connection.clone());
+        let connection = context.group.state().read().device_state(*door).and_then(|known| known.device.connection.clone());
         let Some(connection) = connection else { return true };
         !by_connection
             .entry(connection.clone())
@@ -40,8 +40,8 @@ fn unconfirmed(context: &ExecutorContext, grant: &GrantId, doors: &[DeviceId]) -
 fn confirmed(context: &ExecutorContext, grant: &GrantId, door: &DeviceId, connection: &str) -> Option<BTreeSet<DeviceId>> {
     let (holder, from) = {
         let state = context.group.state().read();
-        let grant = state.grants.get(grant)?;
-        (holder_of(&state, state.credentials.get(&grant.credential)?), grant.from)
+        let grant = state.grant(grant)?;
+        (holder_of(&state, state.credential(&grant.credential)?), grant.from)
     };
     let site = if context.group.id().site().is_some() { Some(context.group.clone()) } else { context.other_group_of(door) };
     let groups = Groups { site: site.filter(|site| !site.state_freshness().stale)?, mesh: context.mesh().clone() };

@@ -17,7 +17,7 @@ const RECORDED_MAX: usize = 500;
 
 /// Whether a notification for `to` reaches only this person.
 pub fn is_own_address(mesh: &State, person: &str, to: &str) -> bool {
-    let phone = mesh.people.get(person).and_then(|person| person.contact.get("phone"));
+    let phone = mesh.contact_of(person, "phone");
     let is_number = to.starts_with(|first: char| first == '+' || first.is_ascii_digit());
     to.strip_prefix("user:") == Some(person)
         || address_of(mesh, person).is_some_and(|address| address.to_string().eq_ignore_ascii_case(to))

@@ -10,10 +10,10 @@ use super::channels::{Channels, Contact, MESSAGES_AT_ONCE, PHONE, Sent};
 use super::connection_call;
 use super::context::ExecutorContext;
 use super::evacuation_message::{EVACUATION, Evacuation};
-use crate::ingress::log_offset::LogOffset;
-use crate::visits::people_inside::Known;
+use crate::ingress::log_offset::offset_between;
 use futures::StreamExt;
 use lettre::Address;
+use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::state::muster::NotReached;
 use spalla_engine::{Effect, Outcome, State};
@@ -141,7 +141,7 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
         let mut groups = std::iter::once(&context.group).chain(&context.other_group);
         if let Some(own) = groups.find(|group| group.id().site().as_ref() == Some(site)) {
             let local = Known::of(&own.state().read(), site);
-            known = known.merge(local, LogOffset::between(own, context.mesh()));
+            known = known.merge(local, offset_between(own, context.mesh()));
         }
         audience.add_building(&context.mesh().state().read(), to, site, &known, at);
     }
@@ -206,7 +206,7 @@ impl<'a> Phones<'a> {
             return Self { channels, contacts: Vec::new() };
         }
         let contacts = audience.recipients.iter().filter_map(|(person, recipient)| {
-            let contact = match (&recipient.phone, mesh.people.get(person)) {
+            let contact = match (&recipient.phone, mesh.person(person)) {
                 (Some(phone), _) => [(PHONE.into(), phone.as_str().into())].into(),
                 (None, known) => known.filter(|known| known.is_active())?.contact.clone(),
             };
@@ -321,5 +321,5 @@ fn chat_messages(state: &State, to: &str, template: &str, data: &Value) -> Vec<C
             timeout_ms: connector.limits.timeout_ms,
         })
     };
-    state.connections.values().filter_map(|connection| message(connection)).collect()
+    state.all_connections().filter_map(|connection| message(connection)).collect()
 }

@@ -4,7 +4,6 @@ use super::context::ExecutorContext;
 use crate::mesh::secrets::badge_key::{Secret, new_seed};
 use spalla_engine::people::badges::changes::{CODE_HASH, CODE_SEED, is_code_in_use};
 use spalla_engine::people::badges::lookup;
-use spalla_engine::state::badge::IssuedNumber;
 use spalla_shared::id::CredentialId;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::BadgeKind;
@@ -15,7 +14,7 @@ const DRAWS_MAX: usize = 8;
 
 /// The fields that the outcome of `credential.issue` gets if the flow has asked for a short code.
 pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, kind: &str) -> Result<Vec<(&'static str, Value)>, Problem> {
-    let is_requested = context.group.state().read().badges.numbers.get(credential) == Some(&IssuedNumber::Requested);
+    let is_requested = context.group.state().read().awaits_short_code(credential);
     if !is_requested {
         return Ok(Vec::new());
     }
@@ -28,7 +27,7 @@ pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, k
         let (hash, card) = (hasher.hash(kind, &code), BadgeKind::Card.id(&code));
         let is_taken = std::iter::once(&context.group).chain(&context.other_group).any(|group| {
             let state = group.state().read();
-            is_code_in_use(&state, &hash) || is_code_in_use(&state, &card) || lookup::find(&state, &card, state.clock).is_some()
+            is_code_in_use(&state, &hash) || is_code_in_use(&state, &card) || lookup::find(&state, &card, state.log_time()).is_some()
         });
         if !is_taken {
             return Ok(vec![(CODE_HASH, Value::String(hash)), (CODE_SEED, Value::from(seed))]);
@@ -41,8 +40,8 @@ pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, k
 pub(super) fn code_of(context: &ExecutorContext, credential: &CredentialId) -> Option<Result<String, Problem>> {
     let (kind, seed) = std::iter::once(&context.group).chain(&context.other_group).find_map(|group| {
         let state = group.state().read();
-        let IssuedNumber::Code { seed, .. } = state.badges.numbers.get(credential)? else { return None };
-        Some((Secret::of_credential(&state.credentials.get(credential)?.kind), seed.clone()))
+        let seed = state.seed_of_short_code(credential)?;
+        Some((Secret::of_credential(&state.credential(credential)?.kind), seed.clone()))
     })?;
     let hasher =
         context.options.badge_key.as_ref()?.get().map_err(|error| unavailable(format!("cannot read the key for short codes: {error}")));

@@ -26,7 +26,7 @@ pub async fn drive_timers(group: GroupRef) {
         applied.borrow_and_update();
         let (ready, due) = {
             let state = group.state().read();
-            (!state.ready.is_empty(), state.next_due())
+            (state.has_yielded_instances(), state.next_due())
         };
         let wait = due.map(|due| Duration::from_millis(due.since(group.now())));
         let command = match wait {

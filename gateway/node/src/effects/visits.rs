@@ -17,7 +17,6 @@ use serde_json::json;
 use spalla_api::access::visits::guests::{GuestView, SystemCode};
 use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
 use spalla_consensus::GroupRef;
-use spalla_engine::core::permission;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::state::work_item::WorkItemKind;
@@ -26,7 +25,7 @@ use spalla_shared::id::{DeviceId, InstanceId, WorkItemId};
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
-use spalla_systems::mail::{self, Attachment, Letter, Mailer, Occasion};
+use spalla_systems::mail::{self, Attachment, Letter, Mailer, NotSent, Occasion};
 use spalla_systems::outcome::{done, failed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,7 +40,7 @@ const CONFIRMATION_PAUSE: Duration = Duration::from_millis(100);
 
 /// Returns `{entries}`, and `standIn` if no one could decide about them.
 pub fn screen(context: &ExecutorContext, id: &InstanceId) -> Outcome {
-    let Some(visit) = context.group.state().read().visits.get(id).cloned() else { return failed(not_found(id)) };
+    let Some(visit) = context.group.state().read().visit(id).cloned() else { return failed(not_found(id)) };
     let entries = open_entries(context.mesh(), &context.group, &visit);
     let mesh = context.mesh().state().read();
     let lacks_security = !entries.is_empty() && Reception::of_visit(&mesh, &visit).is_some_and(|reception| !reception.has_security(&mesh));
@@ -54,7 +53,7 @@ pub fn screen(context: &ExecutorContext, id: &InstanceId) -> Outcome {
 /// `to`: `None` for the visitor.
 pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, about: &str, to: Option<&str>, until: Instant) -> Outcome {
     let unconfirmed = if about == "pass" { await_systems(context, id, until).await } else { Vec::new() };
-    let Some(visit) = context.group.state().read().visits.get(id).cloned() else { return failed(not_found(id)) };
+    let Some(visit) = context.group.state().read().visit(id).cloned() else { return failed(not_found(id)) };
     let mut message = Message::new(context, id, &visit, about);
     if let Some(pass) = &mut message.view.pass {
         pass.unconfirmed = unconfirmed;
@@ -95,7 +94,7 @@ async fn await_systems(context: &ExecutorContext, id: &InstanceId, until: Instan
     let end = now + CONFIRMATION_WAIT_MAX.min(until.saturating_duration_since(now) / 4);
     let site_of = |door: &DeviceId| site_group(context, door);
     loop {
-        let visit = context.group.state().read().visits.get(id).cloned();
+        let visit = context.group.state().read().visit(id).cloned();
         let doors = visit.map(|visit| unconfirmed_doors(context.mesh(), site_of, &visit)).unwrap_or_default();
         if doors.is_empty() || Instant::now() >= end {
             return doors;
@@ -120,7 +119,7 @@ async fn fetch_codes(context: &ExecutorContext, visit: &Visit, until: Instant) -
 /// What became of the message to one recipient. `None`: this way was not tried.
 struct Delivery {
     /// `mail` or `webhook`.
-    letter: Option<Result<&'static str, Problem>>,
+    letter: Option<Result<&'static str, NotSent>>,
     text: Option<Sent>,
 }
 
@@ -131,9 +130,9 @@ impl Delivery {
     }
 
     /// For the flow, which may try again. A text that was refused, or may have left, is not worth that.
-    fn problem(&self) -> Option<Problem> {
+    fn problem(&self) -> Option<NotSent> {
         let text = self.text.as_ref().filter(|sent| sent.failure.as_ref().is_some_and(|failure| failure.reason == Reason::Unavailable));
-        self.letter.clone().and_then(Result::err).or_else(|| text?.problem())
+        self.letter.clone().and_then(Result::err).or_else(|| text?.problem().map(NotSent::from))
     }
 }
 
@@ -145,8 +144,8 @@ fn outcome(deliveries: &[Delivery], reason: &str) -> Outcome {
     output.extend(via.map(|via| ("via", Value::from(via))));
     match (via, deliveries.iter().find_map(Delivery::problem)) {
         // No error, or the flow would send it too.
-        (None, Some(problem)) if mail::is_queued(&problem) => output.push(("reason", Value::from("queued"))),
-        (None, Some(problem)) => return failed(problem),
+        (None, Some(NotSent { is_queued: true, .. })) => output.push(("reason", Value::from("queued"))),
+        (None, Some(NotSent { problem, .. })) => return failed(problem),
         (None, None) => output.push(("reason", Value::from(reason))),
         (Some(_), _) if not_reached > 0 => {
             output.extend([("reason", Value::from("not-all")), ("notReached", Value::Int(not_reached as i64))])
@@ -164,7 +163,9 @@ fn ways(deliveries: &[Delivery]) -> Value {
     let mut ways = BTreeMap::new();
     for Delivery { letter, text } in deliveries {
         ways.extend(
-            letter.as_ref().map(|letter| ((letter.is_ok(), None), letter.as_ref().err().and_then(|problem| problem.detail.as_deref()))),
+            letter
+                .as_ref()
+                .map(|letter| ((letter.is_ok(), None), letter.as_ref().err().and_then(|not_sent| not_sent.problem.detail.as_deref()))),
         );
         if let Some(Sent { connection, failure }) = text {
             ways.insert((failure.is_none(), Some(&**connection)), failure.as_ref().map(|failure| failure.reason.as_str()));
@@ -216,9 +217,8 @@ impl<'a> Message<'a> {
         let pass = visit.pass_credential().filter(|pass| about == "pass" && pass.revoked_at.is_none());
         let token = pass.and_then(|pass| credential_token::sign(&Content::of(&pass, &options.issuer), &options.signing_key.current()).ok());
         let token = token.map(|token| code.unwrap_or(token));
-        let is_elsewhere = mesh.nodes.get(&options.node).is_some_and(|own| Some(&own.site) != visit.site.as_ref());
-        let of_building =
-            mesh.nodes.values().filter(|node| is_elsewhere && Some(&node.site) == visit.site.as_ref()).find_map(|node| node.api.as_ref());
+        let is_elsewhere = mesh.started_gateway(&options.node).is_some_and(|own| Some(&own.site) != visit.site.as_ref());
+        let of_building = if is_elsewhere { visit.site.as_ref().and_then(|site| mesh.api_of_site(site)) } else { None };
         Self {
             context,
             id,
@@ -256,7 +256,7 @@ impl<'a> Message<'a> {
     async fn to_staff(&self, effect: &Effect, to: &str) -> Result<Vec<Recipient>, Problem> {
         let question = {
             let state = self.context.group.state().read();
-            let asked = state.work_items.values().filter(|item| item.owner.instance() == effect.owner.instance() && *item.to == *to);
+            let asked = state.open_work_items().filter(|item| item.owner.instance() == effect.owner.instance() && *item.to == *to);
             asked.filter(|_| self.about == "question").max_by_key(|item| item.created_at).map(|item| Question::of(&state, item))
         };
         let title = question.as_ref().map(|question| match &question.item.kind {
@@ -266,7 +266,7 @@ impl<'a> Message<'a> {
         {
             let mesh = self.context.mesh().state().read();
             let texts_hosts = Reception::of_visit(&mesh, self.visit).is_some_and(|reception| reception.texts_hosts());
-            for person in mesh.people.values().filter(|person| permission::is_recipient(&mesh, person, to, self.visit.site.as_ref())) {
+            for person in mesh.recipients_of(to, self.visit.site.as_ref()) {
                 let link = question.as_ref().and_then(|question| links::path(self.context, &mesh, question, &person.id));
                 linked.extend(link.as_ref().map(|_| person.id.clone()));
                 let path = link.or_else(|| question.as_ref().map(links::page)).unwrap_or_else(|| format!("/visits/{}", self.id));
@@ -302,7 +302,7 @@ impl<'a> Message<'a> {
             let (mailer, address) = mailer.zip(recipient.address.clone())?;
             let letter = self.letter(recipient, mailer);
             let sent = match REPEATED_BY_FLOW.contains(&self.about) {
-                true => Box::pin(mailer.send_letter(&key, address, &letter, mail_until, || self.is_current())).await,
+                true => Box::pin(mailer.send_letter(&key, address, &letter, mail_until, || self.is_current())).await.map_err(NotSent::from),
                 false => Box::pin(mailer.send_or_queue(&key, address, &letter, mail_until)).await,
             };
             Some(sent.map(|_| "mail"))
@@ -318,7 +318,7 @@ impl<'a> Message<'a> {
         };
         let mut delivery = Delivery { letter, text };
         if delivery.letter.is_none() && delivery.via().is_none() && self.context.options.webhook.is_some() {
-            delivery.letter = Some(Box::pin(self.post(&key, recipient, until)).await.map(|()| "webhook"));
+            delivery.letter = Some(Box::pin(self.post(&key, recipient, until)).await.map(|()| "webhook").map_err(NotSent::from));
         }
         delivery
     }
@@ -327,7 +327,7 @@ impl<'a> Message<'a> {
     fn is_current(&self) -> bool {
         let version = |visit: &Visit| (visit.state.has_ended(), visit.journey.as_ref().map(|journey| journey.revision));
         let state = self.context.group.state().read();
-        self.series.iter().all(|(id, written)| state.visits.get(id).is_some_and(|visit| version(visit) == version(written)))
+        self.series.iter().all(|(id, written)| state.visit(id).is_some_and(|visit| version(visit) == version(written)))
     }
 
     /// The visit has changed since this was written, and has ended or has a newer message to the visitor.
@@ -336,10 +336,12 @@ impl<'a> Message<'a> {
             return false;
         }
         let state = self.context.group.state().read();
-        let Some(visit) = state.visits.get(self.id) else { return false };
-        let has_newer = visit.journey.iter().flat_map(|journey| &journey.steps).any(|step| {
-            step.kind.is_sent() && step.at > effect.issued_at && step.subject.as_deref().is_some_and(|to| to.ends_with(" visitor"))
-        });
+        let Some(visit) = state.visit(self.id) else { return false };
+        let has_newer = visit
+            .journey
+            .iter()
+            .flat_map(|journey| &journey.steps)
+            .any(|step| step.kind.is_sent() && step.at > effect.issued_at && step.message().is_some_and(|(_, to)| to == "visitor"));
         has_newer || visit.state.has_ended() && self.about != "cancellation"
     }
 
@@ -432,7 +434,7 @@ fn series(context: &ExecutorContext, id: &InstanceId, visit: &Visit, about: &str
     let state = context.group.state().read();
     let is_meant = |other: &Visit| key(other).as_ref() == Some(&own) && (kind == StepKind::Cancelled || !other.state.has_ended());
     let mut visits: Vec<_> =
-        state.visits.iter().filter(|(_, other)| is_meant(other)).map(|(id, visit)| (id.clone(), visit.clone())).collect();
+        state.visits_by_id().filter(|(_, other)| is_meant(other)).map(|(id, visit)| (id.clone(), visit.clone())).collect();
     visits.sort_by_key(|(_, visit)| visit.from);
     visits
 }

@@ -16,7 +16,7 @@ use spalla_shared::outside_text::unmark;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
-use spalla_systems::mail::{self, Letter, Mailer, Occasion};
+use spalla_systems::mail::{self, Letter, Mailer, NotSent, Occasion};
 use spalla_systems::secrets::SecretFolder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
@@ -79,7 +79,7 @@ impl WorkItemMail {
         let mesh = self.mail.mesh.state().read();
         let (place, proposer) =
             (permission::place_of_answer(&mesh, &item.to, site), mesh.change_of(&item.id).map(|(_, change)| &change.by));
-        let asked = mesh.people.values().filter(|person| {
+        let asked = mesh.all_people().filter(|person| {
             permission::is_recipient(&mesh, person, &item.to, site)
                 && permission::decide(&mesh, &person.roles, Verb::Approve, &place).is_ok()
                 && proposer != Some(&Actor::user(&person.id))
@@ -122,10 +122,10 @@ impl Term {
     fn take_due(&mut self, group: &GroupRef) -> Vec<(WorkItem, Option<SiteId>)> {
         let now = group.now();
         let state = group.state().read();
-        self.handled.retain(|id| state.work_items.contains_key(id));
+        self.handled.retain(|id| state.is_work_item_open(id));
         let is_due =
             |item: &&WorkItem| item.created_at >= self.since && now.since(item.created_at) >= DELAY_MS && !self.handled.contains(&item.id);
-        let due: Vec<&WorkItem> = state.work_items.values().filter(is_due).take(ITEMS_MAX).collect();
+        let due: Vec<&WorkItem> = state.open_work_items().filter(is_due).take(ITEMS_MAX).collect();
         self.handled.extend(due.iter().map(|item| item.id.clone()));
         due.into_iter()
             .filter(|item| !is_mailed_by_flow(&state, item))
@@ -136,7 +136,7 @@ impl Term {
 
 /// Whether the flow decides by itself who gets a message about its questions.
 fn is_mailed_by_flow(state: &State, item: &WorkItem) -> bool {
-    let flow = item.owner.instance().and_then(|id| state.flows.get(&state.instances.get(id)?.flow));
+    let flow = state.flow_of_work_item(item).and_then(|key| state.flow(key));
     let sends_questions = |text: String| text.contains("spalla-link[") || text.contains("\"visit.notify");
     item.data.get("mail").and_then(Value::as_bool) == Some(false) || flow.is_some_and(|flow| sends_questions(flow.document.to_json()))
 }
@@ -144,9 +144,7 @@ fn is_mailed_by_flow(state: &State, item: &WorkItem) -> bool {
 async fn send(mailer: &Mailer, letters: Vec<(String, Address, Letter)>) {
     let until = Instant::now() + ROUND_TIME_MAX;
     let send_one = |(id, address, letter): (String, Address, Letter)| async move {
-        if let Err(problem) = mailer.send_or_queue(&id, address, &letter, until).await
-            && !mail::is_queued(&problem)
-        {
+        if let Err(NotSent { problem, is_queued: false }) = mailer.send_or_queue(&id, address, &letter, until).await {
             tracing::warn!(id, problem = problem.detail.as_deref().unwrap_or_default(), "cannot mail a work item; it stays under My work");
         }
     };

@@ -15,9 +15,7 @@ pub use folder::Folder;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use spalla_consensus::Mesh;
-use spalla_engine::State;
-use spalla_engine::state::pending_change::Change;
-use spalla_shared::resource::{FileId, Resource, Site};
+use spalla_shared::resource::FileId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
@@ -30,18 +28,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const UNUSED_TIME_MAX: Duration = Duration::from_secs(60 * 60);
 /// Uploads that nothing names yet, bytes: ten times the plans of a tall building.
 const UNUSED_SIZE_MAX: u64 = 2 * 1024 * 1024 * 1024;
-
-/// The files that the state of a group names.
-pub fn in_use(state: &State) -> BTreeSet<FileId> {
-    let waiting = state.pending_changes.values().flat_map(|pending| match &pending.change {
-        Change::Resources(resources) => resources.as_slice(),
-        _ => &[],
-    });
-    let waiting = waiting.filter_map(|resource| if let Resource::Site(site) = resource { Some(site) } else { None });
-    let mut files = BTreeSet::new();
-    files.extend(state.sites.values().map(AsRef::as_ref).chain(waiting).flat_map(Site::files));
-    files
-}
 
 /// Copies those of `ids` from other gateways that are not in `folder`. Returns the ones that no reachable gateway has.
 pub async fn fetch_missing(mesh: &Mesh, folder: &Folder, ids: &BTreeSet<FileId>) -> Vec<FileId> {
@@ -98,7 +84,7 @@ impl Files {
             tokio::time::sleep(CHECK_INTERVAL).await;
             let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) else { continue };
             let is_current = groups.iter().any(|group| group.id().site().is_none() && !group.state_freshness().stale);
-            let used: BTreeSet<FileId> = groups.into_iter().flat_map(|group| in_use(&group.state().read())).collect();
+            let used: BTreeSet<FileId> = groups.into_iter().flat_map(|group| group.state().read().files_in_use()).collect();
             // An outdated state may not name a file that is in use by now.
             if is_current {
                 let present = list(&self.folder).await;

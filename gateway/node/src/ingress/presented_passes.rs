@@ -45,7 +45,7 @@ impl PresentedPasses {
     pub fn claim_opening(&self, state: &State, opening: &Effect) -> bool {
         let mut recent = self.recent();
         let mut causes = recent.iter_mut().filter(|presentation| presentation.has_caused(state, opening));
-        causes.all(|cause| *cause.opened_by.get_or_insert_with(|| state.group.clone()) == state.group)
+        causes.all(|cause| *cause.opened_by.get_or_insert_with(|| state.group_id().clone()) == *state.group_id())
     }
 
     fn recent(&self) -> MutexGuard<'_, VecDeque<Presentation>> {
@@ -62,7 +62,7 @@ impl Presentation {
     fn has_caused(&self, state: &State, opening: &Effect) -> bool {
         let (Owner::Door { device }, Request::DeviceCommand { args, .. }) = (&opening.owner, &opening.request) else { return false };
         args.get("credentialId") == Some(&self.credential)
-            && state.devices.get(&self.reader).is_some_and(|reader| reader.device.opens.as_ref() == Some(device))
-            && state.dedupe_entries.get(&self.event_key).is_some_and(|key| key.expires_at == opening.issued_at.plus(dedupe::KEY_TTL_MS))
+            && state.door_opened_by(&self.reader) == Some(device)
+            && state.duplicate_ignored_until(&self.event_key) == Some(opening.issued_at.plus(dedupe::KEY_TTL_MS))
     }
 }

@@ -70,7 +70,7 @@ impl RecordStore for ByCard {
     async fn list(&self, page: Option<Value>, until: Instant) -> Result<RecordPage, RecordError> {
         let RecordPage { records, next } = self.cards.list(page, until).await?;
         let state = self.group.state().read();
-        let own = state.ledgers.get(&self.connection).into_iter().flat_map(|ledger| &ledger.records);
+        let own = state.ledger_of(&self.connection).into_iter().flat_map(|ledger| &ledger.records);
         let ids: BTreeMap<u64, u64> = own.flat_map(|(id, record)| record.cards.iter().map(move |card| (*card, *id))).collect();
         let records = records.iter().map(|card| Listed { id: card.id.and_then(|card| ids.get(&card).copied()), record: None }).collect();
         Ok(RecordPage { records, next })
@@ -79,7 +79,7 @@ impl RecordStore for ByCard {
 
 impl ByCard {
     fn known(&self, id: u64) -> Option<Arc<OwnRecord>> {
-        self.group.state().read().ledgers.get(&self.connection)?.records.get(&id).cloned()
+        self.group.state().read().ledger_of(&self.connection)?.records.get(&id).cloned()
     }
 
     async fn remove_except(&self, id: u64, known: &OwnRecord, kept: &BTreeSet<u64>, until: Instant) -> Result<(), RecordError> {

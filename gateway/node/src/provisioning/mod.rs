@@ -18,7 +18,6 @@ pub mod system_codes;
 mod write;
 
 pub use session::{Outside, Vendors};
-pub use write::CARD_REFUSED;
 
 use session::Session;
 use spalla_engine::provisioning::system::System;
@@ -46,7 +45,7 @@ async fn lead(groups: &Groups, outside: &Arc<dyn Outside>, term: u64) {
         applied.borrow_and_update();
         let names = {
             let state = groups.site.state().read();
-            (declared_index.replace(state.declared_index) != Some(state.declared_index)).then(|| System::names(&state))
+            (declared_index.replace(state.declarations_index()) != Some(state.declarations_index())).then(|| System::names(&state))
         };
         if let Some(names) = names {
             running.iter().filter(|(name, _)| !names.contains(*name)).for_each(|(_, task)| task.abort());

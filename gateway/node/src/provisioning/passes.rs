@@ -42,19 +42,19 @@ pub fn unconfirmed<'a>(
 }
 
 pub fn entry(mesh: &State, door: &DeviceId) -> Entry {
-    let Some(name) = mesh.devices.get(door).and_then(|known| known.device.connection.as_ref()) else { return Entry::OwnReader };
-    let connection = mesh.connections.get(name).filter(|connection| connection.access.is_some());
+    let Some(name) = mesh.device_state(door).and_then(|known| known.device.connection.as_ref()) else { return Entry::OwnReader };
+    let connection = mesh.connection(name).filter(|connection| connection.access.is_some());
     match connection.and_then(|connection| mesh.connector(&connection.connector)?.access_capabilities()) {
         Some(limits) if limits.makes_codes => Entry::OtherCode,
         Some(limits) if limits.takes_codes() => Entry::SameCode,
-        _ if mesh.devices.values().any(|known| known.device.opens.as_ref() == Some(door)) => Entry::OwnReader,
+        _ if mesh.has_reader(door) => Entry::OwnReader,
         _ => Entry::Closed,
     }
 }
 
 /// The connection of the system that must know a pass.
 fn decider(mesh: &State, door: &DeviceId) -> Option<Arc<str>> {
-    mesh.devices.get(door)?.device.connection.clone().filter(|_| matches!(entry(mesh, door), Entry::SameCode | Entry::OtherCode))
+    mesh.device(door)?.connection.clone().filter(|_| matches!(entry(mesh, door), Entry::SameCode | Entry::OtherCode))
 }
 
 pub(super) fn confirmed_doors(groups: &Groups, connection: &str, pass: &CredentialId) -> Option<BTreeSet<DeviceId>> {

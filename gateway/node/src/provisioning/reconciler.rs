@@ -140,7 +140,7 @@ impl Reconciler {
         let (review_index, request) = session.ledger(|ledger| (ledger.review_index, ledger.request));
         let general = {
             let state = groups.site.state().read();
-            [state.declared_index, state.blocks.changed_index, review_index]
+            [state.declarations_index(), state.blocks_changed_index(), review_index]
         };
         let Ok(mut survey) = session.survey() else { return };
         let connection = survey.system().connection.clone();

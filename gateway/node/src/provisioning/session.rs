@@ -102,16 +102,16 @@ impl Session {
 
     pub fn store(&self) -> Result<Arc<dyn RecordStore>, Interrupted> {
         let state = self.groups.site.state().read();
-        let site = state.group.site().ok_or(Interrupted::Outdated)?;
+        let site = state.group_id().site().ok_or(Interrupted::Outdated)?;
         let store = self.outside.open(&state, &self.connection, &site).map_err(|problem| Interrupted::System(shortened(&problem)))?;
-        let limits = state.connections.get(&self.connection).and_then(|one| state.connector(&one.connector)?.access_capabilities());
+        let limits = state.connector_of(&self.connection).and_then(|connector| connector.access_capabilities());
         let Some(limits) = limits.filter(|limits| limits.by_card) else { return Ok(store) };
         let (group, connection) = (self.groups.site.clone(), self.connection.clone());
         Ok(Arc::new(ByCard { cards: store, card_max: limits.id_max, group, connection, term: self.term }))
     }
 
     pub fn ledger<T>(&self, read: impl FnOnce(&Ledger) -> T) -> T {
-        read(self.groups.site.state().read().ledgers.get(&self.connection).unwrap_or(&Ledger::default()))
+        read(self.groups.site.state().read().ledger_of(&self.connection).unwrap_or(&Ledger::default()))
     }
 
     pub fn recovered_at(&self) -> Option<Timestamp> {
@@ -119,7 +119,7 @@ impl Session {
     }
 
     pub fn ids(&self) -> Option<IdRange> {
-        Some(self.groups.site.state().read().connections.get(&self.connection)?.access.as_ref()?.ids)
+        Some(self.groups.site.state().read().connection(&self.connection)?.access.as_ref()?.ids)
     }
 
     /// The next id that the ledger does not have.

@@ -32,11 +32,11 @@ impl<'a> Survey<'a> {
     pub fn new(groups: &'a Groups, connection: &str) -> Option<Self> {
         let (now, mesh) = (groups.site.now(), groups.mesh.state_freshness());
         let state = groups.site.state().read();
-        let has_lease = state.mesh_mirror.as_ref().is_some_and(|mirror| mirror.has_lease(now));
+        let has_lease = state.has_offline_lease(now);
         Some(Self {
             groups,
             planner: Planner::new(&state, connection, now)?,
-            is_mesh_behind: mesh.stale && state.ledgers.get(connection).is_some_and(|ledger| mesh.applied < ledger.mesh_index),
+            is_mesh_behind: mesh.stale && state.ledger_of(connection).is_some_and(|ledger| mesh.applied < ledger.mesh_index),
             is_past_offline_lease: mesh.stale && !has_lease,
         })
     }
@@ -55,8 +55,8 @@ impl<'a> Survey<'a> {
     pub fn everybody(&self) -> BTreeSet<Holder> {
         let mut all = Vec::from_iter(self.grantees());
         let state = self.groups.site.state().read();
-        all.extend(state.people.keys().cloned().map(Holder::Person));
-        all.extend(state.ledgers.get(&self.system().connection.name).into_iter().flat_map(|ledger| ledger.ids.keys().cloned()));
+        all.extend(state.all_people().map(|person| Holder::Person(person.id.clone())));
+        all.extend(state.ledger_of(&self.system().connection.name).into_iter().flat_map(|ledger| ledger.ids.keys().cloned()));
         drop(state);
         all.into_iter().collect()
     }
@@ -64,9 +64,8 @@ impl<'a> Survey<'a> {
     /// The people with a record who have left or are blocked. Finding them needs no rules.
     pub fn leavers(&self) -> Vec<Holder> {
         let state = self.groups.site.state().read();
-        let Some(ledger) = state.ledgers.get(&self.system().connection.name) else { return Vec::new() };
-        let stays =
-            |id: &str| state.people.get(id).is_some_and(|person| person.is_active()) && blocks::find(&state, Some(id), None).is_none();
+        let Some(ledger) = state.ledger_of(&self.system().connection.name) else { return Vec::new() };
+        let stays = |id: &str| state.is_active_person(id) && blocks::find(&state, Some(id), None).is_none();
         let holders = ledger.records.values().filter(|record| !record.is_removed()).map(|record| &record.holder);
         holders.filter(|holder| matches!(holder, Holder::Person(id) if !stays(id))).cloned().collect()
     }
@@ -77,7 +76,7 @@ impl<'a> Survey<'a> {
         all.retain(|pass| !self.is_mesh_behind && (!self.is_past_offline_lease || pass.credential.is_emergency()));
         let state = self.groups.site.state().read();
         all.extend(passes::of(&state, &holder, doors));
-        let known = state.ledgers.get(&self.planner.system.connection.name).and_then(|ledger| ledger.of(&holder));
+        let known = state.ledger_of(&self.planner.system.connection.name).and_then(|ledger| ledger.of(&holder));
         let known = known.map(|(id, record)| (id, record.clone()));
         Standing { has_grant: !all.is_empty(), wanted: self.planner.wanted(&state, &holder, all), holder, known, at: self.planner.now }
     }

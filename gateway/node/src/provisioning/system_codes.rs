@@ -5,7 +5,6 @@ use super::survey::Groups;
 use crate::access_systems::records;
 use crate::effects::Connections;
 use parking_lot::Mutex;
-use spalla_engine::state::ledger::Holder;
 use spalla_shared::id::{CredentialId, DeviceId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,10 +51,5 @@ impl SystemCodes {
 }
 
 fn records_of(groups: &Groups, pass: &CredentialId) -> Vec<Record> {
-    let (state, holder) = (groups.site.state().read(), Holder::Pass(pass.clone()));
-    let records = state.ledgers.iter().filter_map(|(name, ledger)| {
-        state.connector(&state.connections.get(name)?.connector)?.access.as_ref()?.qr_code.as_ref()?;
-        Some((name.clone(), ledger.of(&holder)?.0))
-    });
-    records.collect()
+    groups.site.state().read().records_with_system_code(pass)
 }

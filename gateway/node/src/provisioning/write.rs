@@ -6,6 +6,7 @@
 
 use super::session::{Interrupted, Session, deadline, difference, shortened};
 use crate::access_systems::records::{RecordError, RecordStore};
+use spalla_api::stored_sentences::{CARD_REFUSED, read_card_refusal};
 use spalla_engine::command::LedgerCommand;
 use spalla_engine::provisioning::standing::Standing;
 use spalla_engine::state::ledger::{Content, Difference, Holder, OwnRecord, Status};
@@ -16,8 +17,6 @@ use tokio::time::Instant;
 
 /// Ids that one attempt tries for a new record. The next attempt continues after them.
 const TRIED_IDS_MAX: usize = 32;
-/// Begins the problem of a failed record that is still there, with the cards that it had.
-pub const CARD_REFUSED: &str = "a new card is refused: ";
 
 struct Attempt<'a> {
     session: &'a Session,
@@ -201,7 +200,7 @@ async fn refuse_if_lost(session: &Session, store: &dyn RecordStore, id: u64, rev
 
 /// Whether the system has confirmed the record, and its validity has not ended.
 fn is_expected(known: &OwnRecord, at: Timestamp) -> bool {
-    let is_partial = matches!(&known.status, Status::Failed(problem) if problem.starts_with(CARD_REFUSED));
+    let is_partial = matches!(&known.status, Status::Failed(problem) if read_card_refusal(problem).is_some());
     (is_partial || matches!(known.status, Status::Confirmed | Status::Changed(_) | Status::Missing | Status::Repairing))
         && known.sent.as_ref().is_some_and(|sent| at < sent.until)
 }

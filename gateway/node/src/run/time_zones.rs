@@ -22,7 +22,7 @@ const DECLARE_INTERVAL: Duration = Duration::from_secs(1);
 pub async fn declare_own_site(group: GroupRef, site: SiteId) {
     let machine = TimeZone::system();
     let Some(zone) = machine.iana_name().filter(|name| is_local(name)) else {
-        if !group.state().read().sites.contains_key(site.as_str()) {
+        if group.state().read().declared_site(site.as_str()).is_none() {
             tracing::info!(%site, "this machine runs in UTC; set the time zone of the building under Settings, or with `spalla site set`");
         }
         return;
@@ -52,7 +52,7 @@ fn is_local(zone: &str) -> bool {
 
 /// The command that declares the site; `None` if it is declared already.
 fn declaration(state: &State, site: &SiteId, zone: &str) -> Option<Result<Command, Rejection>> {
-    if state.sites.contains_key(site.as_str()) {
+    if state.declared_site(site.as_str()).is_some() {
         return None;
     }
     Some(validation::deploy(state, vec![Resource::Site(Site::new(site.as_str(), zone))], Actor::system()))

@@ -13,7 +13,7 @@ pub fn add(state: &State, items: &mut [OutboxItem]) {
         let actor = event.data.get("actor").and_then(Value::as_str).map(id_in);
         let actor = actor.filter(|actor| *class == OutboxClass::Audit && Some(actor) != subject.as_ref());
         for (name, id) in [("subjecttitle", subject), ("actortitle", actor)] {
-            let title = id.and_then(|id| state.devices.get(&DeviceId::new(id))).map(|known| known.device.title.clone());
+            let title = id.and_then(|id| state.device_state(&DeviceId::new(id))).map(|known| known.device.title.clone());
             if let Some(title) = title.filter(|title| !title.is_empty()) {
                 event.extensions.insert(name.into(), Value::String(title));
             }

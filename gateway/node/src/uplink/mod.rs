@@ -150,9 +150,9 @@ pub fn start(
 /// 1 again. `None` before the first lease.
 pub fn incarnation(namespace: &TopicNamespace, state: &State) -> Option<String> {
     use sha2::{Digest, Sha256};
-    let first_lease_at = state.outbox.first_lease_at?;
+    let first_lease_at = state.cloud_outbox().first_lease_at?;
     let mut hash = Sha256::new();
-    for part in [namespace.organisation.as_str(), &namespace.mesh, state.group.as_str()] {
+    for part in [namespace.organisation.as_str(), &namespace.mesh, state.group_id().as_str()] {
         hash.update((part.len() as u64).to_be_bytes());
         hash.update(part);
     }

@@ -246,7 +246,7 @@ impl Uplink {
             }
         }
         if !self.connected {
-            self.link.set_urgent(self.newest_alarm.is_waiting(&self.group.state().read().outbox));
+            self.link.set_urgent(self.newest_alarm.is_waiting(self.group.state().read().cloud_outbox()));
         }
         wakeups.extend(self.not_before.filter(|instant| *instant > now));
         self.publish_status(&log);
@@ -257,12 +257,12 @@ impl Uplink {
         let node = self.group.node();
         let state = self.group.state().read();
         LogView {
-            holder: state.outbox.lease_holder.clone(),
-            clock: state.clock,
-            acknowledged_seq: state.outbox.acknowledged_seq,
-            newest_seq: state.outbox.newest_seq,
+            holder: state.cloud_outbox().lease_holder.clone(),
+            clock: state.log_time(),
+            acknowledged_seq: state.cloud_outbox().acknowledged_seq,
+            newest_seq: state.cloud_outbox().newest_seq,
             incarnation: incarnation(&self.options.namespace, &state),
-            rank: u32::try_from(state.nodes.range(..node).count()).unwrap_or(u32::MAX).min(64),
+            rank: u32::try_from(state.started_gateways().filter(|(other, _)| **other < node).count()).unwrap_or(u32::MAX).min(64),
         }
     }
 
@@ -299,12 +299,12 @@ impl Uplink {
             Birth {
                 incarnation: incarnation.into(),
                 epoch,
-                at: state.clock,
-                nodes: state.nodes.iter().map(|(id, node)| (*id, node.site.clone())).collect(),
-                flows: state.flows.keys().map(|key| key.to_string()).collect(),
+                at: state.log_time(),
+                nodes: state.started_gateways().map(|(id, node)| (*id, node.site.clone())).collect(),
+                flows: state.flow_versions().map(|(key, _)| key.to_string()).collect(),
             }
         };
-        let report = spalla_compat::uplink::birth(&birth, self.group.state().read().outbox.acknowledged_seq);
+        let report = spalla_compat::uplink::birth(&birth, self.group.state().read().cloud_outbox().acknowledged_seq);
         self.queue_report(&CloudTopic::Birth, &report, (epoch, &birth.nodes, &birth.flows));
     }
 
@@ -342,7 +342,7 @@ impl Uplink {
         while self.publisher.has_batch_capacity() {
             let requested = self.requested_batch(incarnation);
             let is_in_turn = requested.is_none();
-            let batch = requested.or_else(|| self.window.next_batch(&self.group.state().read().outbox, now, (self.options.now)()));
+            let batch = requested.or_else(|| self.window.next_batch(self.group.state().read().cloud_outbox(), now, (self.options.now)()));
             let Some(Batch { acknowledged_seq, after_seq, historical, mut items }) = batch else { return };
             super::device_titles::add(&self.group.state().read(), &mut items);
             // The hashes of audit records cover their text as it is stored.
@@ -369,8 +369,8 @@ impl Uplink {
     fn requested_batch(&mut self, incarnation: &str) -> Option<Batch> {
         let gap = self.gap.take()?;
         let state = self.group.state().read();
-        let items = gap.answer(incarnation, &state.outbox);
-        Some(Batch { acknowledged_seq: state.outbox.acknowledged_seq, after_seq: items.first()?.seq - 1, historical: true, items })
+        let items = gap.answer(incarnation, state.cloud_outbox());
+        Some(Batch { acknowledged_seq: state.cloud_outbox().acknowledged_seq, after_seq: items.first()?.seq - 1, historical: true, items })
     }
 
     fn on_published(&mut self, result: PublishResult) {

@@ -3,14 +3,14 @@
 
 use super::{Now, Timings};
 use crate::devices::telemetry::{Quality, Telemetry};
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::offset_between;
 use crate::mode_report;
-use crate::visits::people_inside::Known;
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::doors::modes::summary::locked_since;
+use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::record::InstanceStatus;
 use spalla_shared::cloud_messages::{Aggregate, Doors, ModeReport, SiteSummary};
 use spalla_shared::id::{NodeId, SiteId};
@@ -121,7 +121,7 @@ impl SummaryBuilder {
 
     /// Measures the clock skew. Call it immediately after an entry was applied, because only then the entry's timestamp is current.
     pub fn measure_skew(&self) {
-        let clock = self.group.state().read().clock;
+        let clock = self.group.state().read().log_time();
         self.last_summary.lock().skew_ms = (self.now)().millis().saturating_sub(clock.millis());
     }
 }
@@ -130,27 +130,27 @@ impl SummaryBuilder {
 /// every site.
 fn summary_from_state(state: &State, node: NodeId, site: &SiteId, counts: LocalCounts) -> SiteSummary {
     let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-    let with_incident = to_u32(state.instances.values().filter(|instance| instance.incident.is_some()).count());
+    let with_incident = to_u32(state.count_incidents());
     let is_open = |status: InstanceStatus| matches!(status, InstanceStatus::Running | InstanceStatus::Suspended);
     SiteSummary {
         site: site.as_str().into(),
-        title: state.sites.get(site.as_str()).map(|site| site.title.to_string()).unwrap_or_default(),
+        title: state.declared_site(site.as_str()).map(|site| site.title.to_string()).unwrap_or_default(),
         organisation_title: state.organisation_title().unwrap_or_default().to_owned(),
         node,
-        boot: state.nodes.get(&node).map_or(0, |node| node.boot),
+        boot: state.started_gateway(&node).map_or(0, |node| node.boot),
         occupancy: counts.occupancy,
         locked_since: counts.locked_since,
         modes: counts.modes,
         devices_live: counts.devices_live,
         devices_stale: counts.devices_stale,
-        instances_running: to_u32(state.instances.values().filter(|instance| is_open(instance.status)).count()),
+        instances_running: to_u32(state.open_instances().filter(|instance| is_open(instance.status)).count()),
         instances_with_incident: with_incident,
-        work_items_open: to_u32(state.work_items.len()),
-        oldest_work_item_at: state.work_items.values().map(|item| item.created_at).min(),
+        work_items_open: to_u32(state.open_work_items().len()),
+        oldest_work_item_at: state.open_work_items().map(|item| item.created_at).min(),
         // Everything that needs attention: instances with an incident, and doors that are forced or held open.
         alarms_open: with_incident.saturating_add(counts.doors.forced).saturating_add(counts.doors.held),
         doors: counts.doors,
-        outbox_depth: state.outbox.items.len() as u64,
+        outbox_depth: state.cloud_backlog() as u64,
         ..SiteSummary::default()
     }
 }
@@ -205,7 +205,7 @@ impl SummarySource for TelemetrySource {
             counts.occupancy = counts.occupancy.saturating_add(live("occupancy").and_then(Value::as_i64).unwrap_or(0));
         }
         let [mesh, local] = self.groups.each_ref().map(|group| Known::of(&group.state().read(), &self.site));
-        let offset = LogOffset::between(&self.groups[1], &self.groups[0]);
+        let offset = offset_between(&self.groups[1], &self.groups[0]);
         let known = i64::try_from(mesh.merge(local, offset).people_at(&self.site).count()).unwrap_or(i64::MAX);
         counts.occupancy = counts.occupancy.max(known);
         counts

@@ -4,7 +4,6 @@ use crate::reported_lockdowns::knows_lockdowns;
 use spalla_consensus::GroupRef;
 use spalla_engine::doors::modes::mesh_copy;
 use spalla_engine::emergencies::evacuation::evacuations;
-use spalla_engine::state::door_mode::DoorMode;
 use spalla_shared::id::SiteId;
 
 /// `evacuation` or `lockdown`. A fire comes first: people must leave, also during a lockdown. `groups` should include that of the site,
@@ -17,10 +16,8 @@ pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Opti
     }
     if let Some(group) = replica {
         let state = group.state().read();
-        for order in state.door_modes.orders.iter().filter(|order| order.site == *site) {
-            is_evacuated |= order.mode == DoorMode::Released;
-            is_locked_down |= order.mode == DoorMode::LockedDown && order.area.is_none();
-        }
+        is_evacuated |= state.has_fire_release(site);
+        is_locked_down |= state.has_building_lockdown(site);
     }
     is_evacuated.then_some("evacuation").or(is_locked_down.then_some("lockdown"))
 }

@@ -1,7 +1,7 @@
 //! A visit as its visitor may see it: in a message, on their own page, at the tablet, and on the printed pass. It shows nothing about the
 //! watch list, and no comment of the staff.
 
-use super::reception::{Reception, place_title};
+use super::reception::Reception;
 use crate::effects::Connections;
 use crate::provisioning::passes::{self, Entry};
 use crate::provisioning::survey::Groups;
@@ -12,7 +12,7 @@ use spalla_api::access::visits::rows::PassView;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::core::local_time;
-use spalla_engine::state::journey::{Journey, StepKind, VisitKind};
+use spalla_engine::state::journey::{Journey, Step, StepKind, VisitKind};
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::{CredentialId, DeviceId, SiteId};
@@ -22,10 +22,10 @@ const CODE_LEN: usize = 8;
 
 /// `organisation`: its name, unless the mesh has a title for it.
 pub fn building_view(mesh: &State, site: &SiteId, organisation: &str) -> BuildingView {
-    let declared = mesh.sites.get(site.as_str());
+    let declared = mesh.declared_site(site.as_str());
     BuildingView {
         name: site.to_string(),
-        title: declared.map(|site| &*site.title).filter(|title| !title.is_empty()).unwrap_or(site.as_str()).into(),
+        title: mesh.site_title(site.as_str()).into(),
         address: declared.and_then(|site| site.address.as_deref()).filter(|address| !address.trim().is_empty()).map(Into::into),
         time_zone: local_time::of_site(mesh, site).name.to_string(),
         organisation: mesh.organisation_title().unwrap_or(organisation).into(),
@@ -45,9 +45,9 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         None if needs_id => "id",
         _ => "answer",
     };
-    let message_to =
-        |start: &'static str| journey.steps.iter().rfind(move |step| step.subject.as_ref().is_some_and(|to| to.starts_with(start)));
-    let to_host = message_to("question user:");
+    let asks = |step: &Step, kind: &str| step.message().is_some_and(|(about, to)| about == "question" && to.starts_with(kind));
+    let last_question_to = |kind: &str| journey.steps.iter().rfind(|step| asks(step, kind));
+    let to_host = last_question_to("user:");
     let answer = journey.steps.iter().find(|step| {
         matches!(step.kind, StepKind::Answered | StepKind::Unanswered) || step.kind == StepKind::Admitted && step.subject.is_some()
     });
@@ -58,8 +58,8 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         building: visit.site.as_ref().map(|site| building_view(mesh, site, organisation)).unwrap_or_default(),
         name: visit.visitor.name.to_string(),
         company: text(&visit.visitor.company),
-        host: visit.host.as_ref().map(|host| person_name(mesh, host)),
-        room: visit.room.as_ref().map(|room| place_title(mesh, room)),
+        host: visit.host.as_ref().map(|host| mesh.person_name(host)),
+        room: visit.room.as_ref().map(|room| mesh.place_title(room)),
         from: visit.from.map(Time),
         until: visit.until.map(Time),
         daily: journey.is_daily,
@@ -77,8 +77,8 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         others_asked: journey
             .steps
             .iter()
-            .find(|step| step.subject.as_ref().is_some_and(|to| to.starts_with("question user:")))
-            .zip(message_to("question role:"))
+            .find(|step| asks(step, "user:"))
+            .zip(last_question_to("role:"))
             .is_some_and(|(host, others)| host.at <= others.at && others.kind.is_sent()),
         answer: answer.map(|step| step.subject.as_deref().unwrap_or(step.kind.as_str()).to_owned()),
         emergency: None,
@@ -94,9 +94,9 @@ pub fn pass_view(mesh: &State, visit: &Visit, now: Timestamp) -> Option<PassView
     let journey = visit.journey.as_deref();
     let pass = journey.and_then(|journey| journey.pass.clone()).unwrap_or_default();
     let start = Hours::of(mesh, visit).period(now).map(|(start, _)| Timestamp(start.millis().saturating_sub_unsigned(pass.early_ms)));
-    let is_any_connected = pass.entrances.iter().any(|door| mesh.devices.get(door).is_some_and(|known| known.attached.is_some()));
+    let is_any_connected = pass.entrances.iter().any(|door| mesh.device_state(door).is_some_and(|known| known.attached.is_some()));
     let titles = |is_wanted: fn(Entry) -> bool| -> Vec<String> {
-        pass.doors().filter(|door| is_wanted(passes::entry(mesh, door))).map(|door| place_title(mesh, door.as_str())).collect()
+        pass.doors().filter(|door| is_wanted(passes::entry(mesh, door))).map(|door| mesh.place_title(door.as_str())).collect()
     };
     Some(PassView {
         token: None,
@@ -117,20 +117,15 @@ pub fn unconfirmed_doors(mesh: &GroupRef, site_of: impl Fn(&DeviceId) -> Option<
     let pass = visit.journey.as_ref().and_then(|journey| journey.pass.as_ref()).filter(|_| !visit.state.has_ended());
     let Some((pass, credential)) = pass.zip(visit.credential.as_ref()) else { return Vec::new() };
     let doors = passes::unconfirmed(mesh, site_of, &CredentialId::new(credential), pass.doors());
-    doors.into_iter().map(|door| place_title(&mesh.state().read(), door.as_str())).collect()
+    doors.into_iter().map(|door| mesh.state().read().place_title(door.as_str())).collect()
 }
 
 /// The QR codes that systems in the building of a visit have made for its pass. No state may be locked.
 pub(crate) async fn system_codes(codes: &SystemCodes, connections: &Connections, groups: &Groups, visit: &Visit) -> Vec<SystemCode> {
     let Some(pass) = &visit.credential else { return Vec::new() };
     let found = codes.of(connections, groups, &CredentialId::new(pass)).await;
-    let title = |door: &DeviceId| place_title(&groups.mesh.state().read(), door.as_str());
+    let title = |door: &DeviceId| groups.mesh.state().read().place_title(door.as_str());
     found.into_iter().map(|(doors, png)| SystemCode { opens: doors.iter().map(title).collect(), png }).collect()
-}
-
-/// The name of a person, else the id.
-pub fn person_name(mesh: &State, person: &str) -> String {
-    mesh.people.get(person).map(|person| &*person.name).filter(|name| !name.is_empty()).unwrap_or(person).to_owned()
 }
 
 /// `ABCD-EFGH`.

@@ -70,10 +70,10 @@ pub async fn screen_missed_visits(mesh: Weak<Mesh>, mesh_group: GroupRef) {
 
 fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
     let mut causes = Vec::new();
-    for (id, entry) in mesh.watch_list.iter().filter(|(id, _)| compared.insert(Arc::clone(id))) {
+    for (id, entry) in mesh.watch_entries().filter(|(id, _)| compared.insert(Arc::clone(id))) {
         causes.push(Cause { entry: id.clone(), by: entry.by.clone(), at: entry.added_at, wanted: Wanted::Listed(entry.clone()) });
     }
-    for block in mesh.blocks.iter() {
+    for block in mesh.all_blocks() {
         // A block can arrive before the visit that tells whom it means.
         if !compared.contains(&block.id)
             && let Some(wanted) = BlockedVisitor::of(mesh, block).map(Wanted::Blocked)
@@ -82,8 +82,8 @@ fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
             causes.push(Cause { entry: namesakes::entry(block), by: block.by.clone(), at: block.at, wanted });
         }
     }
-    if compared.len() > mesh.watch_list.len() + mesh.blocks.iter().len() {
-        compared.retain(|id| mesh.watch_list.contains_key(id) || mesh.blocks.get(id).is_some());
+    if compared.len() > mesh.watch_entries().len() + mesh.all_blocks().len() {
+        compared.retain(|id| mesh.watch_entry(id).is_some() || mesh.block(id).is_some());
     }
     causes
 }
@@ -106,7 +106,7 @@ async fn screen(group: &GroupRef, causes: Vec<Cause>) -> Result<(), String> {
 
 fn candidates(site: &State) -> Vec<Candidate> {
     let mut asked: BTreeMap<&InstanceId, Vec<Arc<str>>> = BTreeMap::new();
-    for item in site.work_items.values() {
+    for item in site.open_work_items() {
         if let Some((instance, entries)) = item.owner.instance().zip(item.data.get("watchList").and_then(Value::as_array)) {
             asked.entry(instance).or_default().extend(entries.iter().filter_map(Value::as_str).map(Arc::from));
         }

@@ -7,7 +7,7 @@
 
 use super::guest_view::{pass_view, system_codes};
 use super::photos::Photos;
-use super::printers::{JOB_TIME_MAX, Printers, can_print, printers_at};
+use super::printers::{JOB_TIME_MAX, Printers, can_print};
 use super::reception::Reception;
 use super::register::Register;
 use crate::effects::Connections;
@@ -98,7 +98,7 @@ impl PrintJobs {
     fn own_jobs(&self) -> Vec<(InstanceId, Visit, Job)> {
         let automatic = {
             let mesh = self.printers.mesh.state().read();
-            let Some(printer) = printers_at(&mesh, &self.site).max_by_key(|printer| printer.automatic) else { return Vec::new() };
+            let Some(printer) = mesh.printers_at(&self.site).max_by_key(|printer| printer.automatic) else { return Vec::new() };
             printer.automatic.then(|| printer.name.clone())
         };
         let now = self.site_group.now();
@@ -131,7 +131,7 @@ impl PrintJobs {
     /// The code is drawn a moment after the pass. Until then, the badge would get the long one.
     fn awaits_short_code(&self, visit: &Visit) -> bool {
         let is_for_pass = |request: &Request| matches!(request, Request::SignCredential { credential, .. } if Some(credential.as_str()) == visit.credential.as_deref());
-        self.site_group.state().read().effects.values().any(|effect| is_for_pass(&effect.request))
+        self.site_group.state().read().open_effects().any(|effect| is_for_pass(&effect.request))
     }
 
     /// Returns the printer, which is then free.
@@ -155,7 +155,7 @@ impl PrintJobs {
     }
 
     async fn print(&self, id: &InstanceId, visit: &Visit, name: &str) -> Result<Printed, &'static str> {
-        let printer = printers_at(&self.printers.mesh.state().read(), &self.site).find(|printer| *printer.name == *name).cloned();
+        let printer = self.printers.mesh.state().read().printers_at(&self.site).find(|printer| *printer.name == *name).cloned();
         let printer = printer.ok_or("no-printer")?;
         let code = (self.pass_text)(visit).filter(|_| can_print(&self.register(), visit)).ok_or("no-pass")?;
         let (plain, only_for) = self.printers.badge(visit);

@@ -8,7 +8,6 @@ use spalla_api::letters::{BadgeWords, BadgeWriter};
 use spalla_consensus::GroupRef;
 use spalla_desk::badge::{Badge, Label};
 use spalla_desk::printer::{PrintError, Printed, ipp, zpl};
-use spalla_engine::State;
 use spalla_engine::state::visit::{Visit, VisitState, Visitor};
 use spalla_shared::id::SiteId;
 use spalla_shared::outside_text::unmark;
@@ -29,10 +28,6 @@ pub struct Printers {
     /// Until the mesh has a title for it.
     pub organisation: String,
     pub write: BadgeWriter,
-}
-
-pub fn printers_at<'a>(mesh: &'a State, site: &SiteId) -> impl Iterator<Item = &'a Printer> {
-    mesh.printers.values().filter(move |printer| *printer.site == *site.as_str())
 }
 
 /// A badge shows everybody that its holder is admitted, so there is none while the pass is suspended, revoked or blocked.
@@ -58,7 +53,7 @@ impl Printers {
         let now = self.mesh.now();
         let mesh = self.mesh.state().read();
         let (view, reception) = (guest_view(&mesh, visit, &self.organisation, now), Reception::of_visit(&mesh, visit));
-        let settings = mesh.organisation.clone();
+        let settings = mesh.declared_organisation().cloned();
         drop(mesh);
         let BadgeWords { heading, host, period, exceptions, only_for } =
             (self.write)(reception.as_ref().map_or("en", Reception::language), &view);

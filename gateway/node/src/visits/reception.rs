@@ -25,8 +25,8 @@ impl Reception {
     /// The flows that take visits at this building. The first one is the default: one that names the building, if there is one.
     pub fn all_at(mesh: &State, site: &SiteId) -> Vec<Self> {
         let flows = mesh.flows_with_form("visit");
-        let current = flows.iter().filter(|key| mesh.current_flows.contains(*key) && mesh.is_switched_on(key, Some(site)));
-        let plans = current.filter_map(|key| mesh.plans.get(key)).filter(|plan| plan.runs_at(site));
+        let current = flows.iter().filter(|key| mesh.is_current_version(key) && mesh.is_switched_on(key, Some(site)));
+        let plans = current.filter_map(|key| mesh.plan(key)).filter(|plan| plan.runs_at(site));
         let mut all: Vec<Self> = plans.map(|plan| Self::new(mesh, plan, site)).collect();
         all.sort_by_key(|reception| reception.plan.sites.is_empty());
         all
@@ -35,8 +35,7 @@ impl Reception {
     /// That of a visit with a journey.
     pub fn of_visit(mesh: &State, visit: &Visit) -> Option<Self> {
         let (namespace, name) = visit.journey.as_ref()?.flow.split_once('/')?;
-        let is_named = |plan: &&Arc<Plan>| &*plan.key.namespace == namespace && &*plan.key.name == name;
-        let plan = mesh.plans.values().filter(is_named).max_by_key(|plan| mesh.current_flows.contains(&plan.key))?;
+        let (_, plan) = mesh.plans_named(namespace, name).max_by_key(|(key, _)| mesh.is_current_version(key))?;
         Some(Self::new(mesh, plan, visit.site.as_ref()?))
     }
 
@@ -128,9 +127,9 @@ impl Reception {
     /// doors for visitors, no pass opens any.
     pub fn keeps_out(&self, mesh: &State, journey: &Journey) -> bool {
         let mut entrances = self.settings.get("entrances").and_then(Value::as_array).unwrap_or_default().iter().filter_map(Value::as_str);
-        let has_entrance = entrances.any(|place| match mesh.areas.get(place) {
+        let has_entrance = entrances.any(|place| match mesh.area(place) {
             Some(area) => area.doors.iter().any(|door| door.site() == self.site),
-            None => mesh.devices.get(&DeviceId::new(place)).is_some_and(|known| known.device.id.site() == self.site),
+            None => mesh.device(&DeviceId::new(place)).is_some_and(|device| device.id.site() == self.site),
         });
         let opens_nothing = journey.pass.as_ref().map_or(journey.has_step(StepKind::PassDenied), |pass| pass.doors().next().is_none());
         journey.is_admitted && opens_nothing && has_entrance
@@ -141,26 +140,14 @@ impl Reception {
         let chosen = self.settings.get("rooms").and_then(Value::as_array).unwrap_or_default();
         let is_here = |doors: &[DeviceId]| doors.iter().any(|door| door.site() == self.site);
         let names: Vec<&str> = if chosen.is_empty() {
-            mesh.areas.values().filter(|area| is_here(&area.doors)).filter_map(|area| area.name.strip_prefix(ROOM_PREFIX)).collect()
+            mesh.all_areas().filter(|area| is_here(&area.doors)).filter_map(|area| area.name.strip_prefix(ROOM_PREFIX)).collect()
         } else {
-            let is_place_here = |name: &&str| match mesh.areas.get(*name) {
+            let is_place_here = |name: &&str| match mesh.area(name) {
                 Some(area) => is_here(&area.doors),
                 None => is_here(&[DeviceId::new(name)]),
             };
             chosen.iter().filter_map(Value::as_str).filter(is_place_here).collect()
         };
-        names.into_iter().map(|name| VisitRoom { name: name.into(), title: place_title(mesh, name) }).collect()
-    }
-}
-
-/// A door or an area as people call it.
-pub fn place_title(mesh: &State, place: &str) -> String {
-    match mesh.devices.get(&DeviceId::new(place)).map(|known| &known.device) {
-        Some(device) if device.title.is_empty() => device.id.name().into(),
-        Some(device) => device.title.to_string(),
-        None => {
-            let area = mesh.areas.get(place).or_else(|| mesh.areas.get(format!("{ROOM_PREFIX}{place}").as_str()));
-            area.map_or_else(|| place.strip_prefix(ROOM_PREFIX).unwrap_or(place).into(), |area| area.shown_title())
-        }
+        names.into_iter().map(|name| VisitRoom { name: name.into(), title: mesh.place_title(name) }).collect()
     }
 }

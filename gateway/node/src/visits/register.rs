@@ -4,7 +4,7 @@
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::doors::blocks;
-use spalla_engine::state::journey::{Awaited, StepKind};
+use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{CredentialId, GroupId, InstanceId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,8 +23,8 @@ impl Register {
     }
 
     pub fn find(&self, id: &InstanceId) -> Option<Visit> {
-        let copy = self.mesh.state().read().visits.get(id).cloned();
-        let own = self.sites.iter().find_map(|group| Some((group, group.state().read().visits.get(id).cloned()?)));
+        let copy = self.mesh.state().read().visit(id).cloned();
+        let own = self.sites.iter().find_map(|group| Some((group, group.state().read().visit(id).cloned()?)));
         match (own, copy) {
             (Some((group, own)), Some(copy)) => Some(if self.prefers(group, confirmed(&own), &copy) { own } else { copy }),
             (own, copy) => own.map(|(_, own)| own).or(copy),
@@ -52,12 +52,12 @@ impl Register {
         let mut own = Vec::new();
         for group in &self.sites {
             let state = group.state().read();
-            own.extend(state.visits.iter().map(|(id, visit)| (id.clone(), (group, confirmed(visit), select(id, visit)))));
+            own.extend(state.visits_by_id().map(|(id, visit)| (id.clone(), (group, confirmed(visit), select(id, visit)))));
         }
         let is_current: BTreeMap<&GroupId, bool> = self.sites.iter().map(|group| (group.id(), self.is_current(group))).collect();
         let mut own = BTreeMap::from_iter(own).into_iter().peekable();
         let (mut selected, mut without_copy) = (Vec::new(), Vec::new());
-        for (id, copy) in self.mesh.state().read().visits.iter() {
+        for (id, copy) in self.mesh.state().read().visits_by_id() {
             // Both are sorted by id.
             without_copy.extend(std::iter::from_fn(|| own.next_if(|(other, _)| other < id)));
             match own.next_if(|(other, _)| other == id).map(|(_, own)| own) {
@@ -73,7 +73,7 @@ impl Register {
     pub fn is_pass_revoked(&self, visit: &Visit) -> bool {
         let Some(id) = visit.credential.as_ref().filter(|_| !visit.state.has_ended()).map(CredentialId::new) else { return false };
         let mut groups = self.sites.iter().chain([&self.mesh]);
-        groups.any(|group| group.state().read().credentials.get(&id).is_some_and(|credential| credential.revoked_at.is_some()))
+        groups.any(|group| group.state().read().credential(&id).is_some_and(|credential| credential.revoked_at.is_some()))
     }
 
     /// Whether a block keeps the visitor of a journey out.
@@ -87,9 +87,7 @@ impl Register {
     pub fn awaits(&self, visit: &Visit, wanted: StepKind) -> bool {
         let instance = visit.journey.as_ref().and_then(|journey| journey.instance.as_ref());
         let Some((instance, group)) = instance.zip(self.building(visit.site.as_ref())) else { return false };
-        let state = group.state().read();
-        let mut awaited = state.visit_waits.get(instance).into_iter().flatten().flat_map(|(_, awaited)| awaited);
-        awaited.any(|awaited| matches!(awaited, Awaited::Step { kind, .. } if *kind == wanted))
+        group.state().read().awaits_visit_step(instance, wanted)
     }
 
     /// The group of the building, if this gateway has a replica and contact with it.

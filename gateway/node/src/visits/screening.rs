@@ -31,7 +31,7 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
 
 fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec<Arc<str>> {
     let resembles = |block: &&Block| BlockedVisitor::of(state, block).is_some_and(|blocked| blocked.resembles(visitor, journey));
-    state.blocks.iter().filter(resembles).map(namesakes::entry).collect()
+    state.all_blocks().filter(resembles).map(namesakes::entry).collect()
 }
 
 /// What the visits of a blocked visitor say about them.

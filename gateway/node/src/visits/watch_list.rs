@@ -12,7 +12,7 @@ const SIMILARITY_MIN: f64 = 0.85;
 /// The ids of the entries that may be about the visitor.
 pub fn matching_entries(mesh: &State, visitor: &Visitor) -> Vec<Arc<str>> {
     let key = name_key(&visitor.name);
-    mesh.watch_list.iter().filter(|(_, entry)| is_match(entry, visitor, &key)).map(|(id, _)| id.clone()).collect()
+    mesh.watch_entries().filter(|(_, entry)| is_match(entry, visitor, &key)).map(|(id, _)| id.clone()).collect()
 }
 
 /// `key`: the name of the visitor as names are compared.

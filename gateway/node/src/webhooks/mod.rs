@@ -18,7 +18,6 @@ use spalla_api::systems::webhooks::AddressProof;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_drivers::Transmission;
 use spalla_engine::command::FeedCommand;
-use spalla_engine::state::feed::feed_key;
 use spalla_engine::state::secret::WEBHOOK_PREFIX;
 use spalla_engine::{Accepted, ClientAuditAction, Command, Rejection, State};
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
@@ -211,7 +210,7 @@ impl Webhooks {
     async fn request_feed(&self, webhook: &Webhook) -> Result<(), WebhookError> {
         let Some((connection, feed)) = webhook.feed() else { return Ok(()) };
         let mesh = &self.ingress.mesh;
-        let is_requested = |state: &State| state.feeds.get(&feed_key(connection, feed)).is_some_and(|feed| feed.is_requested);
+        let is_requested = |state: &State| state.feed_progress(connection, feed).is_some_and(|feed| feed.is_requested);
         if is_requested(&mesh.state().read()) {
             return Ok(());
         }
@@ -224,8 +223,7 @@ impl Webhooks {
     /// The webhook, and the group that receives its events.
     fn find(&self, name: &str) -> Result<(Webhook, &GroupRef), WebhookError> {
         let mesh = &self.ingress.mesh;
-        let webhook =
-            mesh.state().read().webhooks.get(name).cloned().ok_or_else(|| WebhookError::Unknown(name.chars().take(64).collect()))?;
+        let webhook = mesh.state().read().webhook(name).cloned().ok_or_else(|| WebhookError::Unknown(name.chars().take(64).collect()))?;
         let group = match &webhook.site {
             None => Some(mesh),
             Some(site) => self.ingress.site.as_ref().filter(|group| group.id().site().is_some_and(|own| own.as_str() == &**site)),

@@ -17,7 +17,7 @@ use spalla_engine::flow_test::{World, report};
 use spalla_engine::{Effect, Outcome, Request};
 use spalla_shared::event::Event;
 use spalla_shared::flow::Checked;
-use spalla_shared::id::{Actor, EffectId, GroupId, InstanceId, NodeId, SiteId};
+use spalla_shared::id::{Actor, EffectId, InstanceId, NodeId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::FlowSettings;
 use spalla_shared::time::Timestamp;
@@ -54,9 +54,9 @@ pub async fn run(options: Options) -> Result<Value> {
     let Some(first) = options.flows.first().map(|flow| flow.plan.key.clone()) else { bail!("no flow to run") };
     let clock = Clock::start();
     let mut world = World::of_flows(clock.now(), &options.flows).map_err(|message| CliError::new(ErrorCode::Invalid, message))?;
-    world.state.settings.insert(options.settings.name().into(), options.settings);
+    world.add_missing_settings([options.settings]);
     if let Some(site) = &options.site {
-        world.state.group = GroupId::flow_test_at(site);
+        world.move_to_site(site);
     }
     let flow = FlowSelector { namespace: first.namespace, name: first.name, version: Some(first.version) };
     let start = Command::StartInstance {
@@ -221,16 +221,16 @@ impl LiveRun {
 
     /// Starts the execution of new effects, and stops the execution of effects that have ended.
     fn start_effects(&mut self) {
-        let effects = &self.world.state.effects;
+        let state = &self.world.state;
         self.effects.retain(|effect, handle| {
-            let open = effects.contains_key(effect);
+            let open = state.is_effect_open(effect);
             if let (false, Some(handle)) = (open, handle) {
                 handle.abort();
             }
             open
         });
-        self.prompts.retain(|(effect, _)| effects.contains_key(effect));
-        let new: Vec<Effect> = effects.values().filter(|effect| !self.effects.contains_key(&effect.id)).cloned().collect();
+        self.prompts.retain(|(effect, _)| state.is_effect_open(effect));
+        let new: Vec<Effect> = state.open_effects().filter(|effect| !self.effects.contains_key(&effect.id)).cloned().collect();
         for effect in new {
             let handle = self.start_effect(&effect);
             self.effects.insert(effect.id, handle);
@@ -287,7 +287,9 @@ impl LiveRun {
         }
         if !self.event_prompted {
             self.event_prompted = true;
-            terminal::prompt_event(&state.listeners.keys().filter(|kind| !kind.is_empty()).map(ToString::to_string).collect::<Vec<_>>());
+            terminal::prompt_event(
+                &state.awaited_event_types().filter(|kind| !kind.is_empty()).map(ToString::to_string).collect::<Vec<_>>(),
+            );
         }
         true
     }
@@ -303,7 +305,7 @@ impl LiveRun {
     fn describe_deadlock(&self) -> String {
         let positions = self.world.instance(&self.instance).map(|instance| instance.positions()).unwrap_or_default();
         let at = positions.first().map(|position| format!(" at {}", position.reference)).unwrap_or_default();
-        let kinds: Vec<&str> = self.world.state.listeners.keys().map(|kind| if kind.is_empty() { "any type" } else { kind }).collect();
+        let kinds: Vec<&str> = self.world.state.awaited_event_types().map(|kind| if kind.is_empty() { "any type" } else { kind }).collect();
         if kinds.is_empty() {
             return format!("the flow cannot continue{at}: the stub file never responds to the pending call, and the call has no timeout");
         }

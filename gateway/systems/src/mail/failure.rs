@@ -5,7 +5,20 @@ use spalla_shared::problem::Problem;
 /// Status of a problem after which another attempt may succeed.
 pub(super) const TEMPORARY: i64 = 503;
 pub(super) const REFUSED: i64 = 502;
-const QUEUED: &str = "; it waits in the queue of this gateway, and is tried again";
+
+/// Why a message is not delivered.
+#[derive(Clone, Debug)]
+pub struct NotSent {
+    pub problem: Problem,
+    /// It is tried again without another call.
+    pub is_queued: bool,
+}
+
+impl From<Problem> for NotSent {
+    fn from(problem: Problem) -> Self {
+        Self { problem, is_queued: false }
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
@@ -33,9 +46,10 @@ impl Failure {
         self.problem.detail.as_deref().unwrap_or_default()
     }
 
-    /// The problem, for a message that the queue has taken.
-    pub fn queued(&self) -> Problem {
-        Problem::standard("communication", TEMPORARY, format!("{}{QUEUED}", self.detail()))
+    /// For a message that the queue has taken.
+    pub fn queued(&self) -> NotSent {
+        let detail = format!("{}; it waits in the queue of this gateway, and is tried again", self.detail());
+        NotSent { problem: Problem::standard("communication", TEMPORARY, detail), is_queued: true }
     }
 }
 
@@ -48,11 +62,6 @@ impl From<Problem> for Failure {
 /// Whether the server has refused the recipient or the message for good.
 pub fn is_refusal(problem: &Problem) -> bool {
     problem.status == REFUSED
-}
-
-/// Whether the message is not delivered yet, but is tried again without another call.
-pub fn is_queued(problem: &Problem) -> bool {
-    problem.detail.as_deref().is_some_and(|detail| detail.ends_with(QUEUED))
 }
 
 pub(super) fn configuration(detail: String) -> Problem {

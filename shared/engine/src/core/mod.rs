@@ -8,6 +8,7 @@ pub mod effect_lifecycle;
 pub(crate) mod fallback_recipient;
 pub(crate) mod findings;
 pub mod local_time;
+pub mod log_offset;
 pub mod permission;
 pub(crate) mod reactions;
 pub mod relay;

@@ -17,6 +17,7 @@ pub mod placement;
 pub mod policy_impact;
 pub mod policy_replay;
 pub mod proposal;
+mod queries;
 pub mod references;
 mod running;
 pub mod secret;

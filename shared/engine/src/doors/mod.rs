@@ -10,5 +10,6 @@ pub mod identification;
 pub mod interlock;
 pub mod modes;
 pub mod presence;
+mod queries;
 pub mod rules;
 pub mod schedules;

@@ -7,6 +7,10 @@ pub mod evacuation_release;
 pub(crate) mod lost_modes;
 pub mod muster;
 pub(crate) mod orders;
+pub mod people_inside;
+pub mod queries;
+pub mod roll_call;
 pub(crate) mod safe_marks;
 #[cfg(test)]
 mod tests;
+mod warning;

@@ -51,6 +51,18 @@ impl World {
         Self { state, at, log: Vec::new(), records: Vec::new(), emitted: Vec::new(), outbox_seen: 0 }
     }
 
+    /// Adds settings without validating them. Those that the world has already stay.
+    pub fn add_missing_settings(&mut self, all: impl IntoIterator<Item = spalla_shared::resource::FlowSettings>) {
+        for settings in all {
+            self.state.settings.entry(settings.name().into()).or_insert(settings);
+        }
+    }
+
+    /// Lets the flows run as at this site.
+    pub fn move_to_site(&mut self, site: &spalla_shared::id::SiteId) {
+        self.state.group = GroupId::flow_test_at(site);
+    }
+
     /// A world with these flows. They run only when they are started, and the caller answers their function calls. Returns an error if a
     /// flow occurs twice.
     pub fn of_flows(at: Timestamp, flows: &[Checked]) -> Result<Self, String> {

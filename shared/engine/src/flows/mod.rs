@@ -4,6 +4,7 @@ pub mod cron;
 pub(crate) mod interpreter;
 pub mod policy;
 pub mod pool;
+mod queries;
 pub(crate) mod reach;
 pub(crate) mod reading_changes;
 pub(crate) mod restore;

@@ -13,3 +13,4 @@ pub(crate) mod last_day;
 pub mod leaver_expiry;
 pub mod lifecycle;
 pub(crate) mod passed_cards;
+mod queries;

@@ -11,6 +11,7 @@ mod alerts;
 pub(crate) mod ended_access;
 pub mod ledger;
 pub mod passes;
+mod queries;
 pub mod standing;
 pub mod system;
 pub mod wanted;

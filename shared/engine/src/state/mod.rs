@@ -400,11 +400,6 @@ pub struct Counters {
 }
 
 impl State {
-    pub fn devices_at(&self, site: &SiteId) -> impl Iterator<Item = &DeviceState> + use<'_> {
-        // `0` is the character after `/`.
-        self.devices.range(DeviceId::of(site, "")..DeviceId::new(format!("{site}0"))).map(|(_, known)| known)
-    }
-
     pub fn new(group: GroupId) -> Self {
         Self {
             group,

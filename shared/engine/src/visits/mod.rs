@@ -31,6 +31,7 @@ pub mod hours;
 pub mod lost_visits;
 pub mod namesakes;
 pub(crate) mod pass_code;
+mod queries;
 pub mod recognition;
 pub mod register;
 pub(crate) mod view;

@@ -2,3 +2,4 @@
 
 pub mod alarm_handling;
 pub mod answers;
+mod queries;

@@ -19,7 +19,7 @@ async fn list(app: App, principal: Principal, ListAreas { query }: ListAreas) ->
     let rows = {
         let state = app.group.state().read();
         let sites = principal.sites(&state, Verb::View);
-        let areas = state.areas.values().filter_map(|area| seen(area, &sites));
+        let areas = state.all_areas().filter_map(|area| seen(area, &sites));
         areas.map(|area| (area.name.to_string(), row(&app, &state, &area))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
@@ -29,8 +29,8 @@ async fn show(app: App, principal: Principal, ShowArea { name, query }: ShowArea
     let details = {
         let state = app.group.state().read();
         let missing = || ApiError::not_found(format!("area `{name}` does not exist; list areas with `spalla area list`"));
-        let area = state.areas.get(&*name).and_then(|area| seen(area, &principal.sites(&state, Verb::View))).ok_or_else(missing)?;
-        let inside = state.anti_passback.inside(&area.name).map(|(person, passage)| (person.to_string(), (person, passage.at))).collect();
+        let area = state.area(&name).and_then(|area| seen(area, &principal.sites(&state, Verb::View))).ok_or_else(missing)?;
+        let inside = state.people_in_area(&area.name).map(|(person, at)| (person.to_string(), (person, at))).collect();
         let (inside, next) = pagination::cut(inside, query.after.as_deref(), pagination::limit(query.limit.or(Some(PAGE_LEN_MAX))))?;
         let people = inside.into_iter().map(|(person, at)| PersonInArea { person: person.to_string(), since: at.into() }).collect();
         AreaDetails { area: row(&app, &state, &area), people, next }
@@ -39,7 +39,7 @@ async fn show(app: App, principal: Principal, ShowArea { name, query }: ShowArea
 }
 
 async fn forgive(app: App, principal: Principal, ForgiveInArea { name, body }: ForgiveInArea) -> Result<Data<Forgiven>, ApiError> {
-    let doors = app.group.state().read().areas.get(name.as_str()).map(|area| area.doors.clone()).unwrap_or_default();
+    let doors = app.group.state().read().area(name.as_str()).map(|area| area.doors.clone()).unwrap_or_default();
     doors.iter().map(DeviceId::site).try_for_each(|site| principal.require(&app, Verb::Open, &Place::Site(site)))?;
     if body.person.is_some() == body.all {
         return Err(ApiError::invalid("give either `person` or `all: true`"));
@@ -61,10 +61,7 @@ fn row(app: &App, state: &State, area: &Area) -> AreaRow {
         // A gateway without a leader cannot reach any other site.
         let isolated = app.group.freshness().stale;
         let sites: BTreeSet<SiteId> = area.doors.iter().map(DeviceId::site).collect();
-        sites
-            .into_iter()
-            .filter(|site| state.anti_passback.unreachable_sites.contains(site) || isolated && *site != app.config.site)
-            .collect()
+        sites.into_iter().filter(|site| state.lacks_passages_of(site) || isolated && *site != app.config.site).collect()
     });
     AreaRow {
         name: area.name.to_string(),
@@ -72,7 +69,7 @@ fn row(app: &App, state: &State, area: &Area) -> AreaRow {
         doors: area.doors.clone(),
         anti_passback: area.anti_passback,
         interlock: area.interlock,
-        inside: area.anti_passback.map(|_| state.anti_passback.inside(&area.name).count()),
+        inside: area.anti_passback.map(|_| state.people_in_area(&area.name).count()),
         unreachable_sites,
     }
 }

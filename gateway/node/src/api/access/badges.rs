@@ -90,20 +90,16 @@ fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
         let message = format!("`{number:.80}` is not the number of a {kind}; write it as the reader reports it, with {length}");
         return Err(refusal("number", None, message));
     };
-    if state.badges.declared.get(&id).is_some_and(Badge::is_lost) {
+    if state.is_badge_lost(&id) {
         return Err(refusal("lost", None, format!("the {kind} `{number}` was reported lost, and opens nothing any more; use another one")));
     }
-    let Some(other) = lookup::holders(state, &id, state.clock).into_iter().find(|other| *other != badge.holder) else { return Ok(()) };
+    let Some(other) = lookup::holders(state, &id, state.log_time()).into_iter().find(|other| *other != badge.holder) else { return Ok(()) };
     let message = format!("`{other}` has the {kind} `{number}`; take it from them first, or use another one");
-    Err(refusal("taken", Some(name_of(state, &other)), message))
+    Err(refusal("taken", Some(state.person_name(&other)), message))
 }
 
 fn refusal(fault: &str, holder_name: Option<String>, message: String) -> ApiError {
     ApiError::invalid(message).with_details(BadgeRefusal { fault: fault.into(), holder_name })
-}
-
-fn name_of(state: &State, holder: &str) -> String {
-    state.people.get(holder).map(|person| &*person.name).filter(|name| !name.is_empty()).unwrap_or(holder).to_owned()
 }
 
 async fn set_pin(app: App, principal: Principal, SetPin { person, body }: SetPin) -> Result<Data<BadgeChange>, ApiError> {
@@ -162,7 +158,7 @@ async fn change(
 
 fn require_person(state: &State, person: &str) -> Result<(), ApiError> {
     let missing = || ApiError::not_found(format!("there is no person `{person}`; declare the person first"));
-    state.people.get(person).map(drop).ok_or_else(missing)
+    state.person(person).map(drop).ok_or_else(missing)
 }
 
 /// A time, or the end of a day in the building of this gateway.
@@ -183,7 +179,7 @@ async fn readers(app: App, principal: Principal, ListCardReaders { query }: List
     let rows = {
         let state = app.group.state().read();
         let sites = principal.sites(&state, Verb::People);
-        let devices = state.devices.values().map(|known| &known.device).filter(|device| sites.contains(Some(&device.id.site())));
+        let devices = state.all_devices().filter(|device| sites.contains(Some(&device.id.site())));
         devices.filter_map(|device| Some((device.id.to_string(), as_reader(&state, device)?))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
@@ -191,11 +187,7 @@ async fn readers(app: App, principal: Principal, ListCardReaders { query }: List
 
 fn as_reader(state: &State, device: &Device) -> Option<CardReader> {
     let title = if device.title.is_empty() { device.id.name().to_string() } else { device.title.to_string() };
-    state.profiles.get(&device.profile)?.declares_event(PRESENTED).then(|| CardReader {
-        id: device.id.clone(),
-        site: device.id.site(),
-        title,
-    })
+    state.can_report(device, PRESENTED).then(|| CardReader { id: device.id.clone(), site: device.id.site(), title })
 }
 
 async fn presented_card(app: App, ShowPresentedCard { site, name, query }: ShowPresentedCard) -> Result<Data<ReaderStatus>, ApiError> {
@@ -203,7 +195,7 @@ async fn presented_card(app: App, ShowPresentedCard { site, name, query }: ShowP
     let (reader, node) = {
         let state = app.group.state().read();
         let found =
-            state.devices.get(&id).and_then(|known| Some((as_reader(&state, &known.device)?, known.attached.as_ref().map(|at| at.node))));
+            state.device_state(&id).and_then(|known| Some((as_reader(&state, &known.device)?, known.attached.as_ref().map(|at| at.node))));
         found.ok_or_else(|| ApiError::not_found(format!("`{id}` is not a reader; list devices with `spalla device list`")))?
     };
     // Before the ages are read, so that a card rather counts as too old than as new.
@@ -223,8 +215,8 @@ fn describe(state: &State, RecentCard { age_ms, number }: RecentCard, now: Times
         fault: number.as_ref().err().map(|error| error.reason().into()),
         message: number.as_ref().err().map(ToString::to_string),
         number: number.ok(),
-        holder_name: holder.as_ref().map(|holder| name_of(state, holder)),
+        holder_name: holder.as_ref().map(|holder| state.person_name(holder)),
         holder: holder.as_ref().map(ToString::to_string),
-        is_lost: id.is_some_and(|id| state.badges.declared.get(&id).is_some_and(Badge::is_lost)),
+        is_lost: id.is_some_and(|id| state.is_badge_lost(&id)),
     }
 }

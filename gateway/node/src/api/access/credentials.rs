@@ -59,16 +59,13 @@ pub(crate) async fn read(app: &App, principal: &Principal, id: &CredentialId) ->
 }
 
 fn find(app: &App, id: &CredentialId) -> Option<Credential> {
-    app.local_groups().iter().find_map(|group| group.state().read().credentials.get(id).cloned())
+    app.local_groups().iter().find_map(|group| group.state().read().credential(id).cloned())
 }
 
 fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
-    fn without_journey<'a>(state: &'a spalla_engine::State, id: &CredentialId) -> Option<(&'a InstanceId, &'a Visit)> {
-        state.visits.iter().find(|(_, visit)| visit.credential.as_deref() == Some(id.as_str()))
-    }
     let register = app.visits();
     let found = register.find_by(|state| state.visit_of_pass(id).map(|(id, _)| id));
-    found.or_else(|| register.find_by(|state| without_journey(state, id).map(|(id, _)| id)))
+    found.or_else(|| register.find_by(|state| state.find_visit_with_credential(id).map(|(id, _)| id)))
 }
 
 /// The pass of a visit that has this short code. Only the gateways of its building find it.

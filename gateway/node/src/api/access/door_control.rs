@@ -6,7 +6,6 @@ use spalla_api::access::door_control::{ChangedHold, DoorControl, DoorUnlocking, 
 use spalla_api::access::rules::Titled;
 use spalla_api::{ApiError, Data, Read, Time};
 use spalla_engine::command::HoldCommand;
-use spalla_engine::doors::door_control::alarms;
 use spalla_engine::doors::door_control::unlocking::{self, HOLD_MINUTES_MAX, Obstacle};
 use spalla_engine::doors::interlock::CONTACT_PROPERTY;
 use spalla_engine::doors::modes::{self, DoorMode};
@@ -35,20 +34,18 @@ async fn show(app: App, ShowDoorControl { site, name }: ShowDoorControl) -> Resu
 }
 
 fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
-    let device = &mesh.devices.get(door)?.device;
-    let profile = mesh.profiles.get(&device.profile).filter(|profile| profile.can_open())?;
+    let device = mesh.device(door)?;
+    let profile = mesh.profile(&device.profile).filter(|profile| profile.can_open())?;
     let titled =
         |id: &str, title: Option<&str>| Titled { id: id.into(), title: title.filter(|title| !title.is_empty()).unwrap_or(id).into() };
     let (unlock, wanted) = (device.unlock.as_ref(), device.alarms.unwrap_or_default());
-    let (schedules, groups) = (&mesh.access_rules.schedules, &mesh.access_rules.groups);
-    let nearby = mesh.devices.values().map(|other| &other.device).filter(|other| other.id == *door || other.opens.as_ref() == Some(door));
-    let mut with_exits = nearby.filter_map(|other| alarms::door_with_exit_report(other, mesh.profiles.get(&other.profile)?));
+
     Some(DoorControl {
         door: titled(door.as_str(), Some(&device.title)),
-        schedule: unlock.map(|unlock| titled(&unlock.schedule, schedules.get(&unlock.schedule).map(|schedule| &*schedule.title))),
+        schedule: unlock.map(|unlock| titled(&unlock.schedule, mesh.schedule(&unlock.schedule).map(|schedule| &*schedule.title))),
         first_person_in: unlock
             .and_then(|unlock| unlock.first_person_in.as_ref())
-            .map(|name| titled(name, groups.get(name).map(|group| &*group.title))),
+            .map(|name| titled(name, mesh.access_group(name).map(|group| &*group.title))),
         obstacle: unlocking::obstacle(mesh, door).map(|obstacle| match obstacle {
             Obstacle::Hardware => UnlockObstacle::Hardware,
             Obstacle::Interlock => UnlockObstacle::Interlock,
@@ -56,7 +53,7 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
         }),
         needs_continuous_current: device.in_mode(profile, DoorModeName::Unlocked).needs_continuous_current,
         has_contact: device.contact.is_some() || profile.has_property(CONTACT_PROPERTY),
-        reports_exits: with_exits.any(|other| other == door),
+        reports_exits: mesh.reports_exits(door),
         is_inner: device.inner,
         alarm_when_forced: wanted.forced,
         held_after_seconds: wanted.held_after_seconds,
@@ -65,11 +62,10 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
 }
 
 fn current(site: &State, door: &DeviceId, now: Timestamp) -> DoorUnlocking {
-    let known = site.door_control.unlocking.get(door);
+    let known = site.unlocking_of(door);
     let lasting = |until: Option<Timestamp>| until.filter(|until| now < *until).map(Time);
     let scheduled_until = known.and_then(|known| lasting(known.scheduled_until));
-    let unlock =
-        site.devices.get(door).and_then(|declared| declared.device.unlock.as_ref()).filter(|unlock| unlock.first_person_in.is_some());
+    let unlock = site.device(door).and_then(|device| device.unlock.as_ref()).filter(|unlock| unlock.first_person_in.is_some());
     let is_on = unlock.is_some_and(|unlock| schedules::is_on(site, &unlock.schedule, &door.site(), now));
     DoorUnlocking {
         awaits_first_person: known.is_some() && is_on && scheduled_until.is_none(),

@@ -76,7 +76,7 @@ pub(crate) fn site_modes(state: &State, site: &SiteId, is_stale: bool) -> SiteMo
         doors: summary.doors,
         confirmed: summary.confirmed,
         unconfirmed: summary.unconfirmed.iter().map(row).collect(),
-        sought: state.roll_call.sought(),
+        sought: state.count_sought_people(),
         is_stale,
     }
 }
@@ -84,7 +84,7 @@ pub(crate) fn site_modes(state: &State, site: &SiteId, is_stale: bool) -> SiteMo
 fn in_force(state: &State, order: &ModeOrder) -> ModeInForce {
     ModeInForce {
         area: order.area.as_deref().map(Into::into),
-        area_title: order.area.as_ref().and_then(|name| state.areas.get(name)).map(|area| area.shown_title()),
+        area_title: order.area.as_ref().and_then(|name| state.area(name)).map(|area| area.shown_title()),
         since: Time(order.since),
         by: order.by.clone(),
         reason: order.reason.as_deref().map(Into::into),

@@ -48,13 +48,13 @@ async fn people_of_door(
     // It decides once for each person, which must not hold up the log.
     in_background(move || -> Result<Page<Entitlement>, ApiError> {
         let (mesh, door) = (copy_of_state(&app.group), DeviceId::new(format!("{site}/{name}")));
-        if !mesh.devices.contains_key(&door) {
+        if !mesh.has_device(&door) {
             return Err(ApiError::not_found(format!("there is no door `{door}`; list devices with `spalla device list`")));
         }
         let at = time(&app, &mesh, &query, &door)?;
         let passes = passes(&app, |_, granted| *granted == door);
         let mut decisions = rules::decide_for_all(&mesh, &door, at);
-        let guests = passes.keys().map(|(holder, _)| holder).filter(|holder| !mesh.people.contains_key(*holder));
+        let guests = passes.keys().map(|(holder, _)| holder).filter(|holder| !mesh.has_person(holder));
         decisions.extend(guests.map(|holder| (holder, Decision::NoRule)));
         let mut rows: Vec<Found> = Vec::new();
         for (person, decision) in decisions {
@@ -76,7 +76,7 @@ async fn doors_of_person(
     {
         let mesh = app.group.state().read();
         let missing = || ApiError::not_found(format!("there is no person `{person}`; list people with `spalla person list`"));
-        let person = mesh.people.get(person.as_str()).ok_or_else(missing)?;
+        let person = mesh.person(person.as_str()).ok_or_else(missing)?;
         let sites = principal.sites(&mesh, Verb::View);
         let of_rules = rules::rules_of(&mesh, person).flat_map(|rule| rules::doors_of(&mesh, rule));
         let doors: BTreeSet<&DeviceId> = of_rules.chain(passes.keys().map(|(_, door)| door)).collect();
@@ -108,10 +108,10 @@ fn passes(app: &App, is_wanted: impl Fn(&str, &DeviceId) -> bool) -> Passes {
     let mut passes = Passes::new();
     for group in app.local_groups() {
         let state = group.state().read();
-        for grant in state.grants.values() {
-            let Some(credential) = state.credentials.get(&grant.credential).filter(|known| known.revoked_at.is_none()) else { continue };
+        for grant in state.all_grants() {
+            let Some(credential) = state.credential(&grant.credential).filter(|known| known.revoked_at.is_none()) else { continue };
             let holder = credential.holder.strip_prefix("user:").unwrap_or(&credential.holder);
-            let doors = grant.area.as_ref().and_then(|area| state.areas.get(area)).map_or(&grant.doors, |area| &area.doors);
+            let doors = state.doors_of_grant(grant);
             for door in doors.iter().filter(|door| is_wanted(holder, door) && is_granted(&state, grant, door)) {
                 let times = grant.from.max(credential.valid_from)..grant.until.min(credential.valid_until);
                 passes.entry((holder.into(), door.clone())).or_default().push(times);
@@ -143,16 +143,16 @@ fn find(
 }
 
 fn describe(mesh: &State, row: &Found) -> Entitlement {
-    let schedule = row.rule.as_ref().and_then(|rule| mesh.access_rules.rules.get(rule)?.schedule.as_ref());
+    let schedule = row.rule.as_ref().and_then(|rule| mesh.access_rule(rule)?.schedule.as_ref());
     Entitlement {
         person: titles::person(mesh, &row.person),
-        department: mesh.people.get(&row.person).and_then(|person| person.department()).map(str::to_owned),
+        department: mesh.person(&row.person).and_then(|person| person.department()).map(str::to_owned),
         door: titles::door(mesh, &row.door),
         site: titles::site(mesh, &row.door.site()),
         verdict: row.verdict,
         schedule: schedule.map(|name| titles::schedule(mesh, name)),
         rule: row.rule.as_ref().map(|name| titles::rule(mesh, name)),
-        policy: row.policy.as_ref().map(|name| titles::titled(name, mesh.policies.get(name).map(|policy| policy.description()))),
+        policy: row.policy.as_ref().map(|name| titles::titled(name, mesh.policy(name).map(|policy| policy.description()))),
         pass_until: row.pass_until.map(Into::into),
     }
 }
@@ -185,7 +185,7 @@ fn page(
 ) -> Result<Page<Entitlement>, ApiError> {
     for group in app.local_groups() {
         let (state, site) = (group.state().read(), group.id().site());
-        if state.blocks.iter().next().is_none() {
+        if state.all_blocks().next().is_none() {
             continue;
         }
         for row in rows.iter_mut().filter(|row| site.as_ref().is_none_or(|site| *site == row.door.site())) {

@@ -23,16 +23,16 @@ pub(crate) struct FireReadiness {
 
 impl FireReadiness {
     pub fn of(mesh: &State, site: &SiteId) -> Self {
-        let is_panel = |profile: &str| mesh.profiles.get(profile).is_some_and(|profile| profile.declares_event("fire-confirmed"));
-        let panels: Vec<&DeviceId> = mesh.devices_at(site).filter(|one| is_panel(&one.device.profile)).map(|one| &one.device.id).collect();
+        let panels: Vec<&DeviceId> =
+            mesh.devices_at(site).filter(|one| mesh.can_report(&one.device, "fire-confirmed")).map(|one| &one.device.id).collect();
         let has_panel = !panels.is_empty();
         let is_on = |plan: &&Plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site));
         let commands = release_commands(mesh, site);
         let opens = |plan: &&Plan| opens_in_fire(plan, has_panel && holds_doors_open(mesh, plan, &commands));
-        let flows: Vec<&Plan> = current_plans(mesh).filter(is_on).filter(opens).collect();
+        let flows: Vec<&Plan> = mesh.current_plans().filter(is_on).filter(opens).collect();
         let hears = |plan: &Plan, panel: &DeviceId| listens_to(&mesh.flow_settings(&plan.key, Some(site)), panel);
         let has_flow = flows.iter().any(|plan| !has_panel || panels.iter().any(|panel| hears(plan, panel)));
-        let can_be_cut_off = mesh.nodes.values().any(|node| node.site != *site);
+        let can_be_cut_off = mesh.sites_with_started_gateway().into_iter().any(|other| other != site);
         let local: Vec<&Plan> = flows.iter().copied().filter(|plan| plan.scope == Scope::Site || !can_be_cut_off).collect();
         let gap = if flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan)) {
             Some(FireFlowGap::Outdated)
@@ -43,10 +43,6 @@ impl FireReadiness {
         };
         Self { has_panel, has_flow, gap }
     }
-}
-
-fn current_plans(mesh: &State) -> impl Iterator<Item = &Plan> {
-    mesh.current_flows.iter().filter_map(|flow| mesh.plans.get(flow)).map(AsRef::as_ref)
 }
 
 fn opens_in_fire(plan: &Plan, opens_for_panel: bool) -> bool {
@@ -60,7 +56,7 @@ fn opens_in_fire(plan: &Plan, opens_for_panel: bool) -> bool {
 /// The commands that hold a door of the site open.
 fn release_commands(mesh: &State, site: &SiteId) -> BTreeSet<Arc<str>> {
     let profiles: BTreeSet<&str> = mesh.devices_at(site).map(|one| &*one.device.profile).collect();
-    let own = profiles.into_iter().filter_map(|profile| mesh.profiles.get(profile)?.in_mode(DoorModeName::Released).command);
+    let own = profiles.into_iter().filter_map(|profile| mesh.profile(profile)?.in_mode(DoorModeName::Released).command);
     own.map(|command| command.name).chain([EVACUATION_COMMAND.into()]).collect()
 }
 
@@ -85,8 +81,8 @@ fn holds_doors_open(mesh: &State, plan: &Plan, commands: &BTreeSet<Arc<str>>) ->
 fn subflow<'a>(mesh: &'a State, run: &RunWorkflow) -> Option<&'a Plan> {
     let has_name = |plan: &&Plan| plan.key.namespace == run.namespace && plan.key.name == run.name;
     match &*run.version {
-        "latest" => current_plans(mesh).find(has_name),
-        version => mesh.plans.values().map(AsRef::as_ref).filter(has_name).find(|plan| *plan.key.version == *version),
+        "latest" => mesh.current_plans().find(has_name),
+        version => mesh.all_plans().map(AsRef::as_ref).filter(has_name).find(|plan| *plan.key.version == *version),
     }
 }
 

@@ -7,7 +7,6 @@ pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
 mod entitlements;
-pub mod evacuation;
 pub(super) mod fire_readiness;
 pub mod muster;
 pub mod muster_links;

@@ -1,16 +1,8 @@
 //! The roll call of a site after an evacuation: everybody who may be inside, and the marks of the fire wardens.
-//!
-//! ```text
-//! mesh group: last passages, visits -----------------------------.
-//! site group: marks, and the same while the mesh is unreachable --+--> one row for each person
-//! ```
 
-use super::evacuation::{Warning, left_since_alarm, released_since};
 use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
-use crate::ingress::log_offset::{LogOffset, log_time_at};
-use crate::visits::people_inside::Known;
-use crate::visits::person_name;
+use crate::ingress::log_offset::offset_between;
 use spalla_api::access::muster::{
     FinishRollCall, LabelRollCall, ListNotReached, MarkInRollCall, MarkRequest, MusterDoor, MusterLinks, MusterList, MusterMark,
     MusterMessage, MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, ShowRollCall,
@@ -20,19 +12,18 @@ use spalla_api::{ApiError, Data, Page, Read, Time};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{MusterCommand, NewMark};
+use spalla_engine::core::log_offset::log_time_at;
 use spalla_engine::core::permission::Place;
 use spalla_engine::emergencies::muster;
-use spalla_engine::state::journey::StepKind;
-use spalla_engine::state::muster::{Mark, MarkState, NotSeen, RollCall};
-use spalla_engine::state::presence::LastSeen;
-use spalla_engine::state::visit::{Visit, VisitState};
+use spalla_engine::emergencies::queries::{Missed, RollCallList};
+use spalla_engine::emergencies::roll_call::Entry;
+use spalla_engine::state::muster::{MarkState, NotSeen};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// People in one response. More than in other lists, because wardens keep the whole list on their phones.
@@ -53,7 +44,9 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
     let may_mark = principal.decide(&app.group.state().read(), Verb::Approve, &Place::Site(site.clone())).is_ok();
     let Read { data: mut list, freshness } = whole_list(&app, &site).or_else(|error| list_of_mesh(&app, &site).ok_or(error))?;
     let matching = list.people.into_iter().filter(|person| query.matches(person));
-    let people = matching.map(|person| (position(&person), MusterPerson { phone: person.phone.filter(|_| may_mark), ..person })).collect();
+    let people = matching
+        .map(|person| (position(&person.name, &person.id), MusterPerson { phone: person.phone.filter(|_| may_mark), ..person }))
+        .collect();
     (list.people, list.next) =
         pagination::cut(people, query.after.as_deref(), query.limit.unwrap_or(PEOPLE_LEN_MAX).clamp(1, PEOPLE_LEN_MAX))?;
     list.may_mark = may_mark && !list.is_without_marks && !principal.is_responder();
@@ -67,35 +60,26 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     let is_updated = group.state().read().semantics >= DOORS;
     let can_send_links = app.members.mail.in_force().is_some() && is_updated;
     let isolated = app.group.state_freshness().stale;
-    // One lock at a time.
-    let (roll_call, local, released_since) = {
-        let state = group.state().read();
-        (state.roll_call.clone(), Known::of(&state, &site), released_since(&state))
-    };
-    let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
-    let mesh = app.group.state().read();
-    let (known, warning) =
-        (Known::of(&mesh, &site).merge(local, offset), Warning::of(&mesh, &roll_call, &site, released_since, now, offset));
-    let missed = warning.missed(&mesh, &known, &site);
-    let left = left_since_alarm(&mesh, &known, &site, released_since, offset);
-    let (mut people, totals) = list(&mesh, &site, &roll_call, known, &left);
+    let roll_call = read_roll_call(app, &group, &site);
+    let (mut people, totals) = list(&app.group.state().read(), roll_call.entries);
     for person in &mut people {
-        person.not_reached = missed.get(person.id.as_str()).map(|reason| (*reason).into());
+        person.not_reached = roll_call.missed.get(person.id.as_str()).map(|missed| missed.reason.into());
     }
-    let is_message_missing = warning.is_missing;
-    let message = warning.message.map(|message| MusterMessage {
-        at: message.at.into(),
-        recipients: message.recipients.saturating_add(u32::try_from(missed.len() - message.not_reached.len()).unwrap_or(u32::MAX)),
-        reached: message.reached,
-        to_everybody: message.is_to_everybody,
-        is_drill: message.is_drill,
+    let message = roll_call.message.map(|message| {
+        let overlooked = u32::try_from(roll_call.missed.len() - message.not_reached.len()).unwrap_or(u32::MAX);
+        MusterMessage {
+            at: message.at.into(),
+            recipients: message.recipients.saturating_add(overlooked),
+            reached: message.reached,
+            to_everybody: message.is_to_everybody,
+            is_drill: message.is_drill,
+        }
     });
-    drop(mesh);
-    let doors_offline_since = doors_offline_since(&group.state().read(), &site).map(Time);
+    let doors_offline_since = group.state().read().doors_offline_since(&site).map(Time);
     let data = MusterList {
         site: site.to_string(),
         started_at: roll_call.started_at.map(Time),
-        last_finished_at: roll_call.last_finished_at.filter(|at| Some(*at) >= released_since).map(Time),
+        last_finished_at: roll_call.last_finished_at.map(Time),
         may_mark: false,
         is_without_marks: false,
         isolated,
@@ -104,186 +88,104 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         next: None,
         totals,
         message,
-        is_message_missing,
+        is_message_missing: roll_call.is_message_missing,
         links: roll_call.links.map(|sent| MusterLinks { at: sent.at.into(), recipients: sent.recipients, reached: sent.reached }),
         can_send_links,
-        is_drill: is_updated.then_some(roll_call.drill_since.is_some()),
+        is_drill: is_updated.then_some(roll_call.is_drill),
     };
     Ok(Read { data, freshness: app.site_freshness(&group) })
+}
+
+/// `group`: that of the site. Holds one lock at a time.
+fn read_roll_call(app: &App, group: &GroupRef, site: &SiteId) -> RollCallList {
+    let of_site = group.state().read().site_roll_call(site);
+    let now = group.now();
+    let offset = offset_between(group, &app.group);
+    app.group.state().read().roll_call_list(of_site, now, offset)
 }
 
 /// For a gateway without a replica of the building, whose own gateway may have burnt. `None`: there is no such building.
 fn list_of_mesh(app: &App, site: &SiteId) -> Option<Read<MusterList>> {
     let freshness = app.group.state_freshness();
     let mesh = app.group.state().read();
-    mesh.roster.incarnations.get(site)?;
-    let (people, totals) = list(&mesh, site, &RollCall::default(), Known::of(&mesh, site), &BTreeSet::new());
+    if !mesh.has_incarnation_of(site) {
+        return None;
+    }
+    let (people, totals) = list(&mesh, mesh.people_at(site));
     let data =
         MusterList { site: site.to_string(), is_without_marks: true, isolated: freshness.stale, people, totals, ..MusterList::default() };
     Some(Read { data, freshness: Freshness { stale: true, ..freshness } })
-}
-
-/// The beginning of the longest outage among the devices that report passages.
-fn doors_offline_since(state: &spalla_engine::State, site: &SiteId) -> Option<Timestamp> {
-    let offline = state.devices_at(site).filter(|known| known.attached.is_none());
-    let at_doors = offline.filter(|known| {
-        let reports = |name: &str| {
-            let profile = state.profiles.get(&known.device.profile);
-            profile.is_some_and(|profile| profile.capabilities.iter().any(|capability| capability.events.contains_key(name)))
-        };
-        known.device.opens.is_some() || reports("admitted") || reports("passed")
-    });
-    at_doors.filter_map(|known| Some(known.outage.as_ref()?.since)).min()
 }
 
 /// The row of one person, also if they have left. Thousands ask for theirs at once, so it does not build the list. `None`: nothing is
 /// known about them, as after their erasure.
 pub(super) fn own_row(app: &App, site: &SiteId, person: &Arc<str>) -> Result<Option<MusterPerson>, ApiError> {
     let group = app.local_group(&GroupId::of_site(site))?;
-    // One lock at a time.
-    let (mark, local) = {
-        let state = group.state().read();
-        (state.roll_call.marks.get(person).cloned(), Known::of_person(&state, site, person))
-    };
-    let offset = LogOffset::between(&group, &app.group);
+    let of_site = group.state().read().site_roll_call_of(site, person);
+    let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
-    let known = Known::of_person(&mesh, site, person).merge(local, offset);
-    if mark.is_none() && known.seen.is_empty() && known.visits.is_empty() && !mesh.people.contains_key(person) {
-        return Ok(None);
-    }
-    let roll_call = RollCall { marks: mark.map(|mark| (person.clone(), mark)).into_iter().collect(), ..RollCall::default() };
-    Ok(list(&mesh, site, &roll_call, known, &BTreeSet::from([person.clone()])).0.into_iter().next())
+    Ok(mesh.roll_call_entry(of_site, person, offset).map(|entry| row(&mesh, entry)))
 }
 
 async fn not_reached(app: App, _: Principal, ListNotReached { site, query }: ListNotReached) -> Result<Page<NotReachedPerson>, ApiError> {
     let site = SiteId::new(site);
     let group = app.local_group(&GroupId::of_site(&site))?;
-    // One lock at a time.
-    let (roll_call, local, released_since) = {
-        let state = group.state().read();
-        (state.roll_call.clone(), Known::of(&state, &site), released_since(&state))
-    };
-    let (now, offset) = (group.now(), LogOffset::between(&group, &app.group));
-    let mesh = app.group.state().read();
-    let known = Known::of(&mesh, &site).merge(local, offset);
-    let missed = Warning::of(&mesh, &roll_call, &site, released_since, now, offset).missed(&mesh, &known, &site);
-    let people: Vec<(String, NotReachedPerson)> = missed
-        .iter()
-        .map(|(person, reason)| {
-            let row = row(&mesh, person, None, known.visits.get(person).map(AsRef::as_ref), None, None);
-            (position(&row), NotReachedPerson { id: row.id, name: row.name, reason: (*reason).into() })
-        })
-        .collect();
-    drop(mesh);
+    let missed = read_roll_call(&app, &group, &site).missed.into_iter().map(|(person, Missed { name, reason })| {
+        (position(&name, &person), NotReachedPerson { id: person.to_string(), name, reason: reason.into() })
+    });
+    let people = missed.collect();
     pagination::whole_by_default(&app, people, query.limit, query.after.as_deref())
 }
 
 /// Everybody who may be at the site, by name.
 pub(crate) fn people_at(mesh: &spalla_engine::State, site: &SiteId) -> Vec<MusterPerson> {
-    let people = list(mesh, site, &RollCall::default(), Known::of(mesh, site), &BTreeSet::new()).0;
+    let people = list(mesh, mesh.people_at(site)).0;
     people.into_iter().map(|person| MusterPerson { phone: None, ..person }).collect()
 }
 
-/// The rows, sorted by name, and the totals. `left`: who has left since the alarm.
-fn list(
-    mesh: &spalla_engine::State,
-    site: &SiteId,
-    roll_call: &RollCall,
-    known: Known,
-    left: &BTreeSet<Arc<str>>,
-) -> (Vec<MusterPerson>, MusterTotals) {
-    let marked = roll_call.marks.iter().filter(|(_, mark)| mark.state.is_some()).map(|(person, _)| person);
-    let all: BTreeSet<&Arc<str>> = known.people_at(site).chain(marked).chain(left).collect();
-    let mut totals = MusterTotals { people: all.len(), ..MusterTotals::default() };
-    let mut people: Vec<MusterPerson> = Vec::with_capacity(all.len());
-    for person in all {
-        let seen = known.inside(person, site);
-        // Who came in again after the mark has to be found again. A call for help stays.
-        let present = known.visits.get(person).filter(|visit| visit.state.is_present());
-        let came_at = seen.map(|seen| seen.at).max(present.and_then(|visit| visit.journey.as_ref()?.moved_at));
-        let mark =
-            roll_call.marks.get(person).filter(|mark| mark.state == Some(MarkState::NeedsHelp) || came_at.is_none_or(|at| at <= mark.at));
-        match mark.and_then(|mark| mark.state) {
-            None => totals.open += 1,
-            Some(MarkState::Safe) => totals.safe += 1,
-            Some(MarkState::NeedsHelp) => totals.needs_help += 1,
-            Some(MarkState::Missing) => totals.missing += 1,
-        }
-        let is_signed_out = known.visits.get(person).is_some_and(|visit| matches!(visit.state, VisitState::Gone | VisitState::Away));
-        let has_left = left.contains(person) || (is_signed_out && seen.is_none());
-        let exit = known.seen.get(person).filter(|seen| !known.visits.get(person).is_some_and(|visit| is_sign_out(seen, visit)));
-        let seen = if has_left { exit } else { seen };
-        people.push(MusterPerson {
-            has_left,
-            ..row(mesh, person, seen, known.visits.get(person).map(AsRef::as_ref), roll_call.marks.get(person), mark)
-        });
-    }
-    people.sort_by_cached_key(position);
+/// The rows, sorted by name, and the totals.
+fn list(mesh: &spalla_engine::State, entries: Vec<Entry>) -> (Vec<MusterPerson>, MusterTotals) {
+    let count = |state| entries.iter().filter(|entry| entry.mark.as_ref().and_then(|mark| mark.state) == state).count();
+    let totals = MusterTotals {
+        people: entries.len(),
+        open: count(None),
+        safe: count(Some(MarkState::Safe)),
+        needs_help: count(Some(MarkState::NeedsHelp)),
+        missing: count(Some(MarkState::Missing)),
+    };
+    let mut people: Vec<MusterPerson> = entries.into_iter().map(|entry| row(mesh, entry)).collect();
+    people.sort_by_cached_key(|person| position(&person.name, &person.id));
     (people, totals)
 }
 
-/// Whether `seen` has the time at which a visitor was signed out, and not that of a passage through its door.
-fn is_sign_out(seen: &LastSeen, visit: &Visit) -> bool {
-    let steps = visit.journey.iter().flat_map(|journey| &journey.steps);
-    let last_exit = steps.rev().find(|step| matches!(step.kind, StepKind::CheckedOut | StepKind::Left));
-    !seen.inside && visit.left_at == Some(seen.at) && last_exit.is_none_or(|step| !step.by.as_str().starts_with("device:"))
-}
-
 /// A tab sorts before every letter and the space, so `Anna` comes before `Anna Berg`.
-fn position(person: &MusterPerson) -> String {
-    format!("{}\t{}", folded(&person.name), person.id)
+fn position(name: &str, id: &str) -> String {
+    format!("{}\t{id}", folded(name))
 }
 
-/// `newest` may be outdated; `mark` is what counts.
-fn row(
-    mesh: &spalla_engine::State,
-    person: &Arc<str>,
-    seen: Option<&LastSeen>,
-    visit: Option<&Visit>,
-    newest: Option<&Mark>,
-    mark: Option<&Mark>,
-) -> MusterPerson {
-    let employee = mesh.people.get(person);
-    let names = [
-        visit.map(|visit| &visit.visitor.name),
-        employee.map(|employee| &employee.name),
-        newest.and_then(|mark| mark.name.as_ref()),
-        Some(person),
-    ];
-    let kind = match (visit, employee) {
-        (Some(_), _) => "visitor",
-        (None, Some(_)) => "employee",
-        (None, None) => "other",
-    };
-    let name = names.into_iter().flatten().find(|name| !name.is_empty()).map(ToString::to_string).unwrap_or_default();
-    let phone = visit.and_then(|visit| visit.visitor.phone.as_ref()).or_else(|| employee?.contact.get("phone"));
+fn row(mesh: &spalla_engine::State, entry: Entry) -> MusterPerson {
+    let mark = entry.mark.and_then(|mark| {
+        let by_name = if mark.by == Actor::user(&entry.person) { entry.name.clone() } else { mark_author(mesh, &mark.by) };
+        Some(MusterMark { state: mark.state?.as_str().into(), by: mark.by.to_string(), by_name, at: mark.at.into() })
+    });
     MusterPerson {
-        id: person.to_string(),
-        // A calendar may have put an e-mail address there.
-        phone: phone.filter(|phone| !phone.contains('@')).map(ToString::to_string),
-        kind: kind.into(),
-        company: visit.and_then(|visit| visit.visitor.company.as_ref()).map(ToString::to_string),
-        host: visit.and_then(|visit| visit.host.as_ref()).map(|host| person_name(mesh, host)),
-        door: seen.map(|seen| door(mesh, &seen.device)),
-        since: seen.map(|seen| seen.at).or(visit.and_then(last_arrival)).map(Time),
-        has_left: false,
-        mark: mark.and_then(|mark| {
-            let by_name = if mark.by == Actor::user(person) { name.clone() } else { mark_author(mesh, &mark.by) };
-            Some(MusterMark { state: mark.state?.as_str().into(), by: mark.by.to_string(), by_name, at: mark.at.into() })
-        }),
+        id: entry.person.to_string(),
+        name: entry.name,
+        phone: entry.phone.as_deref().map(str::to_owned),
+        kind: entry.kind.as_str().into(),
+        company: entry.company.as_deref().map(str::to_owned),
+        host: entry.host.map(|host| mesh.person_name(&host)),
+        door: entry.device.map(|device| door(mesh, &device)),
+        since: entry.since.map(Time),
+        has_left: entry.has_left,
+        mark,
         not_reached: None,
-        name,
     }
-}
-
-/// `arrived_at` stays that of the first check-in.
-fn last_arrival(visit: &Visit) -> Option<Timestamp> {
-    visit.journey.as_ref().filter(|_| visit.state.is_present()).and_then(|journey| journey.moved_at).or(visit.arrived_at)
 }
 
 pub(super) fn mark_author(mesh: &spalla_engine::State, by: &Actor) -> String {
     match by.as_str().split_once(':') {
-        Some(("user", person)) => person_name(mesh, person),
+        Some(("user", person)) => mesh.person_name(person),
         Some(("device", device)) => door(mesh, &DeviceId::new(device)).title,
         _ => by.to_string(),
     }
@@ -291,8 +193,8 @@ pub(super) fn mark_author(mesh: &spalla_engine::State, by: &Actor) -> String {
 
 /// The door that a reader opens, or the device itself.
 fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
-    let opens = mesh.devices.get(device).and_then(|reader| reader.device.opens.as_ref()).unwrap_or(device);
-    let title = mesh.devices.get(opens).map(|door| &*door.device.title).filter(|title| !title.is_empty());
+    let opens = mesh.door_opened_by(device).unwrap_or(device);
+    let title = mesh.device_title(opens);
     MusterDoor { id: opens.to_string(), title: title.unwrap_or(opens.as_str()).to_owned() }
 }
 
@@ -356,150 +258,9 @@ pub(super) async fn commit(app: &App, site: &str, command: MusterCommand) -> Res
 mod tests {
     use super::*;
     use serde_json::json;
-    use spalla_engine::state::journey::{Journey, Pass, Step};
-
-    const SITE: &str = "hq";
 
     fn at(minute: i64) -> Timestamp {
         Timestamp(minute * 60_000)
-    }
-
-    fn seen(site: &str, inside: bool, minute: i64) -> LastSeen {
-        LastSeen { inside, site: site.into(), zone: None, device: DeviceId::new(format!("{site}/door")), at: at(minute), offset_ms: 0 }
-    }
-
-    fn names(known: Known, roll_call: &RollCall) -> Vec<String> {
-        let mesh = spalla_engine::State::new(GroupId::mesh());
-        let (people, totals) = list(&mesh, &SITE.into(), roll_call, known, &BTreeSet::new());
-        assert_eq!(totals.people, totals.open + totals.safe + totals.needs_help + totals.missing);
-        people.iter().map(|person| format!("{} {}", person.name, person.mark.as_ref().map_or("open", |mark| &mark.state))).collect()
-    }
-
-    fn known(seen: &[(&str, LastSeen)]) -> Known {
-        Known { seen: seen.iter().map(|(person, seen)| ((*person).into(), seen.clone())).collect(), ..Known::default() }
-    }
-
-    fn marked(person: &str, state: Option<MarkState>, minute: i64) -> (Arc<str>, Mark) {
-        (person.into(), Mark { id: "1".into(), state, name: None, by: Actor::user("gus"), at: at(minute) })
-    }
-
-    #[test]
-    fn the_newest_passage_of_both_groups_decides_who_is_inside() {
-        let mesh = known(&[("anna", seen("hq", true, 1)), ("ben", seen("hq", true, 5)), ("cem", seen("plant", true, 1))]);
-        let site = known(&[("anna", seen("hq", false, 2)), ("ben", seen("hq", false, 4)), ("dora", seen("hq", true, 3))]);
-        assert_eq!(names(mesh.merge(site, LogOffset::default()), &RollCall::default()), ["ben open", "dora open"]);
-    }
-
-    #[test]
-    fn whoever_has_entered_last_is_on_the_list_whichever_log_is_ahead() {
-        for (mesh_ahead, site_ahead) in [(0, 0), (60, 0), (0, 60), (60, 60)] {
-            let of_mesh = |site, inside, minute| seen(site, inside, minute + mesh_ahead);
-            let of_site = |inside, minute| seen(SITE, inside, minute + site_ahead);
-            let mesh = known(&[("anna", of_mesh("hq", false, 1)), ("ben", of_mesh("plant", true, 1)), ("cem", of_mesh("hq", true, 3))]);
-            let site =
-                known(&[("anna", of_site(true, 2)), ("ben", of_site(true, 2)), ("cem", of_site(false, 2)), ("dora", of_site(false, 2))]);
-            let all = mesh.merge(site, LogOffset::of_times(at(site_ahead), at(mesh_ahead)));
-            assert_eq!(
-                names(all, &RollCall::default()),
-                ["anna open", "ben open", "cem open"],
-                "{mesh_ahead} and {site_ahead} minutes ahead"
-            );
-        }
-    }
-
-    #[test]
-    fn a_marked_person_stays_on_the_list_until_they_come_in_again() {
-        let marks = [marked("anna", Some(MarkState::Safe), 3), marked("ben", Some(MarkState::Safe), 3), marked("cem", None, 3)];
-        let roll_call = RollCall { marks: marks.into(), ..RollCall::default() };
-        let all = known(&[("anna", seen("hq", false, 4)), ("ben", seen("hq", true, 4)), ("cem", seen("hq", false, 1))]);
-        assert_eq!(names(all, &roll_call), ["anna safe", "ben open"]);
-    }
-
-    #[test]
-    fn an_entry_that_the_mesh_has_recorded_ends_only_earlier_marks_whichever_log_is_ahead() {
-        let log = |lead: i64, minute: i64| if lead == 0 { minute } else { lead + minute * 9 / 10 };
-        for (mesh_lead, site_lead) in [(0, 0), (600, 0), (0, 600)] {
-            for (now, before) in [40, 300].into_iter().flat_map(|now| [None, Some(false), Some(true)].map(|before| (now, before))) {
-                for (marked_at, expected) in [(10, "anna open"), (30, "anna safe")] {
-                    let mesh = known(&[("anna", seen(SITE, true, log(mesh_lead, 20)))]);
-                    let site = known(before.map(|inside| ("anna", seen(SITE, inside, log(site_lead, 0)))).as_slice());
-                    let all = mesh.merge(site, LogOffset::of_times(at(log(site_lead, now)), at(log(mesh_lead, now))));
-                    let marks = [marked("anna", Some(MarkState::Safe), log(site_lead, marked_at))].into();
-                    let shown = names(all, &RollCall { marks, ..RollCall::default() });
-                    assert_eq!(shown, [expected], "{mesh_lead} {site_lead} {now} {before:?}");
-                }
-            }
-        }
-    }
-
-    #[test]
-    fn an_arrival_and_an_exit_in_the_mesh_keep_their_order_while_the_log_of_the_site_is_ahead() {
-        for (exit, expected) in [(10, 1), (30, 0)] {
-            let visit = Visit { state: VisitState::Inside, arrived_at: Some(at(20)), ..Visit::new(at(0)) };
-            let mesh = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen(SITE, false, exit))]) };
-            let all = mesh.merge(Known::default(), LogOffset::of_times(at(640), at(40)));
-            assert_eq!(names(all, &RollCall::default()).len(), expected, "{exit}");
-        }
-    }
-
-    #[test]
-    fn a_call_for_help_outlasts_an_entry() {
-        let roll_call = RollCall { marks: [marked("ben", Some(MarkState::NeedsHelp), 3)].into(), ..RollCall::default() };
-        assert_eq!(names(known(&[("ben", seen("hq", true, 4))]), &roll_call), ["ben needs-help"]);
-    }
-
-    #[test]
-    fn a_visitor_is_on_the_list_from_the_arrival_until_the_exit() {
-        let visit = |state, arrived: Option<i64>| {
-            let visit = json!({ "state": state, "site": SITE, "visitor": { "name": "", "company": null, "email": null, "phone": null, "plate": null },
-                "host": null, "room": null, "from": null, "until": null, "credential": null, "created_at": 0, "arrived_at": arrived.map(at), "left_at": null,
-                "changed_at": 0, "remove_at": 0 });
-            serde_json::from_value::<Visit>(visit).unwrap()
-        };
-        let visits = [
-            ("expected", visit("expected", None)),
-            ("waiting", visit("waiting", Some(2))),
-            ("left", visit("inside", Some(2))),
-            ("again", visit("inside", Some(6))),
-        ];
-        let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), Arc::new(visit))).collect();
-        let known = Known { visits, ..known(&[("left", seen("hq", false, 5)), ("again", seen("hq", false, 5))]) };
-        assert_eq!(names(known, &RollCall::default()), ["again open", "waiting open"]);
-    }
-
-    #[test]
-    fn a_visitor_whom_another_system_lets_in_after_the_check_out_is_on_the_list() {
-        for state in [VisitState::Gone, VisitState::Away] {
-            for (minute, barrier, expected) in [(6, "hq/barrier", 1), (4, "hq/barrier", 0), (6, "hq/door", 0)] {
-                let journey = Journey { pass: Some(Pass { barriers: vec![barrier.into()], ..Pass::default() }), ..Journey::default() };
-                let visit = Visit { state, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
-                let mut known = known(&[("vera", seen("hq", true, minute))]);
-                known.visits.insert("vera".into(), Arc::new(visit));
-                known.system_doors.insert("hq/door".into());
-                assert_eq!(names(known, &RollCall::default()).len(), expected, "{state:?} {minute} {barrier}");
-            }
-        }
-    }
-
-    #[test]
-    fn a_visitor_who_is_checked_in_again_is_inside_since_then() {
-        let journey = Some(Box::new(Journey { moved_at: Some(at(7)), ..Journey::default() }));
-        let visit = Visit { state: VisitState::Inside, arrived_at: Some(at(1)), journey, ..Visit::new(at(0)) };
-        let known = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen("hq", false, 5))]) };
-        let (people, _) = list(&spalla_engine::State::new(GroupId::mesh()), &SITE.into(), &RollCall::default(), known, &BTreeSet::new());
-        assert_eq!(people[0].since, Some(Time(at(7))));
-    }
-
-    #[test]
-    fn a_sign_out_is_shown_as_no_passage() {
-        let mesh = spalla_engine::State::new(GroupId::mesh());
-        for (by, has_door) in [(Actor::user("rita"), false), (Actor::system(), false), (Actor::device(&DeviceId::new("hq/door")), true)] {
-            let journey = Journey { steps: vec![Step::new(StepKind::CheckedOut, at(5), by.clone())], ..Journey::default() };
-            let visit = Visit { state: VisitState::Gone, left_at: Some(at(5)), journey: Some(Box::new(journey)), ..Visit::new(at(0)) };
-            let known = Known { visits: [("vera".into(), Arc::new(visit))].into(), ..known(&[("vera", seen("hq", false, 5))]) };
-            let (people, _) = list(&mesh, &SITE.into(), &RollCall::default(), known, &["vera".into()].into());
-            assert_eq!((people[0].has_left, people[0].door.is_some()), (true, has_door), "{by}");
-        }
     }
 
     #[test]

@@ -12,8 +12,7 @@ use crate::api::systems::mail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::safe_link::{SafeLink, address_hash};
-use crate::ingress::log_offset::LogOffset;
-use crate::visits::people_inside::Known;
+use crate::ingress::log_offset::offset_between;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt;
@@ -26,6 +25,7 @@ use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_engine::State;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::emergencies::muster::IDLE_MAX_MS;
+use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::state::muster::{MarkState, NotReached};
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::outside_text::unmark;
@@ -124,7 +124,7 @@ impl Mailing {
     fn occasion(&self, app: &App) -> Option<(Timestamp, bool)> {
         let group = app.local_group(&GroupId::of_site(&self.site)).ok()?;
         let state = group.state().read();
-        Some((state.roll_call.links?.at, state.roll_call.drill_since.is_some()))
+        Some((state.roll_call_links_sent_at()?, state.is_drill()))
     }
 
     async fn send_to_corrected(&mut self, app: &App) -> Result<(), ApiError> {
@@ -149,11 +149,11 @@ fn addresses<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>
     let group = app.local_group(&GroupId::of_site(site))?;
     // One lock at a time.
     let local = Known::of(&group.state().read(), site);
-    let offset = LogOffset::between(&group, &app.group);
+    let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
     let known = Known::of(&mesh, site).merge(local, offset);
     let address = |person: &str| {
-        if mesh.people.get(person).is_some_and(|known| !known.is_active()) {
+        if mesh.is_deactivated(person) {
             return Err(NotReached::Inactive);
         }
         current_address(&mesh, &known, person).ok_or(NotReached::NoAddress)
@@ -236,7 +236,8 @@ async fn use_link(app: &App, request: &UseLink) -> Result<Data<SafeLinkView>, Ap
     if app.loaded_group(&GroupId::of_site(&site)).is_ok() {
         return use_link_here(app, request).await;
     }
-    let gateways: Vec<NodeId> = app.group.state().read().nodes.iter().filter(|(_, node)| node.site == site).map(|(id, _)| *id).collect();
+    let gateways: Vec<NodeId> =
+        app.group.state().read().started_gateways().filter(|(_, node)| node.site == site).map(|(id, _)| *id).collect();
     for node in gateways.into_iter().filter(|node| *node != app.config.node) {
         let Some(mesh) = app.members.mesh.upgrade() else { break };
         if !mesh.can_reach(node, CONNECT_TIMEOUT).await {
@@ -268,7 +269,7 @@ async fn use_link_here(app: &App, UseLink { token, answer }: &UseLink) -> Result
 }
 
 fn is_drill(app: &App, site: &SiteId) -> bool {
-    app.local_group(&GroupId::of_site(site)).is_ok_and(|group| group.state().read().roll_call.drill_since.is_some())
+    app.local_group(&GroupId::of_site(site)).is_ok_and(|group| group.state().read().is_drill())
 }
 
 fn invalid() -> ApiError {
@@ -279,11 +280,11 @@ fn invalid() -> ApiError {
 fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let link = SafeLink::verify(token, &app.group.state().read()).ok_or_else(invalid)?;
     let group = app.loaded_group(&GroupId::of_site(&link.site)).map_err(|error| ApiError::new(ErrorCode::NoQuorum, error.message))?;
-    let finished_at = group.state().read().roll_call.last_finished_at;
+    let finished_at = group.state().read().roll_call_finished_at();
     let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
     // One lock at a time.
     let local = Known::of_person(&group.state().read(), &link.site, &link.person);
-    let offset = LogOffset::between(&group, &app.group);
+    let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
     let address = current_address(&mesh, &Known::of_person(&mesh, &link.site, &link.person).merge(local, offset), &link.person);
     let is_readdressed = link.sent_to.is_some() && link.sent_to != address.as_ref().map(address_hash);
@@ -293,7 +294,7 @@ fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
 fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {
     // After an erasure, an answer would write the id into the records again.
     let MusterPerson { name, mark, .. } = own_row(app, &link.site, &link.person)?.ok_or_else(invalid)?;
-    let title = app.group.state().read().sites.get(link.site.as_str()).map(|site| site.title.to_string());
+    let title = app.group.state().read().declared_site(link.site.as_str()).map(|site| site.title.to_string());
     let building = title.filter(|title| !title.is_empty()).unwrap_or_else(|| link.site.to_string());
     let is_drill = is_drill(app, &link.site);
     Ok(Data { data: SafeLinkView { name, building, is_drill, state: mark.map_or_else(|| "open".into(), |mark| mark.state) } })

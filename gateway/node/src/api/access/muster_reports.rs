@@ -103,7 +103,7 @@ fn people(app: &App, site: &str, marks: BTreeMap<String, Option<AuditRow>>) -> V
     let mesh = app.group.state().read();
     let person = |(id, row): (String, Option<AuditRow>)| {
         let visitor = visitors.get(&id);
-        let name = visitor.map(|visitor| &*visitor.name).or_else(|| mesh.people.get(id.as_str()).map(|person| &*person.name));
+        let name = visitor.map(|visitor| &*visitor.name).or_else(|| mesh.person(id.as_str()).map(|person| &*person.name));
         let added = row.as_ref().filter(|_| id.starts_with(ADDED)).map(|row| row.subject.as_str());
         let name = name.or(added).unwrap_or_default().to_owned();
         let mark = row.map(|row| MusterMark {

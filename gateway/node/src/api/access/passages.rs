@@ -8,6 +8,7 @@ use super::titles;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::access::answers::{ListPassages, PassageQuery, PassageRow};
+use spalla_api::stored_sentences::read_opening_note;
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{Place, Sites};
@@ -176,12 +177,12 @@ fn row(mesh: &State, record: &AuditRow) -> PassageRow {
     }
 }
 
-/// The text of the note is the outcome, a colon, and the reason. Whoever has started its flow has opened the door.
+/// Whoever has started the flow of the note has opened the door.
 async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut PassageRow) -> Result<(), ApiError> {
-    let (outcome, reason) = note.fields().get("text").and_then(Value::as_str).and_then(|text| text.split_once(": ")).unwrap_or_default();
+    let opening = read_opening_note(note.fields().get("text").and_then(Value::as_str).unwrap_or_default());
     passage.granted = true;
-    passage.opened_for = Some(reason.to_owned());
-    passage.opening_problem = (!outcome.starts_with("opened ")).then(|| "unknown-outcome".to_owned());
+    passage.opened_for = Some(opening.reason.to_owned());
+    passage.opening_problem = (!opening.is_confirmed).then(|| "unknown-outcome".to_owned());
     let id = InstanceId::new(note.actor.as_str().trim_start_matches("flow:"));
     let instance = app.history.instance(id).await.map_err(internal)?;
     let by = instance.as_ref().map(|instance| instance.started_by.as_str());
@@ -215,7 +216,7 @@ fn problem_of_entry(result: &Value, group: &GroupId, index: u64) -> Option<Strin
 fn number(app: &App, mesh: &State, record: &AuditRow) -> Option<String> {
     let id = ["numberId", "badge"].into_iter().find_map(|key| record.fields().get(key).and_then(Value::as_str))?;
     let listed = lookup::listing(mesh, id).flat_map(|person| &person.cards).find(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id));
-    let known = listed.or_else(|| mesh.badges.declared.get(id)?.number());
+    let known = listed.or_else(|| mesh.declared_badge(id)?.number());
     known.map(ToString::to_string).or_else(|| app.devices.cards.number_of(id))
 }
 

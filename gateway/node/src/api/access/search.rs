@@ -45,8 +45,8 @@ async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchB
             title: entry.device.title.to_string(),
             online: reachability.is_online(entry),
         };
-        let devices: Vec<_> = state.devices.values().filter(is_found).take(limit).map(device).collect();
-        let sites = state.nodes.values().map(|node| node.site.clone()).filter(|site| visible.contains(Some(site)));
+        let devices: Vec<_> = state.device_states().filter(is_found).take(limit).map(device).collect();
+        let sites = state.sites_with_started_gateway().into_iter().cloned().filter(|site| visible.contains(Some(site)));
         (devices, sites.collect::<BTreeSet<SiteId>>())
     };
     let is_found = |person: &MusterPerson| {

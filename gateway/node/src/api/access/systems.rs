@@ -3,7 +3,8 @@
 use super::titles;
 use crate::api::{App, Routes, pagination, propose_to};
 use crate::auth::Principal;
-use crate::provisioning::CARD_REFUSED;
+use spalla_api::stored_sentences::read_card_refusal;
+
 use crate::provisioning::survey::{Groups, Survey};
 use spalla_api::access::rules::Titled;
 use spalla_api::access::systems::{
@@ -64,7 +65,7 @@ async fn show(app: App, ShowAccessSystem { name, query }: ShowAccessSystem) -> R
     each.await;
     (shown.records, shown.next) = pagination::cut(rows, query.after.as_deref(), pagination::limit(query.limit))?;
     shown.is_known = true;
-    if let Some(ledger) = groups.site.state().read().ledgers.get(name.as_str()) {
+    if let Some(ledger) = groups.site.state().read().ledger_of(name.as_str()) {
         (shown.problem, shown.is_comparing) = (ledger.health.problem.as_deref().map(Into::into), ledger.request.is_some());
         shown.comparison = ledger.comparison.as_ref().map(|found| SystemComparison {
             at: Time(found.at),
@@ -113,16 +114,12 @@ impl PersonRecords {
         let locations = locations(app);
         let mut passes: BTreeMap<String, Vec<CredentialId>> = people.iter().map(|person| ((*person).to_owned(), Vec::new())).collect();
         for group in app.local_groups().iter().filter(|_| !locations.is_empty()) {
-            for credential in group.state().read().credentials.values().filter(|credential| people.contains(lookup::person_of(credential)))
-            {
+            for credential in group.state().read().all_credentials().filter(|credential| people.contains(lookup::person_of(credential))) {
                 passes.entry(lookup::person_of(credential).to_owned()).or_default().push(credential.id.clone());
             }
         }
         let mesh = app.group.state().read();
-        let unmanaged = mesh.devices.iter().filter_map(|(door, known)| {
-            let connection = mesh.connections.get(known.device.connection.as_ref()?)?;
-            connection.access.is_none().then(|| (door.site(), title(&mesh, connection).title))
-        });
+        let unmanaged = mesh.unmanaged_doors().map(|(door, connection)| (door.site(), title(&mesh, connection).title));
         let unmanaged = unmanaged.collect();
         Self { locations, unmanaged, passes }
     }
@@ -181,20 +178,17 @@ impl Location {
     fn has_applied(&self, revoked: &Revoked) -> bool {
         let Some(Groups { site, mesh }) = &self.groups else { return false };
         if let Revoked::Block(id) = revoked {
-            return site.state().read().blocks.knows(id);
+            return site.state().read().knows_block(id);
         }
-        let needed = {
-            let mesh = mesh.state().read();
-            mesh.revocations.index_of(revoked).min(mesh.declared_index)
-        };
-        site.state().read().mesh_mirror.as_ref().is_some_and(|mirror| needed <= mirror.mirrored_index)
+        let needed = mesh.state().read().index_of_revocation(revoked);
+        site.state().read().mirrored_index().is_some_and(|mirrored| needed <= mirrored)
     }
 
     /// A record with one of Spalla's ids that the ledger lacks was probably written before a loss of data, and can have anybody's card.
     fn knows_all_records(&self) -> bool {
         let Some(groups) = &self.groups else { return false };
         let site = groups.site.state().read();
-        site.ledgers.get(self.system.id.as_str()).and_then(|ledger| ledger.comparison.as_ref()).is_some_and(|last| last.surplus == 0)
+        site.last_comparison_with(&self.system.id).is_some_and(|last| last.surplus == 0)
     }
 
     fn rows(&self, holders: &BTreeSet<Holder>) -> Vec<SystemRecord> {
@@ -210,13 +204,13 @@ impl Location {
 fn locations(app: &App) -> Vec<Location> {
     let mut found: Vec<(Titled, SiteId)> = {
         let mesh = app.group.state().read();
-        mesh.connections.values().filter_map(|known| Some((title(&mesh, known), doors_of(&mesh, &known.name).next()?.site()))).collect()
+        mesh.all_connections().filter_map(|known| Some((title(&mesh, known), doors_of(&mesh, &known.name).next()?.site()))).collect()
     };
     for group in app.local_groups() {
         let state = group.state().read();
-        for known in state.ledgers.keys().filter_map(|name| state.connections.get(name)) {
+        for known in state.connections_with_ledger() {
             let is_new = |site: &SiteId| !found.iter().any(|(system, at)| *system.id == *known.name && at == site);
-            let site = state.group.site().filter(is_new);
+            let site = state.group_id().site().filter(is_new);
             found.extend(site.map(|site| (title(&state, known), site)));
         }
     }
@@ -228,14 +222,14 @@ fn locations(app: &App) -> Vec<Location> {
 }
 
 fn declared(mesh: &State, name: &str) -> Option<AccessSystem> {
-    let connection = mesh.connections.get(name)?;
+    let connection = mesh.connection(name)?;
     let has_door_levels = mesh.connector(&connection.connector)?.access_capabilities()?.door_levels;
-    let devices = mesh.devices.iter().filter(|(_, known)| known.device.connection.as_deref() == Some(name));
-    let doors: BTreeSet<&DeviceId> = devices.map(|(id, _)| id).collect();
-    let areas = mesh.areas.values().filter(|area| area.doors.iter().any(|door| doors.contains(door)));
+    let devices = mesh.all_devices().filter(|device| device.connection.as_deref() == Some(name));
+    let doors: BTreeSet<&DeviceId> = devices.map(|device| &device.id).collect();
+    let areas = mesh.all_areas().filter(|area| area.doors.iter().any(|door| doors.contains(door)));
     let place = |place: Titled, is_area| {
         let level = connection.access.as_ref().and_then(|access| access.levels.get(place.id.as_str())).map(ToString::to_string);
-        let door = mesh.devices.get(&DeviceId::new(place.id.as_str())).filter(|_| has_door_levels);
+        let door = mesh.device_state(&DeviceId::new(place.id.as_str())).filter(|_| has_door_levels);
         let suggested_level = door.and_then(|door| door.device.system_door()).map(|(_, number)| number.to_string());
         SystemPlace { place, is_area, suggested_level, level }
     };
@@ -269,10 +263,10 @@ fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRe
     };
     let holder = [&groups.site, &groups.mesh].into_iter().find_map(|group| holder_in(group, &standing.holder));
     let site = groups.site.state().read();
-    let problem = site.ledgers.get(system.id.as_str()).and_then(|ledger| ledger.health.problem.as_deref());
+    let problem = site.ledger_of(system.id.as_str()).and_then(|ledger| ledger.health.problem.as_deref());
     let known = standing.known.as_ref().map(|(_, known)| known);
     let (reason, detail) = match (standing.status(), &standing.wanted.obstacle) {
-        (Some(Status::Failed(problem)), _) => match problem.strip_prefix(CARD_REFUSED) {
+        (Some(Status::Failed(problem)), _) => match read_card_refusal(problem) {
             Some(problem) => (Some("card-refused"), Some(problem.to_owned())),
             None => (Some("refused"), Some(problem.to_string())),
         },
@@ -311,17 +305,17 @@ fn row(groups: &Groups, system: &Titled, standing: &Standing) -> Option<SystemRe
 fn is_in_doubt(groups: &Groups, connection: &str, standing: &Standing) -> bool {
     let Some((_, known)) = standing.known.as_ref().filter(|(_, known)| known.in_doubt_until != Timestamp::default()) else { return false };
     let site = groups.site.state().read();
-    let comparison = site.ledgers.get(connection).and_then(|ledger| ledger.comparison.as_ref());
+    let comparison = site.last_comparison_with(connection);
     known.is_watched(standing.at) || known.is_removed() && comparison.is_none_or(|last| last.problem.is_some())
 }
 
 fn holder_in(group: &GroupRef, holder: &Holder) -> Option<Titled> {
     let state = group.state().read();
     match holder {
-        Holder::Person(person) => state.people.contains_key(person).then(|| titles::person(&state, person)),
+        Holder::Person(person) => state.has_person(person).then(|| titles::person(&state, person)),
         Holder::Pass(id) => {
             let visitor = state.visit_of_pass(id).map(|(_, visit)| visit.visitor.name.to_string());
-            let title = visitor.or_else(|| Some(titles::person(&state, lookup::person_of(state.credentials.get(id)?)).title))?;
+            let title = visitor.or_else(|| Some(titles::person(&state, lookup::person_of(state.credential(id)?)).title))?;
             Some(Titled { id: id.to_string(), title })
         }
         Holder::Erased(_) => None,

@@ -11,27 +11,27 @@ pub(in crate::api) fn titled(id: &str, title: Option<&str>) -> Titled {
 }
 
 pub(in crate::api) fn person(mesh: &State, id: &str) -> Titled {
-    titled(id, mesh.people.get(id).map(|person| &*person.name))
+    titled(id, mesh.known_name(id))
 }
 
 pub(in crate::api) fn door(mesh: &State, id: &DeviceId) -> Titled {
-    titled(id.as_str(), mesh.devices.get(id).map(|known| &*known.device.title))
+    titled(id.as_str(), mesh.device_title(id))
 }
 
 pub(in crate::api) fn site(mesh: &State, id: &SiteId) -> Titled {
-    titled(id.as_str(), mesh.sites.get(id.as_str()).map(|site| &*site.title))
+    titled(id.as_str(), mesh.declared_site(id.as_str()).map(|site| &*site.title))
 }
 
 pub(in crate::api) fn rule(mesh: &State, name: &str) -> Titled {
-    titled(name, mesh.access_rules.rules.get(name).map(|rule| &*rule.title))
+    titled(name, mesh.access_rule(name).map(|rule| &*rule.title))
 }
 
 pub(in crate::api) fn group(mesh: &State, name: &str) -> Titled {
-    titled(name, mesh.access_rules.groups.get(name).map(|group| &*group.title))
+    titled(name, mesh.access_group(name).map(|group| &*group.title))
 }
 
 pub(super) fn schedule(mesh: &State, name: &str) -> Titled {
-    titled(name, mesh.access_rules.schedules.get(name).map(|schedule| &*schedule.title))
+    titled(name, mesh.schedule(name).map(|schedule| &*schedule.title))
 }
 
 /// The position in a list by title, if the id or the title contains `search`.

@@ -22,8 +22,8 @@ async fn curves(app: App, ShowDeviceCurves { site, name }: ShowDeviceCurves) -> 
     let device = require_device(&app, &site, &name)?;
     let (node, profile) = {
         let state = app.group.state().read();
-        let attached = state.devices.get(&device.id).and_then(|known| known.attached.as_ref());
-        (attached.map(|at| at.node), state.profiles.get(&device.profile).cloned())
+        let attached = state.device_state(&device.id).and_then(|known| known.attached.as_ref());
+        (attached.map(|at| at.node), state.profile(&device.profile).cloned())
     };
     let (mut curves, reported_by) = match node.filter(|node| app.remote_devices.nodes().contains(node)) {
         Some(node) => app.remote_devices.curves(node, &device.id).await.map_or((Vec::new(), None), |curves| (curves, Some(node))),

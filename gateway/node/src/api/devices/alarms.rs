@@ -16,11 +16,10 @@ use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{AlarmAction, WorkItemAction};
-use spalla_engine::core::permission::{self, Place};
+use spalla_engine::core::permission::Place;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId, WorkItemId};
-use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +40,7 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: ListOpenAlarms) -> Result<Page<OpenAlarm>, ApiError> {
     let wanted = query.device.map(DeviceId::from);
-    let contact = wanted.as_ref().and_then(|id| app.group.state().read().devices.get(id)?.device.contact.clone());
+    let contact = wanted.as_ref().and_then(|id| app.group.state().read().device_state(id)?.device.contact.clone());
     let mut found = Vec::new();
     for_each(&app, |_, own, item| {
         let device = device_of(item);
@@ -72,7 +71,7 @@ async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm)
     let mut colleagues = Vec::new();
     if alarm.may_answer == Some(true) {
         let mesh = app.group.state().read();
-        let recipients = mesh.people.values().filter(|person| permission::is_recipient(&mesh, person, &item.to, Some(&site)));
+        let recipients = mesh.recipients_of(&item.to, Some(&site));
         let others = recipients.filter(|person| Actor::user(&person.id) != principal.actor);
         colleagues.extend(others.map(|person| titles::person(&mesh, &person.id)));
     }
@@ -178,9 +177,8 @@ fn for_each(app: &App, mut visit: impl FnMut(&State, &SiteId, &WorkItem)) {
     let flows = versions::with_form(app, "alarm");
     for group in app.local_groups() {
         let state = group.state().read();
-        for item in state.work_items.values() {
-            let instance = item.owner.instance().and_then(|id| state.instances.get(id));
-            if instance.is_some_and(|instance| flows.contains(&instance.flow))
+        for item in state.open_work_items() {
+            if state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow))
                 && let Some(site) = state.building_of_work_item(item)
             {
                 visit(&state, &site, item);
@@ -193,7 +191,7 @@ fn find(app: &App, site: &SiteId, id: &WorkItemId) -> Result<(GroupRef, WorkItem
     let mut found = None;
     for_each(app, |state, own, item| {
         if item.id == *id && own == site {
-            found = Some((state.group.clone(), item.clone()));
+            found = Some((state.group_id().clone(), item.clone()));
         }
     });
     let (group, item) = found.ok_or_else(|| ApiError::not_found("this alarm is not open; somebody may have acknowledged it"))?;
@@ -204,21 +202,8 @@ fn device_of(item: &WorkItem) -> Option<DeviceId> {
     item.data.get("device")?.as_str().map(DeviceId::new)
 }
 
-/// The device if it is a door, or the door whose contact it is.
-fn door_of<'a>(mesh: &'a State, id: &DeviceId) -> Option<&'a Device> {
-    let device: &Device = &mesh.devices.get(id)?.device;
-    if mesh.profiles.get(&device.profile).is_some_and(|profile| profile.is_door()) {
-        return Some(device);
-    }
-    let prefix = format!("{}/", id.site());
-    let mut of_site = mesh.devices.range(DeviceId::new(&prefix)..).take_while(|(other, _)| other.as_str().starts_with(&prefix));
-    let (_, door) = of_site.find(|(_, other)| other.device.contact.as_ref() == Some(id))?;
-    Some(&door.device)
-}
-
 fn camera_of(mesh: &State, item: &WorkItem) -> Option<DeviceId> {
-    let id = device_of(item)?;
-    mesh.devices.get(&id)?.device.watched_by.clone().or_else(|| door_of(mesh, &id)?.watched_by.clone())
+    mesh.camera_of(&device_of(item)?)
 }
 
 /// No state may be locked.
@@ -257,8 +242,8 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         happened_at: happened_at.filter(|at| item.created_at.since(*at) > REPORT_DELAY_MAX_MS).map(Into::into),
         text: text.to_string(),
         alarm: item.data.get("alarm").and_then(|alarm| alarm.as_str()).map(str::to_owned),
-        title: device.as_ref().and_then(|id| mesh.devices.get(id)).map(|entry| entry.device.title.to_string()),
-        door: device.as_ref().and_then(|id| door_of(&mesh, id)).map(|door| titles::door(&mesh, &door.id)),
+        title: device.as_ref().and_then(|id| mesh.device_state(id)).map(|entry| entry.device.title.to_string()),
+        door: device.as_ref().and_then(|id| mesh.door_with_contact(id)).map(|door| titles::door(&mesh, &door.id)),
         has_picture: picture.map_or_else(|| watched_by.is_some() && is_recent(item), |picture| !matches!(picture.get(), Some(None))),
         is_pass: item.data.get("credentialId").is_some_and(|pass| !pass.is_null()),
         watched_by,

@@ -51,7 +51,7 @@ async fn still(app: App, ShowCameraStill { site, name }: ShowCameraStill) -> Res
 
 /// The current picture of a camera in any building.
 pub(super) async fn read(app: &App, id: &DeviceId) -> Result<Still, ApiError> {
-    let camera = app.group.state().read().devices.get(id).map(|known| known.device.clone());
+    let camera = app.group.state().read().device_state(id).map(|known| known.device.clone());
     let camera = camera.ok_or_else(|| ApiError::not_found(format!("there is no device `{id}`")))?;
     let still = if app.config.site == id.site() { app.devices.cameras.still(&camera).await } else { from_site(app, id).await };
     still.map_err(|reason| ApiError::new(ErrorCode::NoPicture, format!("{id}: {reason}")))
@@ -72,7 +72,7 @@ async fn from_site(app: &App, id: &DeviceId) -> Result<Still, String> {
     let site: SiteId = id.site();
     let gateways: Vec<NodeId> = {
         let state = app.group.state().read();
-        state.nodes.iter().filter(|(_, node)| node.site == site).map(|(id, _)| *id).collect()
+        state.started_gateways_at(&site).map(|(id, _)| *id).collect()
     };
     let mut reason = format!("no gateway of {site} answers");
     for gateway in gateways {

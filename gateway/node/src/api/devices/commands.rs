@@ -21,7 +21,7 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, ListDeviceCommands { site, name }: ListDeviceCommands) -> Result<Read<Vec<DeviceCommandRow>>, ApiError> {
     let device = require_device(&app, &site, &name)?;
-    let profile = app.group.state().read().profiles.get(&device.profile).cloned();
+    let profile = app.group.state().read().profile(&device.profile).cloned();
     // The flow `open-door` takes no other names.
     let opening = profile.as_deref().and_then(opening_command).map(|(name, _)| name).filter(|name| matches!(&**name, "open" | "unlock"));
     let commands = profile.iter().flat_map(|profile| &profile.capabilities).flat_map(|capability| &capability.commands);
@@ -50,12 +50,12 @@ async fn test(app: App, principal: Principal, request: TestDeviceCommand) -> Res
     let command = Command::TestDevice { device, command: request.body.command.into(), by: principal.actor };
     let index = propose_to(&group, command).await?.0.index;
     let ended = async {
-        let is_open = || group.state().read().effects.keys().any(|effect| effect.index == index);
+        let is_open = || group.state().read().open_effects().any(|effect| effect.id.index == index);
         let mut applied = group.applied();
         while *applied.borrow_and_update() < index || is_open() {
             applied.changed().await.ok()?;
         }
-        let (end, mut written) = (group.state().read().applied, app.history.written());
+        let (end, mut written) = (group.state().read().applied_index(), app.history.written());
         while app.history.last_index(group.id().clone()).await.ok()? < end {
             written.changed().await.ok()?;
         }

@@ -44,8 +44,7 @@ async fn record(
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let declare = |state: &spalla_engine::State| {
         let known = state
-            .devices
-            .get(&id)
+            .device_state(&id)
             .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
         Ok::<_, ApiError>((vec![Resource::Device(Device { egress: Some(result.egress), ..known.device.clone() })], ()))
     };
@@ -57,7 +56,7 @@ async fn record(
 type Finding = (&'static str, Result<String, String>);
 
 async fn check_connection(app: &App, id: &DeviceId) -> Finding {
-    let attached = app.group.state().read().devices.get(id).and_then(|known| known.attached.clone());
+    let attached = app.group.state().read().device_state(id).and_then(|known| known.attached.clone());
     if attached.is_none()
         && let Some(problem) = telemetry_of(app, id).await.0.and_then(|view| view.problem)
     {
@@ -69,7 +68,7 @@ async fn check_connection(app: &App, id: &DeviceId) -> Finding {
 
 /// Software must never be the only way out. `None`: the device is not a door.
 fn check_egress(app: &App, device: &Device) -> Option<Finding> {
-    let profile = app.group.state().read().profiles.get(&device.profile).cloned()?;
+    let profile = app.group.state().read().profile(&device.profile).cloned()?;
     let result = match device.egress {
         Some(Egress::Mechanical) => Ok("a handle always opens the door from the inside".to_owned()),
         Some(Egress::Wired) => Ok("an exit button and the fire alarm system cut the power of the lock".into()),
@@ -83,7 +82,7 @@ fn check_egress(app: &App, device: &Device) -> Option<Finding> {
 /// Only a warning, because a controller with cards of its own needs no openings.
 fn check_opening(app: &App, device: &Device) -> Option<DeviceCheck> {
     // Discovered profiles have templates instead of parameters.
-    let profile = app.group.state().read().profiles.get(&device.profile).cloned().filter(|profile| !profile.is_discovered())?;
+    let profile = app.group.state().read().profile(&device.profile).cloned().filter(|profile| !profile.is_discovered())?;
     let codec = Codec::bind(Arc::new(CompiledConvention::of(&profile).ok()??), &device.id, &device.parameters).ok()?;
     let (name, _) = opening_command(&profile)?;
     let has_template = profile.convention.as_ref()?.commands.get(&name)?.publish.template.is_some();
@@ -112,7 +111,7 @@ fn check_covers(app: &App, device: &Device) -> Vec<DeviceCheck> {
 
 /// `None`: no contact is declared for the door.
 async fn check_contact(app: &App, device: &Device) -> Option<Finding> {
-    let has_contact = app.group.state().read().profiles.get(&device.profile)?.has_property(CONTACT_PROPERTY);
+    let has_contact = app.group.state().read().profile(&device.profile)?.has_property(CONTACT_PROPERTY);
     let contact = device.contact.clone().or_else(|| has_contact.then(|| device.id.clone()))?;
     let reading = telemetry_of(app, &contact).await.0.and_then(|view| view.properties.get(CONTACT_PROPERTY).cloned());
     let result = match reading {

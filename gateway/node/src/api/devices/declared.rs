@@ -5,7 +5,7 @@ use crate::api::people::passwords;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
-use crate::devices::driver_services::{gateways_of, stored_secret};
+use crate::devices::driver_services::stored_secret;
 use crate::devices::telemetry::DeviceView;
 use spalla_api::devices::declared::{
     AddDevice, AddedDevice, ChangeDeviceLogin, ChangedDeviceLogin, DeviceDetails, DeviceSession, MqttLogin, ShowDevice,
@@ -58,7 +58,7 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
     };
     let (password, hash) = login.unzip();
     let declare = |state: &spalla_engine::State| {
-        let existing = state.devices.get(&id).map(|entry| entry.device.clone());
+        let existing = state.device(&id).cloned();
         if bridge_of(existing.as_ref()) != bridge {
             let message = format!("another request has just changed how device `{id}` is connected; try again");
             return Err(ApiError::new(ErrorCode::Conflict, message));
@@ -68,7 +68,7 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
             (None, Some(_)) => Device::new(id.clone()),
             (None, None) => {
                 let sites = principal.sites(state, Verb::Devices);
-                let known = state.devices.keys().filter(|other| sites.contains(Some(&other.site())));
+                let known = state.all_devices().map(|device| &device.id).filter(|other| sites.contains(Some(&other.site())));
                 let similar = spalla_shared::suggest::nearest(id.as_str(), known.map(DeviceId::as_str));
                 let hint = similar.map(|similar| format!(". Did you mean `{similar}`?")).unwrap_or_default();
                 let message = format!("device `{id}` does not exist yet; a new device requires `profile`, e.g. `turnstile`{hint}");
@@ -110,8 +110,7 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
     let (device, attached, is_gateway_silent) = {
         let state = app.group.state().read();
         let entry = state
-            .devices
-            .get(&id)
+            .device_state(&id)
             .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
         (entry.device.clone(), entry.attached.clone(), reachability.is_gateway_silent(entry))
     };
@@ -152,7 +151,7 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
 
 /// A profile that the mesh does not have yet is taken from the library.
 fn protocol_of(state: &spalla_engine::State, profile: &str) -> Option<Protocol> {
-    state.profiles.get(profile).map_or_else(|| spalla_library::profile(profile)?.protocol(), |declared| declared.protocol())
+    state.profile(profile).map_or_else(|| spalla_library::profile(profile)?.protocol(), |declared| declared.protocol())
 }
 
 fn no_mqtt_login(id: &DeviceId) -> ApiError {
@@ -165,11 +164,11 @@ fn no_mqtt_login(id: &DeviceId) -> ApiError {
 async fn remote_problem(app: &App, id: &DeviceId) -> Option<(Option<DeviceView>, Option<NodeId>)> {
     let gateways = {
         let state = app.group.state().read();
-        let device = &state.devices.get(id)?.device;
+        let device = state.device(id)?;
         if device.connection.is_none() {
             protocol_of(&state, &device.profile)?;
         }
-        gateways_of(&state, &id.site())
+        state.gateways_of(&id.site())
     };
     let others = gateways.into_iter().filter(|node| *node != app.config.node);
     let asked = others.map(|node| async move { (app.remote_devices.telemetry(node, id).await.ok().flatten(), Some(node)) });
@@ -183,7 +182,7 @@ pub(crate) fn texts_by_name(parameters: &BTreeMap<Arc<str>, Arc<str>>) -> BTreeM
 /// The telemetry of a device, and the gateway that it comes from. The gateway to which the device is connected has it. For a disconnected
 /// device, use what this gateway has.
 pub(crate) async fn telemetry_of(app: &App, id: &DeviceId) -> (Option<DeviceView>, Option<NodeId>) {
-    let node = app.group.state().read().devices.get(id).and_then(|known| known.attached.as_ref()).map(|at| at.node);
+    let node = app.group.state().read().device_state(id).and_then(|known| known.attached.as_ref()).map(|at| at.node);
     let local = || app.devices.telemetry.device(id, wall_now());
     if node.is_none()
         && local().is_none_or(|view| view.problem.is_none())
@@ -209,8 +208,7 @@ async fn operate(
     let id = parse_device_id(&format!("{site}/{name}"))?;
     let device_with_login = |state: &spalla_engine::State| {
         let entry = state
-            .devices
-            .get(&id)
+            .device_state(&id)
             .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
         match &entry.device.bridge {
             Some(bridge) => Err(ApiError::invalid(format!(
@@ -240,11 +238,11 @@ async fn operate(
 pub(crate) fn door_findings(app: &App, devices: &[DeviceId]) -> Vec<String> {
     let state = app.group.state().read();
     let finding = |id: &DeviceId| {
-        let device = &state.devices.get(id)?.device;
-        let fix = device.missing_egress(state.profiles.get(&device.profile)?)?;
+        let device = state.device(id)?;
+        let fix = device.missing_egress(state.profile(&device.profile)?)?;
         Some(format!("`{id}` has no declared way out while no gateway works; {fix}: `spalla device check {id} --egress mechanical`"))
     };
-    let uncovered = devices.iter().filter_map(|id| state.devices.get(id)).flat_map(|known| {
+    let uncovered = devices.iter().filter_map(|id| state.device_state(id)).flat_map(|known| {
         let warnings = covers(&state, &known.device).into_iter().filter(|cover| cover.is_warning);
         warnings.map(move |cover| format!("`{}`: {}", known.device.id, cover.text))
     });
@@ -253,7 +251,7 @@ pub(crate) fn door_findings(app: &App, devices: &[DeviceId]) -> Vec<String> {
 
 /// Empty while a gateway runs a build without door modes: they are not in force then.
 pub(super) fn covers(state: &spalla_engine::State, device: &Device) -> Vec<CoverFinding> {
-    let profile = state.profiles.get(&device.profile).filter(|_| state.semantics >= spalla_shared::semantics::DOORS);
+    let profile = state.profile(&device.profile).filter(|_| state.semantics >= spalla_shared::semantics::DOORS);
     profile.map(|profile| device.cover_findings(profile)).unwrap_or_default()
 }
 
@@ -264,12 +262,12 @@ pub(super) fn require_device(app: &App, site: &str, name: &str) -> Result<Device
 }
 
 pub(crate) fn find_device(app: &App, id: &DeviceId) -> Option<Device> {
-    app.group.state().read().devices.get(id).map(|entry| entry.device.clone())
+    app.group.state().read().device_state(id).map(|entry| entry.device.clone())
 }
 
 /// Topic filters that the device publishes and subscribes to, for its configuration.
 pub(crate) fn mqtt_topics(app: &App, device: &Device) -> (Vec<String>, Vec<String>) {
-    let profile = app.group.state().read().profiles.get(&device.profile).cloned();
+    let profile = app.group.state().read().profile(&device.profile).cloned();
     if device.connection.is_some() || profile.as_ref().is_some_and(|profile| profile.driver.is_some()) {
         return (Vec::new(), Vec::new());
     }

@@ -34,8 +34,8 @@ async fn set(
     let id = require_device(&app, &site, &name)?.id;
     let mut stored = StoredDeviceSecret { devices: Vec::new(), installs_until: None };
     deploy::propose(&app.group, |state| {
-        let wiring_of = |known: &DeviceState| Wiring::read(state.profiles.get(&known.device.profile)?, &known.device.parameters).ok()?;
-        let wiring = state.devices.get(&id).and_then(wiring_of);
+        let wiring_of = |known: &DeviceState| Wiring::read(state.profile(&known.device.profile)?, &known.device.parameters).ok()?;
+        let wiring = state.device_state(&id).and_then(wiring_of);
         let mut secret = read(wiring.as_ref(), &body).map_err(ApiError::invalid)?;
         let place = wiring.as_ref().and_then(Wiring::place);
         let shares_key = |other: &DeviceState| place.is_some() && wiring_of(other).is_some_and(|other| other.place() == place);

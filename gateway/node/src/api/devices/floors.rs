@@ -8,7 +8,7 @@ use spalla_api::{ApiError, Data, Page};
 use spalla_shared::resource::{Floor, Picture};
 
 fn floors(app: &App, site: &str) -> Vec<Floor> {
-    app.group.state().read().sites.get(site).and_then(|site| site.floors.clone()).unwrap_or_default()
+    app.group.state().read().declared_site(site).and_then(|site| site.floors.clone()).unwrap_or_default()
 }
 
 pub fn routes() -> Routes {

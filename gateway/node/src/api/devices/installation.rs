@@ -26,13 +26,13 @@ async fn types(app: App, principal: Principal, ListDeviceTypes { query }: ListDe
     };
     let (mut types, system_doors) = tokio::task::spawn_blocking(built_in).await.map_err(|error| ApiError::internal(error.to_string()))?;
     // A profile of the mesh takes precedence over that of the library with the same name.
-    types.extend(app.group.state().read().profiles.values().filter(|profile| !profile.is_discovered()).map(|profile| describe(profile)));
+    types.extend(app.group.state().read().all_profiles().filter(|profile| !profile.is_discovered()).map(|profile| describe(profile)));
     for doors in &system_doors {
         mark_system_door(&mut types, doors, None);
     }
     if principal.decide(&app.group.state().read(), Verb::Connections, &Place::Everywhere).is_ok() {
         let state = app.group.state().read();
-        for connection in state.connections.values() {
+        for connection in state.all_connections() {
             if let Some(doors) = state.connector(&connection.connector).and_then(|connector| connector.doors.as_ref()) {
                 mark_system_door(&mut types, doors, Some((connection.name.to_string(), connection.title.to_string())));
             }

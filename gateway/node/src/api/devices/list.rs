@@ -44,16 +44,13 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
                 && query.profile.as_deref().is_none_or(|profile| *device.profile == *profile)
                 && device_group.as_deref().is_none_or(|group| device.groups.iter().any(|own| **own == *group))
                 && search.as_ref().is_none_or(|search| texts.iter().any(|text| folded(text).contains(search)))
-                && query
-                    .kind
-                    .as_deref()
-                    .is_none_or(|kind| state.profiles.get(&device.profile).is_some_and(|profile| is_kind(profile, kind)))
+                && query.kind.as_deref().is_none_or(|kind| state.profile(&device.profile).is_some_and(|profile| is_kind(profile, kind)))
         };
         let mut found: Vec<(String, &DeviceState)> = Vec::new();
         // The page of all buildings asks for the devices of each site.
         let of_site = query.site.as_ref().map(|site| format!("{site}/")).unwrap_or_default();
-        let devices = state.devices.range(DeviceId::new(&*of_site)..).take_while(|(id, _)| id.as_str().starts_with(&of_site));
-        for entry in devices.map(|(_, entry)| entry).filter(matches) {
+        let devices = state.devices_with_prefix(&of_site);
+        for entry in devices.filter(matches) {
             let online = reachability.is_online(entry);
             *totals.entry(if online { "online" } else { "offline" }).or_default() += 1;
             if query.online.is_none_or(|wanted| wanted == online) {
@@ -62,8 +59,8 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
         }
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-        let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profiles.get(&entry.device.profile), &reachability)).collect();
-        let contacts = page.iter().filter_map(|entry| state.devices.get(entry.device.contact.as_ref()?));
+        let rows: Vec<DeviceRow> = page.iter().map(|entry| row(entry, state.profile(&entry.device.profile), &reachability)).collect();
+        let contacts = page.iter().filter_map(|entry| state.device_state(entry.device.contact.as_ref()?));
         let gateways: BTreeSet<(NodeId, DeviceId)> =
             page.iter().copied().chain(contacts).filter_map(|entry| Some((last_gateway(entry)?, entry.device.id.clone()))).collect();
         (rows, total, next, gateways)

@@ -168,7 +168,7 @@ impl Service for RemoteDevicesService {
             }
             GetStill::METHOD => {
                 let still = async |GetStill(id)| {
-                    let camera = self.group.state().read().devices.get(&id).map(|known| known.device.clone());
+                    let camera = self.group.state().read().device_state(&id).map(|known| known.device.clone());
                     let Some(camera) = camera else { return Ok(Err(format!("there is no device `{id}`"))) };
                     Ok(cameras.still(&camera).await)
                 };

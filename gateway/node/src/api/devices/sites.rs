@@ -15,8 +15,7 @@ const TITLE_LEN_MAX: usize = 200;
 
 /// The declared sites, and those that only have a gateway.
 pub(crate) fn names(state: &spalla_engine::State) -> BTreeSet<&str> {
-    let of_members = state.roster.members.values().map(|member| member.site.as_str());
-    state.sites.keys().map(|name| &**name).chain(state.nodes.values().map(|node| node.site.as_str())).chain(of_members).collect()
+    state.declared_sites().map(|site| &*site.name).chain(state.sites_with_gateway().into_iter().map(SiteId::as_str)).collect()
 }
 
 /// One line for each site of `devices` that does not exist, also with `resources`. Devices may be declared before their gateway joins.
@@ -61,7 +60,7 @@ fn building(state: &spalla_engine::State, name: &str) -> Result<Building, ApiErr
     if !names(state).contains(name) {
         return Err(ApiError::not_found(format!("there is no site `{name}`; `spalla site list` shows all")));
     }
-    let site = state.sites.get(name);
+    let site = state.declared_site(name);
     Ok(Building {
         name: name.into(),
         title: site.map(|site| site.title.to_string()).unwrap_or_default(),
@@ -72,7 +71,7 @@ fn building(state: &spalla_engine::State, name: &str) -> Result<Building, ApiErr
 
 fn changed(state: &spalla_engine::State, name: &str, change: &BuildingChange) -> Result<Site, ApiError> {
     let time_zone = change.time_zone.as_deref().map(str::trim);
-    let mut site = match (state.sites.get(name), time_zone) {
+    let mut site = match (state.declared_site(name), time_zone) {
         // A declaration without floors keeps them.
         (Some(site), _) => Site { floors: None, time_zone: time_zone.map_or(site.time_zone.clone(), Into::into), ..Site::clone(site) },
         (None, _) if name.contains(|letter: char| letter == ':' || letter.is_whitespace()) => {

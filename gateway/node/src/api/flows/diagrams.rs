@@ -33,7 +33,7 @@ async fn instance(app: App, principal: Principal, DrawInstance { id }: DrawInsta
     let zone = {
         let state = app.group.state().read();
         let site = details.instance.group.site().unwrap_or_else(|| app.config.site.clone());
-        state.sites.get(site.as_str()).map(|site| site.time_zone.to_string()).unwrap_or_default()
+        state.time_zone_of(site.as_str()).unwrap_or_default().to_owned()
     };
     render(&app, &key, Some(Progress::from_instance(&json!(details), &zone))).await
 }
@@ -45,7 +45,7 @@ async fn timeline(
 ) -> Result<Read<Vec<TimelineStep>>, ApiError> {
     let (key, details) = instance_with_trace(&app, &principal, id).await?;
     let plan = find_plan(&app, &key)?;
-    let people = app.group.state().read().people.values().map(|person| (format!("user:{}", person.id), person.name.to_string())).collect();
+    let people = app.group.state().read().all_people().map(|person| (format!("user:{}", person.id), person.name.to_string())).collect();
     let steps = diagram::timeline(&plan, &json!(details), &people).into_iter().map(|moment| TimelineStep {
         at: moment.at,
         title: moment.title,
@@ -75,7 +75,7 @@ async fn instance_with_trace(app: &App, principal: &Principal, id: InstanceId) -
 }
 
 fn find_plan(app: &App, key: &FlowKey) -> Result<Arc<Plan>, ApiError> {
-    let plan = app.group.state().read().plans.get(key).cloned();
+    let plan = app.group.state().read().plan(key).cloned();
     plan.ok_or_else(|| ApiError::not_found(format!("flow `{key}` is not deployed; list deployed flows with `spalla flow list`")))
 }
 

@@ -68,7 +68,7 @@ async fn start(
         start.complete(&mut input, &key)?;
     }
     let input = FlowValue::from(&input);
-    let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
+    let on_behalf_of = app.group.state().read().creator_of_token(&by).cloned();
     let command = Command::StartInstance { flow, input, key: key.into(), by, on_behalf_of, reach };
     let (receipt, accepted) = propose_to(&group, command).await?;
     let instance = match accepted {
@@ -83,7 +83,7 @@ fn only_building(app: &App, principal: &Principal, flow: &FlowSelector) -> Optio
     let mesh = app.group.state().read();
     let current = mesh.current_flow(&format!("{}/{}", flow.namespace, flow.name)).filter(|_| flow.version.is_none())?;
     // Whoever opens or locks doors names the building.
-    let plan = mesh.plans.get(current).filter(|plan| plan.permission == Verb::Start && !plan.life_safety)?;
+    let plan = mesh.plan(current).filter(|plan| plan.permission == Verb::Start && !plan.life_safety)?;
     let mut sites = principal.buildings_to_start(&mesh, plan);
     sites.pop().filter(|_| sites.is_empty() && mesh.site_names().len() > 1)
 }
@@ -99,8 +99,7 @@ async fn catch_up(app: &App, principal: &Principal) {
 
 /// The enabled flow with this value of the tag `form`. A flow of the company takes precedence over one of the library.
 fn current_with_form(app: &App, form: &str) -> Result<FlowSelector, ApiError> {
-    let current = app.group.state().read().current_flows.clone();
-    let flow = versions::with_form(app, form).into_iter().filter(|flow| current.contains(flow));
+    let flow = versions::with_form(app, form).into_iter().filter(|flow| app.group.state().read().is_current_version(flow));
     let flow = flow.min_by_key(|flow| spalla_library::find(&flow.full_name()).is_some());
     let FlowKey { namespace, name, .. } =
         flow.ok_or_else(|| ApiError::not_found(format!("no enabled flow has the tag `form: {form}`; apply one, e.g. from the library")))?;

@@ -64,7 +64,7 @@ async fn stream(app: App, principal: Principal, FollowTrace { id, query }: Follo
         // A flow can name the building of its visit after its start.
         let current = app.local_groups().iter().find_map(|group| {
             let state = group.state().read();
-            state.instances.contains_key(&id).then(|| state.building_of_instance(&id))
+            state.has_instance(&id).then(|| state.building_of_instance(&id))
         });
         Sight::of(app, principal).sees_data(current.as_ref().unwrap_or(&site).as_ref(), &started_by).then_some(())
     };

@@ -74,8 +74,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
             let mut matching: Vec<Arc<Instance>> = {
                 let state = group.state().read();
                 state
-                    .instances
-                    .values()
+                    .open_instances()
                     .filter(|instance| matches_filter(instance) && sight.lists_running(&state, instance))
                     .cloned()
                     .collect()
@@ -199,8 +198,8 @@ async fn operate(app: App, principal: Principal, request: OperateInstance) -> Re
             )));
         }
     };
-    let group = app.find_group(&GroupQuery::default(), |state| state.instances.contains_key(&instance))?;
-    let running = group.state().read().instances.get(&instance).cloned();
+    let group = app.find_group(&GroupQuery::default(), |state| state.has_instance(&instance))?;
+    let running = group.state().read().instance(&instance).cloned();
     if let (OperatorAction::SetContext { context }, Some(running)) = (&mut action, &running) {
         crate::api::outside_text::mark_context(context, running);
     }

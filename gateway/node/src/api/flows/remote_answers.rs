@@ -16,7 +16,7 @@ pub(super) fn require_answerer(app: &App, principal: &Principal, id: &WorkItemId
     let sight = Sight::of(app, principal);
     let refusal = |group: &GroupRef| {
         let state = group.state().read();
-        state.work_items.get(id).map(|item| sight.remote_refusal(&state, item))
+        state.open_work_item(id).map(|item| sight.remote_refusal(&state, item))
     };
     match app.local_groups().iter().find_map(refusal) {
         None => Err(ApiError::not_found(format!("there is no open work item {id}"))),

@@ -34,7 +34,7 @@ pub fn routes() -> Routes {
 async fn forms(app: App, principal: Principal, _: ListRequestForms) -> Result<Page<RequestForm>, ApiError> {
     let mut rows: Vec<RequestForm> = {
         let mesh = app.group.state().read();
-        let current = mesh.current_flows.iter().filter_map(|key| mesh.plans.get(key)).filter(|plan| is_request(&mesh, plan));
+        let current = mesh.current_plans().filter(|plan| is_request(&mesh, plan));
         current.filter_map(|plan| form(&mesh, &principal, plan)).collect()
     };
     rows.sort_by(|one, other| one.title.cmp(&other.title));
@@ -43,13 +43,13 @@ async fn forms(app: App, principal: Principal, _: ListRequestForms) -> Result<Pa
 }
 
 fn is_request(mesh: &State, plan: &Plan) -> bool {
-    let Some(flow) = mesh.flows.get(&plan.key) else { return false };
+    let Some(flow) = mesh.flow(&plan.key) else { return false };
     let is_by_hand = plan.schedule.is_none() || input_kinds::is_declared(&flow.document);
     plan.permission == Verb::Start && is_by_hand && !plan.life_safety && flow.form().is_none()
 }
 
 fn form(mesh: &State, principal: &Principal, plan: &Plan) -> Option<RequestForm> {
-    let (flow, document) = (plan.key.full_name(), &mesh.flows.get(&plan.key)?.document);
+    let (flow, document) = (plan.key.full_name(), &mesh.flow(&plan.key)?.document);
     let start = StartInput::of(mesh, principal, &flow).filter(|start| start.is_possible() && principal.may_start(mesh, plan))?;
     let sites = principal.buildings_of_flow(mesh, plan);
     if sites.is_empty() && !(mesh.is_switched_on(&plan.key, None) && plan.scope == Scope::Mesh) {
@@ -77,14 +77,10 @@ fn form(mesh: &State, principal: &Principal, plan: &Plan) -> Option<RequestForm>
 fn offer_buildings(mesh: &State, schema: &mut serde_json::Value, sites: &[SiteId]) {
     let is_text = |site: &&mut serde_json::Value| site["type"] == "string" && site.get("enum").is_none() && !sites.is_empty();
     let Some(site) = schema.pointer_mut("/properties/site").filter(is_text) else { return };
-    let choices: Vec<_> = sites.iter().map(|name| json!({ "const": name, "title": site_title(mesh, name.as_str()) })).collect();
+    let choices: Vec<_> = sites.iter().map(|name| json!({ "const": name, "title": mesh.site_title(name.as_str()) })).collect();
     *site = json!({ "type": "string", "title": "Building", "oneOf": choices, "default": (sites.len() == 1).then(|| &sites[0]) });
     let others = schema["required"].as_array().into_iter().flatten().filter(|field| *field != "site").cloned();
     schema["required"] = [json!("site")].into_iter().chain(others).collect::<Vec<_>>().into();
-}
-
-pub(super) fn site_title(mesh: &State, site: &str) -> String {
-    mesh.sites.get(site).map(|known| &*known.title).filter(|title| !title.is_empty()).unwrap_or(site).to_owned()
 }
 
 async fn list(app: App, principal: Principal, ListRequests { query }: ListRequests) -> Result<Page<RequestRow>, ApiError> {
@@ -95,7 +91,7 @@ async fn list(app: App, principal: Principal, ListRequests { query }: ListReques
     let flows: BTreeSet<String> = {
         let mesh = app.group.state().read();
         let is_shown = !principal.is_tablet(&mesh);
-        mesh.plans.values().filter(|plan| is_shown && is_request(&mesh, plan)).map(|plan| plan.key.full_name()).collect()
+        mesh.all_plans().filter(|plan| is_shown && is_request(&mesh, plan)).map(|plan| plan.key.full_name()).collect()
     };
     let filter = InstanceFilter {
         flows: Some(flows),
@@ -132,8 +128,8 @@ struct Running {
 fn running(app: &App, sight: &Sight, id: &InstanceId) -> Option<Running> {
     app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        let (instance, site) = (state.instances.get(id)?, state.building_of_instance(id));
-        let items: Vec<_> = state.work_items.values().filter(|item| item.owner.instance() == Some(id)).collect();
+        let (instance, site) = (state.instance(id)?, state.building_of_instance(id));
+        let items: Vec<_> = state.open_work_items_of(id).collect();
         Some(Running {
             status: match instance.status {
                 _ if instance.incident.is_some() => "incident",
@@ -142,7 +138,7 @@ fn running(app: &App, sight: &Sight, id: &InstanceId) -> Option<Running> {
             },
             asked: items.iter().map(|item| item.to.to_string()).collect(),
             own_item: items.iter().find(|item| sight.may_answer(&state, item, site.as_ref())).map(|item| item.id.clone()),
-            is_request: state.flows.get(&instance.flow).is_some_and(|flow| input_kinds::is_declared(&flow.document)),
+            is_request: state.flow(&instance.flow).is_some_and(|flow| input_kinds::is_declared(&flow.document)),
             site,
         })
     })
@@ -165,7 +161,7 @@ async fn row(app: &App, principal: &Principal, sight: &Sight, stored: &InstanceR
 
     let mesh = app.group.state().read();
     let key = FlowKey { namespace: (*stored.namespace).into(), name: (*stored.name).into(), version: (*stored.version).into() };
-    let (document, plan) = (mesh.flows.get(&key).map(|flow| &flow.document), mesh.plans.get(&key));
+    let (document, plan) = (mesh.flow(&key).map(|flow| &flow.document), mesh.plan(&key));
     // Retention deletes a trace before its instance.
     let declared = document.filter(|_| !lines.is_empty()).map(milestones::of).unwrap_or_default();
     let steps = milestones::progress(&declared, &lines, stored.ended_at.is_some());
@@ -227,7 +223,7 @@ fn facts(mesh: &State, document: &Value, input: &Value) -> Vec<RequestFact> {
         let value = match (given.as_str(), kind) {
             (_, Some(InputKind::Credential)) => return None,
             _ if given.is_null() || given.as_array().is_some() || given.as_object().is_some() => return None,
-            (Some(site), _) if field == "site" => json!(site_title(mesh, site)),
+            (Some(site), _) if field == "site" => json!(mesh.site_title(site)),
             (Some(pool), Some(InputKind::Pool)) => json!(pool_title(mesh, pool)),
             (Some(id), Some(_)) => json!(name_of(mesh, id).as_deref().unwrap_or(id)),
             _ => given.into(),

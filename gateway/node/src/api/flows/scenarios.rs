@@ -15,6 +15,7 @@ use spalla_engine::flow_test::{World, scenario, setup};
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{GroupId, SiteId};
+use spalla_shared::resource::FlowSettings;
 use spalla_shared::resource::{self, Resource};
 use spalla_shared::time::Timestamp;
 use std::time::{Duration, Instant};
@@ -91,8 +92,7 @@ fn invalid(diagnostics: Vec<Diagnostic>) -> ApiError {
 /// The drafts, with the devices, people and settings of the mesh.
 struct Stage {
     resources: Vec<Resource>,
-    /// Has only the settings.
-    mesh: State,
+    settings: Vec<FlowSettings>,
 }
 
 impl Stage {
@@ -101,7 +101,7 @@ impl Stage {
         setup::set_time_zones(&mut resources, time_zones);
         let mut world = setup::create_world(clock, resources)?;
         // They were validated in the mesh, which has more than this world. Drafts take precedence.
-        world.state.settings = self.mesh.settings.clone().into_iter().chain(world.state.settings).collect();
+        world.add_missing_settings(self.settings.iter().cloned());
         Ok(world)
     }
 }
@@ -115,14 +115,14 @@ async fn simulate<T: Send + 'static>(
     let permit = RUNNING
         .try_acquire()
         .map_err(|_| ApiError::new(ErrorCode::Busy, "this gateway is playing the scenarios of another request; try again in a moment"))?;
-    let mut mesh = State::new(GroupId::mesh());
+    let mesh = State::new(GroupId::mesh());
     let mut resources = with_drafts(for_flow_tests(&app.group.state().read()), drafts);
     spalla_library::add_missing(&mesh, &mut resources)?;
-    mesh.settings = app.group.state().read().settings.clone();
+    let settings = app.group.state().read().settings_by_name().map(|(_, settings)| settings.clone()).collect();
     let (result_tx, result) = tokio::sync::oneshot::channel();
     let thread = std::thread::Builder::new().name("flow-test".into()).stack_size(STACK_SIZE);
     let started = thread.spawn(move || {
-        let played = play(Stage { resources, mesh });
+        let played = play(Stage { resources, settings });
         // Before the response, because the next request may follow at once.
         drop(permit);
         let _ = result_tx.send(played);

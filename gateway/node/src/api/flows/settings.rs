@@ -1,6 +1,5 @@
 //! The settings of a flow in a building, with everything that a form needs, and changes of single values.
 
-use super::requests::site_title;
 use super::start_rights::TOKEN_PREFIX;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -17,7 +16,7 @@ use spalla_library::{self as library, Kind};
 use spalla_shared::flow::plan::{AttributeMatch, Plan, Schedule};
 use spalla_shared::flow::settings::{Reference, Setting, SettingKind};
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::resource::{FlowSettings, Person, Resource};
+use spalla_shared::resource::{FlowSettings, Resource};
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -41,9 +40,9 @@ async fn show(app: App, principal: Principal, request: ShowFlowSettings) -> Resu
     principal.require(&app, Verb::View, &site.clone().map_or(Place::Everywhere, Place::Site))?;
     let state = app.group.state().read();
     let plan = plan_of(&state, &flow, site.as_ref())?;
-    let head = state.flows.get(&plan.key).and_then(|deployed| deployed.document.get("document"));
+    let head = state.flow(&plan.key).and_then(|deployed| deployed.document.get("document"));
     let summary = head.map(|head| head.get("summary").and_then(Value::as_str)).unwrap_or_else(|| Some(library::find(&flow)?.summary()));
-    let (is_deployed, is_current) = (head.is_some(), state.current_flows.contains(&plan.key));
+    let (is_deployed, is_current) = (head.is_some(), state.is_current_version(&plan.key));
     let data = FlowSettingsView {
         version: plan.key.version.to_string(),
         title: plan.title.to_string(),
@@ -51,7 +50,7 @@ async fn show(app: App, principal: Principal, request: ShowFlowSettings) -> Resu
         is_deployed,
         is_disabled: is_deployed && !is_current,
         enabled: is_deployed && state.is_enabled_at(&plan.key, site.as_ref()),
-        is_new_here: site.is_some() && !state.settings.contains_key(&*FlowSettings::name_of(&flow, site.as_ref())),
+        is_new_here: site.is_some() && state.settings_declared_for(&flow, site.as_ref()).is_none(),
         is_on: is_current && state.is_switched_on(&plan.key, site.as_ref()),
         settings: plan.settings.settings.iter().map(|setting| view(&state, &plan, site.as_ref(), setting)).collect(),
         starters: Some(starters(&state, &principal, &plan, site.as_ref())),
@@ -72,11 +71,11 @@ async fn change(app: App, principal: Principal, request: ChangeFlowSettings) -> 
     let title = FlowSettings::name_of(&flow, site.as_ref());
     let (before, resources) = {
         let state = app.group.state().read();
-        let before = state.settings.get(&*title).cloned();
+        let before = state.settings_declared_for(&flow, site.as_ref()).cloned();
         let plan = plan_of(&state, &flow, site.as_ref())?;
         let mut settings = changed(before.clone().unwrap_or_else(|| FlowSettings::new(&flow, site.as_ref())), &plan, &change)?;
         check_starters(&state, before.as_ref(), &settings)?;
-        if !state.flows.contains_key(&plan.key) {
+        if !state.is_flow_deployed(&plan.key) {
             settings.enabled = change.enabled.or(Some(true));
         }
         let mut resources = vec![Resource::Settings(settings.clone())];
@@ -85,7 +84,7 @@ async fn change(app: App, principal: Principal, request: ChangeFlowSettings) -> 
         refuse(&SettingsCheck::new(&state, &resources).errors(&settings))?;
         (before, resources)
     };
-    let is_unchanged = |state: &spalla_engine::State| match state.settings.get(&*title) == before.as_ref() {
+    let is_unchanged = |state: &spalla_engine::State| match state.settings_declared_for(&flow, site.as_ref()) == before.as_ref() {
         true => Ok(()),
         false => Err(ApiError::new(ErrorCode::Conflict, format!("another request has just changed {title}; try again"))),
     };
@@ -113,11 +112,11 @@ fn changed(mut settings: FlowSettings, plan: &Plan, change: &SettingsChange) -> 
 
 /// What can be entered in `starters`, with titles: the roles that exist or that somebody has, and the API tokens.
 fn possible_starters(state: &spalla_engine::State) -> BTreeMap<String, String> {
-    let held = state.people.values().flat_map(|person| &person.roles).map(|role| permission::known_assignment(state, role).0);
+    let held = state.roles_in_use().into_iter().map(|role| permission::known_assignment(state, role).0);
     let mut all: BTreeMap<String, String> =
         held.collect::<BTreeSet<_>>().into_iter().map(|role| (role.to_owned(), String::new())).collect();
     all.extend(permission::roles(state).into_iter().map(|role| (role.name.to_string(), role.title.to_string())));
-    all.extend(state.identity.api_tokens.values().map(|token| (format!("{TOKEN_PREFIX}{}", token.name), String::new())));
+    all.extend(state.api_tokens().map(|token| (format!("{TOKEN_PREFIX}{}", token.name), String::new())));
     all
 }
 
@@ -135,7 +134,7 @@ fn check_starters(state: &spalla_engine::State, before: Option<&FlowSettings>, a
 
 fn starters(state: &spalla_engine::State, principal: &Principal, plan: &Plan, site: Option<&SiteId>) -> StartersView {
     let declared = |site: Option<&SiteId>| -> Vec<String> {
-        let settings = state.settings.get(&*FlowSettings::name_of(&plan.key.full_name(), site));
+        let settings = state.settings_declared_for(&plan.key.full_name(), site);
         settings.iter().flat_map(|settings| &settings.starters).map(ToString::to_string).collect()
     };
     let sees_tokens = principal.decide(state, Verb::Flows, &Place::of(site)).is_ok();
@@ -170,7 +169,7 @@ fn plan_of(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>) -> R
     }
     let of_library = || SettingsCheck::new(state, std::slice::from_ref(Kind::Flow.get(flow)?.resource()?)).plan(flow);
     SettingsCheck::new(state, &[]).plan(flow).or_else(of_library).ok_or_else(|| {
-        let deployed: Vec<String> = state.flows.keys().map(|key| key.full_name()).collect();
+        let deployed: Vec<String> = state.flow_versions().map(|(key, _)| key.full_name()).collect();
         let near = suggest::nearest(flow, deployed.iter().map(String::as_str)).or_else(|| Kind::Flow.nearest(flow));
         let hint = near.map_or_else(|| "see `spalla library list` and `spalla flow list`".into(), |near| format!("did you mean `{near}`?"));
         ApiError::not_found(format!("there is no flow `{flow}`; {hint}"))
@@ -179,18 +178,18 @@ fn plan_of(state: &spalla_engine::State, flow: &str, site: Option<&SiteId>) -> R
 
 fn view(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, setting: &Setting) -> SettingView {
     let flow = plan.key.full_name();
-    let declared = |site| state.settings.get(&*FlowSettings::name_of(&flow, site))?.values.get(&setting.name);
+    let declared = |site| state.settings_declared_for(&flow, site)?.values.get(&setting.name);
     let (own, for_all) = (site.and_then(|site| declared(Some(site))), declared(None));
     let (value, source) = match (own, for_all) {
         (Some(value), _) => (value, SettingSource::Building),
         (None, Some(value)) => (value, SettingSource::AllBuildings),
         (None, None) => (&setting.default, SettingSource::Default),
     };
-    let is_held = |role: &str| holders(state, role, site).next().is_some();
+    let is_held = |role: &str| state.holders_of_role(role, site).next().is_some();
     let too_few_people = match (value, plan.settings.get(FIRE_CHIEFS)) {
         (Value::Int(needed), Some(chiefs)) if &*setting.name == "approvals" => {
             let role = view(state, plan, site, chiefs).value;
-            let people = role.as_str().map(|role| holders(state, role, site).count());
+            let people = role.as_str().map(|role| state.holders_of_role(role, site).count());
             people.filter(|people| usize::try_from(*needed).is_ok_and(|needed| (1..needed).contains(people)))
         }
         _ => None,
@@ -211,13 +210,6 @@ fn view(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, settin
     }
 }
 
-fn holders<'a>(state: &'a spalla_engine::State, role: &'a str, site: Option<&'a SiteId>) -> impl Iterator<Item = &'a Person> {
-    state.people.values().filter(|person| !person.roles.is_empty() && person.is_active()).filter(move |person| match site {
-        Some(_) => permission::holds(state, person, role, site),
-        None => permission::holds_anywhere(state, person, role),
-    })
-}
-
 fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, setting: &Setting) -> Option<Vec<SettingChoice>> {
     if !setting.choices.is_empty() {
         return Some(
@@ -225,13 +217,13 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
         );
     }
     let SettingKind::Reference(reference) = setting.kind else { return None };
-    if reference == Reference::Person && state.people.values().filter(|person| person.is_active()).nth(CHOICES_MAX).is_some() {
+    if reference == Reference::Person && state.active_people().nth(CHOICES_MAX).is_some() {
         return None;
     }
     let all = SettingsCheck::new(state, &[]).choices(reference).into_iter();
     let events = starting_events(plan, setting);
     let can_start = |device: &str| {
-        let profile = state.devices.get(&DeviceId::new(device)).and_then(|known| state.profiles.get(&known.device.profile));
+        let profile = state.profile_of(&DeviceId::new(device));
         profile.is_some_and(|profile| events.iter().any(|event| profile.declares_event(event)))
     };
     let is_useful = |name: &str| match reference {
@@ -242,8 +234,8 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
     };
     let here = all.filter(|(name, choice)| site.is_none_or(|site| choice.fits(site)) && is_useful(name));
     let declared_title = |name: &str| match reference {
-        Reference::Area | Reference::Place => state.areas.get(name)?.title.clone(),
-        Reference::Pool => state.pools.get(name)?.pool.title.clone(),
+        Reference::Area | Reference::Place => state.area(name)?.title.clone(),
+        Reference::Pool => state.pool(name)?.pool.title.clone(),
         _ => None,
     };
     let title = |name: &str, own: &str| declared_title(name).as_deref().unwrap_or(own).to_owned();
@@ -259,7 +251,7 @@ fn choices(state: &spalla_engine::State, plan: &Plan, site: Option<&SiteId>, set
     }
     let distinct = choices.into_iter().map(|(mut choice, sites)| {
         if !sites.is_empty() && uses.get(&choice.title).is_some_and(|count| *count > 1) {
-            let buildings: Vec<String> = sites.iter().map(|site| site_title(state, site.as_str())).collect();
+            let buildings: Vec<String> = sites.iter().map(|site| state.site_title(site.as_str()).to_owned()).collect();
             choice.title = format!("{} ({})", choice.title, buildings.join(", "));
         }
         choice

@@ -12,7 +12,7 @@ pub fn routes() -> Routes {
 
 async fn show(app: App, ShowFlowSource { namespace, name, version }: ShowFlowSource) -> Result<Read<FlowSource>, ApiError> {
     let key = FlowKey { namespace: namespace.into(), name: name.into(), version: version.into() };
-    let flow = app.group.state().read().flows.get(&key).cloned();
+    let flow = app.group.state().read().flow(&key).cloned();
     let flow =
         flow.ok_or_else(|| ApiError::not_found(format!("flow `{key}` is not deployed; list deployed flows with `spalla flow list`")))?;
     let of_library = || {

@@ -4,7 +4,6 @@
 
 use crate::api::access::visits::input::{self, refusal};
 use crate::auth::Principal;
-use crate::visits::{person_name, place_title};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 use spalla_api::access::visits::booking::RefusedField;
@@ -33,7 +32,7 @@ impl<'a> StartInput<'a> {
     pub fn of(mesh: &'a State, principal: &'a Principal, flow: &str) -> Option<Self> {
         let has = |verb, place| principal.decide(mesh, verb, &place).is_ok();
         // Of all versions, because the caller can name an older one.
-        let versions = mesh.flows.iter().filter(|(key, _)| key.has_name(flow));
+        let versions = mesh.versions_of_flow(flow);
         Some(Self {
             mesh,
             starter: principal.person()?,
@@ -83,7 +82,7 @@ impl<'a> StartInput<'a> {
                 false => forbidden("for-others", "starting this flow for somebody else"),
             },
             (InputKind::Credential, Some(id)) if !self.acts_for_others => {
-                let is_own = self.mesh.credentials.get(&CredentialId::new(id)).is_some_and(|own| *own.holder == *self.starter);
+                let is_own = self.mesh.credential(&CredentialId::new(id)).is_some_and(|own| *own.holder == *self.starter);
                 if is_own { Ok(None) } else { forbidden("for-others", "naming the credential of somebody else") }
             }
             // A new employee may not be declared yet.
@@ -100,7 +99,7 @@ impl<'a> StartInput<'a> {
     }
 
     fn person(&self, field: &str, text: &str) -> Result<String, ApiError> {
-        if self.mesh.people.contains_key(text) {
+        if self.mesh.has_person(text) {
             return Ok(text.to_owned());
         }
         let found = input::host(self.mesh, text, |_| true);
@@ -132,14 +131,13 @@ impl<'a> StartInput<'a> {
         property.remove("examples");
         let mut choices: Vec<(String, &str)> = match kind {
             InputKind::Area => {
-                let near =
-                    mesh.areas.values().filter(|area| sites.is_empty() || area.doors.iter().all(|door| sites.contains(&door.site())));
-                near.map(|area| (place_title(mesh, &area.name), &*area.name)).collect()
+                let near = mesh.all_areas().filter(|area| sites.is_empty() || area.doors.iter().all(|door| sites.contains(&door.site())));
+                near.map(|area| (mesh.place_title(&area.name), &*area.name)).collect()
             }
-            InputKind::Pool => mesh.pools.keys().map(|name| (pool_title(mesh, name), &**name)).collect(),
+            InputKind::Pool => mesh.all_pools().map(|known| &known.pool.name).map(|name| (pool_title(mesh, name), &**name)).collect(),
             InputKind::Requester => {
-                let name = person_name(mesh, self.starter);
-                let is_shared = mesh.people.values().any(|other| *other.name == *name && *other.id != *self.starter);
+                let name = mesh.person_name(self.starter);
+                let is_shared = mesh.all_people().any(|other| *other.name == *name && *other.id != *self.starter);
                 property.insert("default".into(), if is_shared { self.starter.into() } else { name.into() });
                 Vec::new()
             }
@@ -153,7 +151,7 @@ impl<'a> StartInput<'a> {
 }
 
 pub(super) fn pool_title(mesh: &State, name: &str) -> String {
-    mesh.pools.get(name).and_then(|known| known.pool.title.as_deref()).map_or_else(|| sentence_case(name), str::to_owned)
+    mesh.pool(name).and_then(|known| known.pool.title.as_deref()).map_or_else(|| sentence_case(name), str::to_owned)
 }
 
 /// `4839-2017`.

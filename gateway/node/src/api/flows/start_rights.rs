@@ -30,7 +30,7 @@ impl Principal {
 
     /// Whether the caller may start the flow by hand in one building at least.
     pub fn may_start(&self, mesh: &State, plan: &Plan) -> bool {
-        let has_list = || mesh.settings.values().any(|settings| !settings.starters.is_empty() && plan.key.has_name(&settings.flow));
+        let has_list = || mesh.settings_with_starters(&plan.key).next().is_some();
         let start = Start { mesh, principal: self, flow: plan.key.clone(), verb: plan.permission };
         (self.sites(mesh, plan.permission) != Sites::none() || has_list()) && start.reach().sites().is_none_or(|sites| !sites.is_empty())
     }
@@ -90,7 +90,7 @@ impl Start<'_> {
         if let PrincipalKind::Token { name, .. } = &self.principal.kind {
             return starter.strip_prefix(TOKEN_PREFIX) == Some(&**name);
         }
-        let person = self.principal.person().and_then(|id| self.mesh.people.get(id));
+        let person = self.principal.person().and_then(|id| self.mesh.person(id));
         // A role that is limited to some buildings counts in these only.
         let limit = permission::role(self.mesh, starter).sites;
         let applies = limit.is_empty() || site.is_some_and(|site| limit.iter().any(|own| **own == *site.as_str()));
@@ -98,8 +98,7 @@ impl Start<'_> {
     }
 
     fn reach(&self) -> Reach {
-        let mut with_own_list =
-            self.mesh.settings.values().filter(|settings| !settings.starters.is_empty() && self.flow.has_name(&settings.flow));
+        let mut with_own_list = self.mesh.settings_with_starters(&self.flow);
         if self.is_allowed(None) && with_own_list.all(|settings| self.is_allowed(settings.site.as_ref())) {
             return Reach::default();
         }
@@ -141,7 +140,7 @@ pub(super) fn require_start(
 ) -> Result<Reach, ApiError> {
     let strictest = {
         let state = group.state().read();
-        let versions = state.plans.iter().filter(|(key, _)| key.namespace == flow.namespace && key.name == flow.name);
+        let versions = state.plans_named(&flow.namespace, &flow.name);
         // The version that starts is chosen later, so the strictest permission of all versions is required.
         versions.map(|(key, plan)| (plan.permission, key.clone())).max()
     };

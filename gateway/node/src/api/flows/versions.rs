@@ -32,19 +32,18 @@ async fn list(app: App, principal: Principal, ListFlows { query }: ListFlows) ->
         let sees_all = principal.person().is_none() || has(Verb::View);
         // One pass over all instances instead of one per flow: the lock blocks `apply`.
         let mut running: BTreeMap<&FlowKey, usize> = BTreeMap::new();
-        let instances = sees_all.then(|| state.instances.values()).into_iter().flatten();
+        let instances = sees_all.then(|| state.open_instances()).into_iter().flatten();
         for instance in instances.filter(|instance| sight.lists_running(&state, instance)) {
             *running.entry(&instance.flow).or_default() += 1;
         }
         state
-            .flows
-            .iter()
+            .flow_versions()
             .filter(|(key, _)| query.flow.as_deref().is_none_or(|flow| key.full_name() == flow))
             .filter(|(_, flow)| query.form.as_deref().is_none_or(|form| flow.form() == Some(form)))
-            .map(|(key, flow)| (key, flow, flow.enabled && state.plans.get(key).is_some_and(|plan| principal.may_start(&state, plan))))
+            .map(|(key, flow)| (key, flow, flow.enabled && state.plan(key).is_some_and(|plan| principal.may_start(&state, plan))))
             .filter(|(.., may_start)| sees_all || *may_start)
             .map(|(key, flow, may_start)| {
-                let plan = state.plans.get(key);
+                let plan = state.plan(key);
                 let row = FlowRow {
                     flow: key.to_string(),
                     namespace: key.namespace.to_string(),
@@ -60,7 +59,7 @@ async fn list(app: App, principal: Principal, ListFlows { query }: ListFlows) ->
                     start_sites: plan.filter(|_| may_start).map(|plan| principal.buildings_to_start(&state, plan)).unwrap_or_default(),
                     hash: flow.hash.to_string(),
                     enabled: flow.enabled,
-                    current: state.current_flows.contains(key),
+                    current: state.is_current_version(key),
                     deployed_at: flow.deployed_at.into(),
                     running: running.get(key).copied().unwrap_or(0),
                 };
@@ -80,7 +79,7 @@ pub(crate) fn with_form(app: &App, form: &str) -> BTreeSet<FlowKey> {
 async fn check(app: App, principal: Principal, CheckFlow { query, body: Yaml(text) }: CheckFlow) -> Result<Data<FlowCheck>, ApiError> {
     let connections: BTreeMap<_, _> = {
         let state = app.group.state().read();
-        let connections = state.connections.values();
+        let connections = state.all_connections();
         connections.map(|connection| (connection.name.clone(), state.connector(&connection.connector).cloned())).collect()
     };
     let names = spalla_engine::declare::missing_names::DeclaredNames::new(&app.group.state().read(), &[]);

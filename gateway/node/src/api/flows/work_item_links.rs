@@ -72,7 +72,7 @@ fn check_creation(app: &App, principal: &Principal, question: &Question, person:
         Some(_) => return Err(ApiError::new(ErrorCode::Forbidden, "a link answers for its person, so you can create only your own")),
         None => {
             principal.require_in(app, &mesh, Verb::People, &Place::Everywhere)?;
-            let roles = mesh.people.get(person.as_str()).map_or(&[][..], |person| &person.roles);
+            let roles = mesh.person(person.as_str()).map_or(&[][..], |person| &person.roles);
             roles.iter().try_for_each(|role| principal.require_role(app, &mesh, &permission::role(&mesh, role)))?;
         }
     }
@@ -90,7 +90,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
     let (link, open) = verify(&app, &token)?;
     let name_of = |person: &str| {
         let state = app.group.state().read();
-        state.people.get(person).map(|person| person.name.to_string()).filter(|name| !name.is_empty())
+        state.known_name(person).map(str::to_owned)
     };
     let person = LinkPerson { id: link.person.to_string(), name: name_of(&link.person) };
     let named = |by: &Actor, choice: Option<&str>, at: Timestamp| LinkAnswer {
@@ -175,21 +175,13 @@ async fn answer(app: App, AnswerWorkItemLink { token, body }: AnswerWorkItemLink
 }
 
 async fn require_known(app: &App, link: &WorkItemLink) -> Result<(), ApiError> {
-    let may_approve = |site: &SiteId| {
-        let (mesh, place) = (app.group.state().read(), Place::Site(site.clone()));
-        mesh.people.get(&link.person).is_some_and(|person| permission::decide(&mesh, &person.roles, Verb::Approve, &place).is_ok())
-    };
+    let may_approve = |site: &SiteId| app.group.state().read().roles_allow(&link.person, Verb::Approve, &Place::Site(site.clone()));
     work_items::require_known(app, &link.work_item, may_approve).await
 }
 
 /// Whether the person may approve at all, or has completed the work item.
 async fn may_repeat(app: &App, link: &WorkItemLink) -> Result<bool, ApiError> {
-    let may_approve = {
-        let mesh = app.group.state().read();
-        mesh.people
-            .get(&link.person)
-            .is_some_and(|person| permission::decide(&mesh, &person.roles, Verb::Approve, &Place::Anywhere).is_ok())
-    };
+    let may_approve = app.group.state().read().roles_allow(&link.person, Verb::Approve, &Place::Anywhere);
     if may_approve {
         return Ok(true);
     }
@@ -220,7 +212,7 @@ fn find(app: &App, id: &WorkItemId) -> Option<(GroupRef, Question)> {
     app.local_groups().into_iter().find_map(|group| {
         let question = {
             let state = group.state().read();
-            Question::of(&state, state.work_items.get(id)?)
+            Question::of(&state, state.open_work_item(id)?)
         };
         Some((group, question))
     })

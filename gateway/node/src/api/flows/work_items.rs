@@ -17,8 +17,8 @@ use spalla_api::flows::work_items::{
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_engine::command::WorkItemAction;
+use spalla_engine::core::local_time;
 use spalla_engine::core::permission::{self, Place};
-use spalla_engine::core::{dedupe, local_time};
 use spalla_engine::state::approval::Covers;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Accepted, Command, State};
@@ -51,13 +51,10 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
     let mut items: Vec<(TimeKey, Found)> = Vec::new();
     for group in app.requested_groups(&GroupQuery { group: query.group, site: None })? {
         let state = group.state().read();
-        let is_of_flow = |item: &&WorkItem| {
-            let instance = item.owner.instance().and_then(|id| state.instances.get(id));
-            flows.as_ref().is_none_or(|flows| instance.is_some_and(|instance| flows.contains(&instance.flow)))
-        };
+        let is_of_flow =
+            |item: &&WorkItem| flows.as_ref().is_none_or(|flows| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
         let matching = state
-            .work_items
-            .values()
+            .open_work_items()
             .filter(|item| query.to.as_deref().is_none_or(|to| &*item.to == to))
             .filter(|item| query.instance.as_deref().is_none_or(|id| item.owner.instance().is_some_and(|own| own.as_str() == id)))
             .filter(is_of_flow)
@@ -87,7 +84,7 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     let sight = Sight::of(&app, &principal);
     let found = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        let item = state.work_items.get(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
+        let item = state.open_work_item(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
         Some((group.id().clone(), state.building_of_work_item(&item), item))
     });
     if found.is_none() {
@@ -160,7 +157,7 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
 /// That of a change also gets `names`, and how many `more` there are: what the change is about, for a title in any language.
 fn data(mesh: &State, item: &WorkItem) -> serde_json::Value {
     let mut data: serde_json::Value = (&item.data).into();
-    let pending = item.data.get("change").and_then(Value::as_str).and_then(|id| mesh.pending_changes.get(id));
+    let pending = item.data.get("change").and_then(Value::as_str).and_then(|id| mesh.pending_change(id));
     if let Some((pending, fields)) = pending.filter(|pending| pending.work_items.contains(&item.id)).zip(data.as_object_mut()) {
         fields.insert("names".into(), change_effect::names(mesh, &pending.change).into());
         fields.insert("more".into(), change_effect::names_omitted(&pending.change).into());
@@ -173,11 +170,11 @@ fn covers(mesh: &State, item: &WorkItem) -> Option<WorkItemCovers> {
     let is_of_flow = item.owner.instance().is_some() && matches!(item.kind, WorkItemKind::Approval { .. });
     let covers = Some(Covers::of(&item.data)).filter(|covers| is_of_flow && *covers != Covers::default())?;
     let named = |id: &Arc<str>, name: Option<&Arc<str>>| name.filter(|name| !name.is_empty()).unwrap_or(id).to_string();
-    let person = |id: &Arc<str>| named(id, mesh.people.get(id.strip_prefix("user:").unwrap_or(id)).map(|person| &person.name));
-    let door = |id: &Arc<str>| named(id, mesh.devices.get(&DeviceId::new(id)).map(|door| &door.device.title));
+    let person = |id: &Arc<str>| named(id, mesh.person(id.strip_prefix("user:").unwrap_or(id)).map(|person| &person.name));
+    let door = |id: &Arc<str>| named(id, mesh.device_state(&DeviceId::new(id)).map(|door| &door.device.title));
     Some(WorkItemCovers {
         holders: covers.holders.iter().map(person).collect(),
-        areas: covers.areas.iter().map(|name| named(name, mesh.areas.get(name).and_then(|area| area.title.as_ref()))).collect(),
+        areas: covers.areas.iter().map(|name| named(name, mesh.area(name).and_then(|area| area.title.as_ref()))).collect(),
         doors: covers.doors.iter().map(door).collect(),
         until: covers.until.map(Into::into),
     })
@@ -201,7 +198,7 @@ async fn complete(
 fn require_approve(app: &App, principal: &Principal, id: &WorkItemId) -> Result<(), ApiError> {
     let found = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        state.work_items.get(id).map(|item| (item.to.clone(), state.building_of_work_item(item)))
+        state.open_work_item(id).map(|item| (item.to.clone(), state.building_of_work_item(item)))
     });
     let mesh = app.group.state().read();
     let unknown = if principal.person().is_some() { Place::Anywhere } else { Place::Everywhere };
@@ -226,11 +223,11 @@ pub(crate) async fn answer(
         return Ok(Data { data: WorkItemAnswered { index: voted.index, duplicate: voted.is_duplicate, changed: Some(changed) } });
     }
     // Of a work item that is closed, only the keys of its answers show where and what it was.
-    let has_key = |state: &State, key: &str| state.dedupe_entries.contains_key(&dedupe::work_item_key(key));
-    let repeated_vote = vote_key.filter(|key| has_key(&app.group.state().read(), key));
+
+    let repeated_vote = vote_key.filter(|key| app.group.state().read().has_answer_with_key(key));
     // Another choice is another answer, not a repetition.
     let key = repeated_vote.unwrap_or_else(|| format!("{id}/{by}/{}", client_key.or(completion.choice.as_deref()).unwrap_or_default()));
-    let group = app.find_group(&GroupQuery::default(), |state| state.work_items.contains_key(&id) || has_key(state, &key))?;
+    let group = app.find_group(&GroupQuery::default(), |state| state.is_work_item_open(&id) || state.has_answer_with_key(&key))?;
     let by_link = by_link && group.state().read().semantics >= GOVERNANCE;
     let action = match (completion.choice, completion.answers.as_ref().map(Value::from)) {
         (Some(choice), None) if by_link => WorkItemAction::ChooseByLink { choice: choice.into(), comment },

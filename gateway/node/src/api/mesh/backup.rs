@@ -18,7 +18,7 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, _: ListBackups) -> Result<Read<Vec<GatewayBackups>>, ApiError> {
     let members = app.members.status().await.members;
-    let schedule = app.group.state().read().organisation.as_ref().and_then(|organisation| organisation.backups.clone());
+    let schedule = app.group.state().read().declared_organisation().and_then(|organisation| organisation.backups.clone());
     let gateways = members.into_iter().map(|member| GatewayBackups {
         node: member.node,
         is_scheduled: schedule.as_ref().is_some_and(|schedule| schedule.applies_at(member.site.as_str())),

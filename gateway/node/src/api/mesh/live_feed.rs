@@ -200,7 +200,7 @@ async fn follow_gateway(events: broadcast::Sender<Arc<FeedEvent>>, app: App, nod
         let page = app.remote_devices.changes(node, after).await;
         if page.is_ok() != reachable {
             reachable = page.is_ok();
-            let site = app.group.state().read().roster.members.get(&node).map(|member| member.site.clone());
+            let site = app.group.state().read().mesh_member(&node).map(|member| member.site.clone());
             let _ = events.send(Arc::new(FeedEvent::Gateway { node, site, reachable }));
         }
         match page {
@@ -222,7 +222,7 @@ fn device_change(node: NodeId, id: DeviceId, view: &crate::devices::telemetry::D
 fn log_positions(app: &App) -> LogPositions {
     let position = |group: &GroupRef| {
         let state = group.state().read();
-        (group.id().clone(), LogPosition { applied: state.applied, changes: state.changes })
+        (group.id().clone(), LogPosition { applied: state.applied_index(), changes: state.changed_topics() })
     };
     app.local_groups().iter().map(position).collect()
 }

@@ -144,7 +144,12 @@ async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<
     let hashed_group = group.clone();
     let digest = tokio::task::spawn_blocking(move || {
         let state = hashed_group.state().read().snapshot();
-        StateDigest { applied: state.applied, digest: state.digest(), audit_seq: state.audit.seq, audit_head: state.audit.head.to_string() }
+        StateDigest {
+            applied: state.applied_index(),
+            digest: state.digest(),
+            audit_seq: state.audit_chain().seq,
+            audit_head: state.audit_chain().head.to_string(),
+        }
     });
     let data = digest.await.map_err(|error| ApiError::internal(error.to_string()))?;
     Ok(Read { data, freshness: group.state_freshness() })

@@ -21,7 +21,7 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let mesh = app.group.state().read();
     // By site: its gateways that are silent, and all of them.
     let mut counts: BTreeMap<&SiteId, (usize, usize)> = BTreeMap::new();
-    for (node, member) in mesh.roster.members.iter().filter(|(_, member)| sites.contains(Some(&member.site))) {
+    for (node, member) in mesh.mesh_members().filter(|(_, member)| sites.contains(Some(&member.site))) {
         let (without_answer, all) = counts.entry(&member.site).or_default();
         *without_answer += usize::from(silent.contains(node));
         *all += 1;

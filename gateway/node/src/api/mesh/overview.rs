@@ -47,7 +47,7 @@ impl PassageCache {
         let mut counted = self.0.lock().await;
         counted.counts.retain(|count| count.recorded >= first);
         // Otherwise records with an earlier time can still arrive.
-        let has_applied_all = now.since(app.group.state().read().clock) < SETTLE_MS.unsigned_abs() && !app.group.freshness().stale;
+        let has_applied_all = now.since(app.group.state().read().log_time()) < SETTLE_MS.unsigned_abs() && !app.group.freshness().stale;
         let is_complete = has_applied_all && app.history.gaps(GroupId::mesh()).await?.is_empty();
         let newest = app.history.passage_counts(counted.until.max(first)).await?;
         let all = counted.counts.iter().chain(&newest).cloned().collect();
@@ -109,7 +109,7 @@ async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Ov
         });
     }
     let buildings = days.into_iter().map(|(site, day)| (site, day.figures)).collect();
-    let was_restored = app.group.state().read().calls.restored_at.is_some_and(|at| now.since(at) < RESTORE_NOTICE_MS);
+    let was_restored = app.group.state().read().restored_at().is_some_and(|at| now.since(at) < RESTORE_NOTICE_MS);
     Ok(app.read(Overview { buildings, hours, has_passages: passages.is_ok(), was_restored }))
 }
 
@@ -128,7 +128,7 @@ fn days_with_devices(
         days.insert(site, Day { rules, start, end, figures: BuildingFigures::default() });
     }
     for (site, Day { figures, .. }) in &mut days {
-        let calendar = mesh.sites.get(site.as_str()).and_then(|site| mesh.access_rules.calendars.get(site.calendar()?));
+        let calendar = mesh.holidays_at(site);
         figures.lacks_holidays = calendar.is_some_and(|calendar| calendar.has_run_out(&now.plus(HOLIDAY_NOTICE_MS).to_rfc3339()));
         for device in mesh.devices_at(site) {
             figures.devices_online += usize::from(reachability.is_online(device));

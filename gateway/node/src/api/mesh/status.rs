@@ -31,16 +31,16 @@ async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<
     let gauges = app.gauges.read().into_iter().map(|metric| (metric.name.to_owned(), metric.value)).collect();
     let data = {
         let state = app.group.state().read();
-        let count = |status| state.instances.values().filter(|instance| instance.status == status).count();
-        let online = state.devices.values().filter(|device| reachability.is_online(device)).count();
-        let nodes = state.nodes.iter().map(|(id, node)| StartedGateway {
+        let count = |status| state.open_instances().filter(|instance| instance.status == status).count();
+        let online = state.device_states().filter(|device| reachability.is_online(device)).count();
+        let nodes = state.started_gateways().map(|(id, node)| StartedGateway {
             node: *id,
             site: node.site.clone(),
             boot: node.boot,
             version: node.version.to_string(),
             up_at: node.up_at.into(),
         });
-        let lease = state.outbox.lease_holder.as_ref();
+        let lease = state.cloud_outbox().lease_holder.as_ref();
         GatewayStatus {
             organisation: app.config.organisation.clone(),
             mesh: app.config.mesh.clone(),
@@ -51,26 +51,26 @@ async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<
             role: if leadership.is_self { GatewayRole::Leader } else { GatewayRole::Follower },
             leader: freshness.current_leader(),
             term: leadership.term,
-            applied: state.applied,
-            clock: state.clock.into(),
+            applied: state.applied_index(),
+            clock: state.log_time().into(),
             nodes: nodes.collect(),
-            flows: state.flows.len(),
+            flows: state.flow_versions().len(),
             instances: InstanceTotals {
                 running: count(InstanceStatus::Running),
                 suspended: count(InstanceStatus::Suspended),
-                incidents: state.instances.values().filter(|instance| instance.incident.is_some()).count(),
-                started: state.counters.started,
-                completed: state.counters.completed,
-                faulted: state.counters.faulted,
-                cancelled: state.counters.cancelled,
+                incidents: state.count_incidents(),
+                started: state.totals().started,
+                completed: state.totals().completed,
+                faulted: state.totals().faulted,
+                cancelled: state.totals().cancelled,
             },
-            devices: DeviceTotals { known: state.devices.len(), online, plain_mqtt_open: app.config.devices.is_plain_mqtt_open() },
-            work_items_open: state.work_items.len(),
-            effects_open: state.effects.len(),
+            devices: DeviceTotals { known: state.count_devices(), online, plain_mqtt_open: app.config.devices.is_plain_mqtt_open() },
+            work_items_open: state.open_work_items().len(),
+            effects_open: state.open_effects().len(),
             outbox: OutboxStatus {
-                newest_seq: state.outbox.newest_seq,
-                acknowledged_seq: state.outbox.acknowledged_seq,
-                backlog: state.outbox.items.len(),
+                newest_seq: state.cloud_outbox().newest_seq,
+                acknowledged_seq: state.cloud_outbox().acknowledged_seq,
+                backlog: state.cloud_backlog(),
                 lease_holder: lease.map(|lease| UplinkLease { node: lease.node, epoch: lease.epoch, until: lease.until }),
             },
             groups,
@@ -87,7 +87,7 @@ fn token_warnings(app: &App, principal: &Principal) -> Vec<WarnedToken> {
     let state = app.group.state().read();
     let may_see = principal.decide(&state, Verb::View, &Place::Everywhere).is_ok();
     let mut warned = Vec::new();
-    for token in state.identity.api_tokens.values().filter(|_| may_see) {
+    for token in state.api_tokens().filter(|_| may_see) {
         let row = |warning| WarnedToken { name: token.name.to_string(), expires_at: token.expires_at.into(), warning };
         warned.extend(tokens::warnings(&state, token, now).into_iter().map(row));
     }
@@ -105,16 +105,16 @@ pub(super) fn group_summaries(app: &App) -> Vec<GroupSummary> {
             leader: freshness.current_leader(),
             last_leader: freshness.last_known_leader(),
             term,
-            applied: state.applied,
+            applied: state.applied_index(),
             voter,
-            running: state.instances.len(),
+            running: state.open_instances().len(),
             stale: freshness.stale,
             leader_seen_ms: freshness.leader_seen_ms,
-            declared_index: state.declared_index,
-            mirrored_index: state.mesh_mirror.as_ref().map(|mirror| mirror.mirrored_index),
-            pending_items: state.relay.outboxes.values().map(|outbox| outbox.pending_len()).sum(),
-            lost_events: lost_events(&state),
-            mesh_seen_at: state.mesh_mirror.as_ref().and_then(|mirror| mirror.last_contact_at).map(Into::into),
+            declared_index: state.declarations_index(),
+            mirrored_index: state.mirrored_index(),
+            pending_items: state.relay_backlog().pending,
+            lost_events: state.relay_backlog().lost,
+            mesh_seen_at: state.mesh_seen_at().map(Into::into),
         }
     };
     app.local_groups().iter().map(summary).collect()
@@ -146,18 +146,13 @@ async fn metrics(app: App, _: ShowMetrics) -> Result<Raw, ApiError> {
     Ok(Raw::new(([(header::CONTENT_TYPE, metric::CONTENT_TYPE)], metric::encode(&registry))))
 }
 
-/// Events that the group has dropped because its queue for another group was full.
-fn lost_events(state: &spalla_engine::State) -> u64 {
-    state.relay.outboxes.values().filter_map(|outbox| outbox.loss.as_ref()).map(|loss| loss.count).sum()
-}
-
 /// Flows of the mesh open doors, and so does the group of this gateway's site.
 fn metrics_of_openings(app: &App) -> [Metric; 2] {
     let (mut attempts, mut unknown) = (0, 0);
     for group in app.local_groups().iter().filter(|group| group.id().site().is_none_or(|site| site == app.config.site)) {
         let state = group.state().read();
-        attempts += state.counters.opening_attempts;
-        unknown += state.counters.opening_unknown;
+        attempts += state.totals().opening_attempts;
+        unknown += state.totals().opening_unknown;
     }
     [
         Metric::new("opening_attempts_total", attempts, "Opening commands attempted in the mesh and at the site of this gateway."),
@@ -173,10 +168,10 @@ fn metrics_of_openings(app: &App) -> [Metric; 2] {
 fn metrics_of_relay(app: &App) -> [Metric; 3] {
     let (mut pending, mut packed, mut lost) = (0, 0, 0);
     for group in app.local_groups() {
-        let state = group.state().read();
-        pending += state.relay.outboxes.values().map(|outbox| outbox.pending_len() as u64).sum::<u64>();
-        packed += state.relay.outboxes.values().map(|outbox| outbox.packs_size() as u64).sum::<u64>();
-        lost += lost_events(&state);
+        let backlog = group.state().read().relay_backlog();
+        pending += backlog.pending as u64;
+        packed += backlog.packed_size as u64;
+        lost += backlog.lost;
     }
     [
         Metric::new("relay_pending_items", pending, "Events and requests that groups at this gateway have not delivered to other groups."),
@@ -191,19 +186,23 @@ fn metrics_of_relay(app: &App) -> [Metric; 3] {
 
 /// The same at all gateways that have applied the same entries.
 fn metrics_of_mesh(state: &spalla_engine::State) -> [Metric; 14] {
-    let counters = &state.counters;
-    let alarms = |fits: fn(&Cause) -> bool| state.connection_alarms.iter().filter(|(alarm, _)| fits(&alarm.cause)).count() as u64;
+    let counters = state.totals();
+    let alarms = |fits: fn(&Cause) -> bool| state.open_connection_alarms().filter(|alarm| fits(&alarm.cause)).count() as u64;
     [
-        Metric::new("applied_index", state.applied, "Newest entry of the mesh's log that this gateway has applied."),
-        Metric::new("instances", state.instances.len() as u64, "Flow instances in the mesh that have not ended."),
+        Metric::new("applied_index", state.applied_index(), "Newest entry of the mesh's log that this gateway has applied."),
+        Metric::new("instances", state.open_instances().len() as u64, "Flow instances in the mesh that have not ended."),
         Metric::new("instances_started_total", counters.started, "Flow instances started in the mesh."),
         Metric::new("instances_completed_total", counters.completed, "Flow instances completed in the mesh."),
         Metric::new("instances_faulted_total", counters.faulted, "Flow instances in the mesh that ended with an error."),
         Metric::new("late_results_total", counters.late_results, "Results in the mesh that arrived after their call had ended."),
         Metric::new("duplicate_events_total", counters.duplicate_events, "Events that the mesh received again and ignored."),
-        Metric::new("effects_open", state.effects.len() as u64, "Device commands and other calls in the mesh that wait for a result."),
-        Metric::new("work_items_open", state.work_items.len() as u64, "Approvals and tasks in the mesh that wait for a person."),
-        Metric::new("outbox_backlog", state.outbox.items.len() as u64, "Events of the mesh that the cloud has not acknowledged."),
+        Metric::new(
+            "effects_open",
+            state.open_effects().len() as u64,
+            "Device commands and other calls in the mesh that wait for a result.",
+        ),
+        Metric::new("work_items_open", state.open_work_items().len() as u64, "Approvals and tasks in the mesh that wait for a person."),
+        Metric::new("outbox_backlog", state.cloud_backlog() as u64, "Events of the mesh that the cloud has not acknowledged."),
         Metric::new(
             "feeds_stopped",
             alarms(|cause| matches!(cause, Cause::FeedStopped { .. })),
@@ -215,7 +214,7 @@ fn metrics_of_mesh(state: &spalla_engine::State) -> [Metric; 14] {
             alarms(|cause| matches!(cause, Cause::SecretExpiring { .. })),
             "Connections whose secret ends within 30 days, or has ended.",
         ),
-        Metric::new("api_tokens_ending", state.identity.token_notices.len() as u64, "API tokens that must be renewed or removed soon."),
+        Metric::new("api_tokens_ending", state.count_ending_tokens() as u64, "API tokens that must be renewed or removed soon."),
     ]
 }
 

@@ -68,7 +68,7 @@ pub(in crate::api) struct DeclaredReturns {
 }
 
 pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by: &Actor) -> DeclaredReturns {
-    let is_meant_active = |person: &&Person| person.active.unwrap_or_else(|| !state.people.contains_key(&person.id));
+    let is_meant_active = |person: &&Person| person.active.unwrap_or_else(|| !state.has_person(&person.id));
     let mut returns = DeclaredReturns::default();
     for person in resources.iter().filter_map(Person::of).filter(is_meant_active).filter(|_| state.semantics >= GOVERNANCE) {
         let (id, draft) = (&person.id, Draft::of_declaration(state, person, Source::of_declaration(by)));
@@ -78,7 +78,7 @@ pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by
                 "person {id} stays deactivated, because {cause}; to overrule it, give them access again under People, or run \
                  `spalla person reactivate {id}`"
             ));
-            if !state.people.get(id).is_some_and(Person::is_active) {
+            if !state.is_active_person(id) {
                 returns.kept_deactivated.push(id.to_string());
             }
         } else if draft.is_return() {
@@ -98,12 +98,12 @@ async fn change(app: App, principal: Principal, ChangePerson { person, body }: C
     }
     let deployed = change_people(&app, &principal, PeopleChange { source: Source::Manual, edits: vec![edit] }, &body.reason).await?;
     let state = app.group.state().read();
-    let active = state.people.get(person.as_str()).is_some_and(Person::is_active);
-    Ok(Data { data: ChangedPerson { version: state.provenance.version(&person), active, pending: deployed.pending } })
+    let active = state.is_active_person(person.as_str());
+    Ok(Data { data: ChangedPerson { version: state.version_of_person(&person), active, pending: deployed.pending } })
 }
 
 fn declared_id(app: &App, typed: String) -> String {
-    app.group.state().read().people.find_id(&typed).map_or(typed, |person| person.id.to_string())
+    app.group.state().read().find_person_by_id(&typed).map_or(typed, |person| person.id.to_string())
 }
 
 fn edit_of(person: &str, change: &PersonChange) -> Result<PersonEdit, ApiError> {
@@ -133,7 +133,7 @@ async fn sources(app: App, ShowPersonSources { person }: ShowPersonSources) -> R
     let person = declared_id(&app, person);
     let data = {
         let state = app.group.state().read();
-        let known = state.people.get(person.as_str()).ok_or_else(|| ApiError::not_found(format!("there is no person `{person}`")))?;
+        let known = state.person(person.as_str()).ok_or_else(|| ApiError::not_found(format!("there is no person `{person}`")))?;
         let deactivation = |departure: Departure| Deactivation {
             source: source(&state, &departure.source),
             at: departure.at.map(Time),
@@ -141,7 +141,7 @@ async fn sources(app: App, ShowPersonSources { person }: ShowPersonSources) -> R
             is_missing: departure.is_missing,
         };
         PersonSources {
-            version: state.provenance.version(&person),
+            version: state.version_of_person(&person),
             deactivations: provenance::departures(&state, &person).into_iter().map(deactivation).collect(),
             fields: Field::all_of(known)
                 .filter(|field| *field != Field::Contact(Person::NAME_PARTS.into()))
@@ -165,12 +165,12 @@ fn planned_deletion(state: &State, id: &Arc<str>) -> PlannedDeletion {
 }
 
 fn rows(state: &State, person: &Person, field: &Field) -> Vec<SourcedField> {
-    let mut sources: Vec<&Source> = state.provenance.people.get(&person.id).into_iter().flat_map(|sources| sources.of(field)).collect();
+    let mut sources: Vec<&Source> = state.sources_of_field(&person.id, field).collect();
     if sources.is_empty() {
         sources.push(&Source::Unknown);
     }
     let title = match field {
-        Field::AccessGroup(name) => state.access_rules.groups.get(name).map(|group| group.title.to_string()),
+        Field::AccessGroup(name) => state.access_group(name).map(|group| group.title.to_string()),
         _ => None,
     };
     let value = title.filter(|title| !title.is_empty()).or_else(|| field.value_in(person).map(ToString::to_string)).unwrap_or_default();
@@ -185,7 +185,7 @@ fn rows(state: &State, person: &Person, field: &Field) -> Vec<SourcedField> {
 
 fn source(state: &State, source: &Source) -> FieldSource {
     let title = |name: &str| {
-        let title = state.connections.get(name).map(|connection| connection.title.to_string());
+        let title = state.connection(name).map(|connection| connection.title.to_string());
         title.filter(|title| !title.is_empty()).unwrap_or_else(|| name.to_owned())
     };
     FieldSource { kind: source.kind().into(), connection: source.connection().map(title) }
@@ -193,6 +193,6 @@ fn source(state: &State, source: &Source) -> FieldSource {
 
 fn name_of(state: &State, by: &Actor) -> Option<String> {
     let (kind, id) = by.as_str().split_once(':').filter(|(kind, _)| matches!(*kind, "user" | "cloud" | "token"))?;
-    let person = state.people.get(id).filter(|person| kind == "user" && !person.name.is_empty());
+    let person = state.person(id).filter(|person| kind == "user" && !person.name.is_empty());
     Some(person.map_or(id, |person| &*person.name).to_owned())
 }

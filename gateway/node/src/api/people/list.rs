@@ -27,7 +27,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
     let (rows, total, next) = {
         let state = app.group.state().read();
         let sees_logins = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
-        let links = if sees_logins { valid_links(&state, now) } else { BTreeMap::new() };
+        let links = if sees_logins { state.valid_login_links(now) } else { BTreeMap::new() };
         let matches = |person: &&Person| {
             let email = person.contact.get("email").filter(|_| sees_logins);
             search
@@ -40,9 +40,9 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
         let mut found: Vec<&Person> = match &query.ids {
             Some(ids) => {
                 let ids: std::collections::BTreeSet<&str> = ids.split(',').collect();
-                ids.into_iter().filter_map(|id| state.people.get(id)).filter(matches).collect()
+                ids.into_iter().filter_map(|id| state.person(id)).filter(matches).collect()
             }
-            None => state.people.values().filter(matches).collect(),
+            None => state.all_people().filter(matches).collect(),
         };
         if let Some(text) = &query.called {
             found = called(&found, text);
@@ -50,7 +50,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
         let found: Vec<(String, &Person)> = found.into_iter().map(|person| (person.id.to_string(), person)).collect();
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-        let has_login = |id: &Arc<str>| state.identity.accounts.get(id).is_some_and(|account| account.password_hash.is_some());
+        let has_login = |id: &Arc<str>| state.has_password(id);
         let row = |person: &&Person| PersonRow {
             id: person.id.to_string(),
             name: person.name.to_string(),
@@ -75,17 +75,7 @@ pub(crate) fn awaits_login(state: &State, links: &BTreeMap<&str, Timestamp>, per
         && !person.roles.is_empty()
         && !links.contains_key(&*person.id)
         && person.contact.get("email").unwrap_or(&person.id).contains('@')
-        && !state.identity.accounts.get(&person.id).is_some_and(has_had_login)
-}
-
-/// By person: the end of their newest login link.
-pub(crate) fn valid_links(state: &State, now: Timestamp) -> BTreeMap<&str, Timestamp> {
-    let mut links = BTreeMap::new();
-    for code in state.identity.login_codes.values().filter(|code| code.expires_at > now) {
-        let until = links.entry(&*code.person).or_insert(code.expires_at);
-        *until = code.expires_at.max(*until);
-    }
-    links
+        && !state.account_of(&person.id).is_some_and(has_had_login)
 }
 
 fn called<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
@@ -103,7 +93,7 @@ fn called<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
 
 async fn held_roles(app: App, ListHeldRoles { query }: ListHeldRoles) -> Result<Page<HeldRole>, ApiError> {
     let mut holders: BTreeMap<Arc<str>, usize> = BTreeMap::new();
-    for role in app.group.state().read().people.values().flat_map(|person| &person.roles) {
+    for role in app.group.state().read().all_people().flat_map(|person| &person.roles) {
         *holders.entry(role.clone()).or_default() += 1;
     }
     let rows = holders.into_iter().map(|(name, people)| (name.to_string(), HeldRole { name: name.to_string(), people })).collect();

@@ -31,7 +31,7 @@ async fn login_mail(
     let mailer = mail::mailer(&app)?;
     let (to, organisation) = {
         let state = app.group.state().read();
-        if !state.people.contains_key(person.as_str()) {
+        if !state.has_person(person.as_str()) {
             return Err(ApiError::not_found(format!("there is no person `{person}`; declare the person first")));
         }
         (address_of(&state, &person), state.organisation_title().unwrap_or("Spalla").to_owned())

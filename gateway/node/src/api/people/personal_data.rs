@@ -57,9 +57,9 @@ async fn export(
         let own = groups.visits().filter(|(id, visit)| subject.visits.contains(*id) || visit.host.as_ref() == Some(&subject.id));
         let visits: BTreeMap<_, _> = own.collect();
         let visits: Vec<_> = visits.into_iter().map(|(id, visit)| PersonalVisit { id: id.clone(), visit: json!(visit) }).collect();
-        let passes = groups.all().flat_map(|state| state.credentials.values()).filter(|pass| identity.is_person(&pass.holder));
+        let passes = groups.all().flat_map(|state| state.all_credentials()).filter(|pass| identity.is_person(&pass.holder));
         let passes: Vec<_> = passes.map(|pass| json!(pass)).collect();
-        let items = groups.all().flat_map(|state| state.work_items.values()).filter(|item| identity.is_named_in(*item));
+        let items = groups.all().flat_map(|state| state.open_work_items()).filter(|item| identity.is_named_in(*item));
         let work_items: Vec<_> = items.map(|item| json!(item)).collect();
         let running = plan::running_instances(groups, &subject.visits, &identity);
         let running: Vec<_> = running.into_iter().map(|(id, flow)| PersonalInstance { id, flow }).collect();
@@ -77,20 +77,20 @@ async fn export(
         }
     }
     let state = app.group.state().read();
-    let login = state.identity.accounts.get(person.as_str()).map(|account| PersonalLogin {
+    let login = state.account_of(person.as_str()).map(|account| PersonalLogin {
         has_password: account.password_hash.is_some(),
         passkeys: account.passkeys.iter().map(|passkey| passkey.name.to_string()).collect(),
         identity_provider: account.provider.as_ref().map(|link| link.subject.to_string()),
     });
-    let last_seen = state.presence.get(person.as_str()).map(|seen| PersonalLastPassage {
+    let last_seen = state.last_passage_of(person.as_str()).map(|seen| PersonalLastPassage {
         inside: seen.inside,
         site: seen.site.clone(),
         zone: seen.zone.as_deref().map(str::to_owned),
         device: seen.device.clone(),
         at: seen.at,
     });
-    let badges = crate::api::access::badges::rows(&state, &person, state.clock);
-    let person = state.people.get(person.as_str()).map(|person| declared_person(person, true));
+    let badges = crate::api::access::badges::rows(&state, &person, state.log_time());
+    let person = state.person(person.as_str()).map(|person| declared_person(person, true));
     let history = PersonalHistory { instances, traces, audit };
     Ok(Data {
         data: PersonalData {

@@ -28,7 +28,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
 use spalla_engine::people::guesses::names::has_other_name;
-use spalla_engine::people::guesses::people::{find_same, holds_access};
+use spalla_engine::people::guesses::people::holds_access;
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::Source;
@@ -195,7 +195,7 @@ fn invalid_filter(filter: &str) -> Refusal {
 }
 
 fn find(app: &App, id: &str) -> Result<Person, Refusal> {
-    app.group.state().read().people.find_id(id).cloned().ok_or_else(|| missing("user", id))
+    app.group.state().read().find_person_by_id(id).cloned().ok_or_else(|| missing("user", id))
 }
 
 async fn users(State(app): State<App>, Query(search): Query<Search>) -> Outcome {
@@ -204,8 +204,8 @@ async fn users(State(app): State<App>, Query(search): Query<Search>) -> Outcome 
     let state = app.group.state().read();
     // Providers look for each person before they create them.
     let found: Vec<&Person> = match conditions.iter().find(|(attribute, _)| matches!(attribute.as_str(), "id" | "username" | "emails")) {
-        Some((_, name)) => state.people.named(name).filter(matches).collect(),
-        None => state.people.values().filter(matches).collect(),
+        Some((_, name)) => state.people_named(name).filter(matches).collect(),
+        None => state.all_people().filter(matches).collect(),
     };
     Ok(search.page(found, |person| search.select(user::to_json(person))))
 }
@@ -231,20 +231,19 @@ fn person_for(state: &spalla_engine::State, sent: &Person) -> Result<(Person, bo
     let name = sent.user_name();
     check_free(state, name)?;
     let is_provided = |person: &Person| {
-        let sources = state.provenance.people.get(&person.id);
         [Person::USER_NAME, Person::EXTERNAL_ID].iter().any(|key| person.contact.contains_key(*key))
-            || sources.is_some_and(|sources| sources.fields.iter().any(|(source, _)| *source == Source::Scim))
+            || state.has_fields_from(&person.id, &Source::Scim)
     };
-    if let Some(known) = find_same(&state.people, name, sent.email(), &sent.name).filter(|known| !is_provided(known)) {
+    if let Some(known) = state.find_same_person(name, sent.email(), &sent.name).filter(|known| !is_provided(known)) {
         return Ok((known.clone(), false));
     }
     // Whoever gets the former name of somebody else does not get their cards.
-    let id = free_id(&name.to_lowercase(), |id| state.people.find_id(id).is_none());
+    let id = free_id(&name.to_lowercase(), |id| state.find_person_by_id(id).is_none());
     Ok((Person { id, ..Person::default() }, true))
 }
 
 fn check_free(state: &spalla_engine::State, user_name: &str) -> Result<(), Refusal> {
-    match state.people.named(user_name).find(|other| is_same(other.user_name(), user_name)) {
+    match state.people_named(user_name).find(|other| is_same(other.user_name(), user_name)) {
         Some(other) => Err(taken(format!("the user `{user_name}` exists already, with the id `{}`", other.id))),
         None => Ok(()),
     }

@@ -92,14 +92,14 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let lockdowns_elsewhere = app.lockdowns_elsewhere().into_iter().filter(|site| own_sites.contains(Some(site))).collect();
     let sites_elsewhere = app.sites_elsewhere(|site| own_sites.contains(Some(site)));
     let state = app.group.state().read();
-    let person = principal.person().and_then(|person| state.people.get(person));
+    let person = principal.person().and_then(|person| state.person(person));
     let expires_at = if let PrincipalKind::Person(session) = &principal.kind { Some(session.expires_at.into()) } else { None };
     let permissions: Vec<Verb> = Verb::ALL.into_iter().filter(|verb| principal.decide(&state, *verb, &Place::Anywhere).is_ok()).collect();
     let is_seen = |role: &&spalla_shared::resource::Role| {
         let is_at_own_site = role.sites.iter().all(|site| own_sites.contains(Some(&spalla_shared::id::SiteId::new(site))));
         person.is_some_and(|person| person.roles.contains(&role.name)) || permissions.contains(&Verb::View) && is_at_own_site
     };
-    let titled_roles = state.roles.values().filter(is_seen).filter(|role| !role.title.is_empty());
+    let titled_roles = state.declared_roles().filter(is_seen).filter(|role| !role.title.is_empty());
     let data = Caller {
         role_titles: titled_roles.map(|role| (role.name.to_string(), role.title.to_string())).collect(),
         actor: principal.actor.clone(),
@@ -138,7 +138,7 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) ->
     let awaiting: BTreeSet<&SiteId> =
         state.sites_awaiting_gateway().filter(|site| state.devices_at(site).all(|known| known.attached.is_none())).collect();
     let site = |name: &String| {
-        let declared = state.sites.get(name.as_str());
+        let declared = state.declared_site(name.as_str());
         KnownSite {
             name: name.clone(),
             title: declared.map(|site| site.title.to_string()),
@@ -147,12 +147,7 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) ->
             is_witness: state.is_witness(name),
             is_off_limits: !own.contains(Some(&SiteId::new(name))),
             lacks_gateway: awaiting.contains(&SiteId::new(name)),
-            gateway: state
-                .nodes
-                .values()
-                .filter(|node| node.site.as_str() == *name)
-                .find_map(|node| node.api.as_deref())
-                .map(str::to_owned),
+            gateway: state.api_of_site(&SiteId::new(name)).map(str::to_owned),
         }
     };
     names.iter().map(site).collect()
@@ -163,7 +158,7 @@ fn open_work_items(app: &App, sight: &Sight) -> usize {
     let count = |group: &GroupRef| {
         let state = group.state().read();
         let is_own = |item: &&WorkItem| sight.is_recipient(&state, &item.to, state.building_of_work_item(item).as_ref());
-        state.work_items.values().filter(is_own).count()
+        state.open_work_items().filter(is_own).count()
     };
     app.local_groups().iter().map(count).sum()
 }
@@ -173,7 +168,7 @@ fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
     let (flows, mut counts) = (versions::with_form(app, "alarm"), BTreeMap::<SiteId, usize>::new());
     for group in app.local_groups() {
         let state = group.state().read();
-        for instance in state.instances.values().filter(|instance| flows.contains(&instance.flow)) {
+        for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {
             *counts.entry(state.building_of_instance(&instance.id).unwrap_or_else(|| app.config.site.clone())).or_default() += 1;
         }
     }
@@ -214,7 +209,7 @@ fn lockdowns_of(app: &App, door_modes: &[SiteModes]) -> Vec<RunningLockdown> {
         if state.semantics >= DOORS && group.id().site().is_some() {
             continue;
         }
-        for instance in state.instances.values().filter(|instance| flows.contains(&instance.flow)) {
+        for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {
             let input = instance.raw_input.as_ref().unwrap_or(&instance.input);
             found.push(RunningLockdown {
                 site: group.id().site(),
@@ -247,7 +242,7 @@ async fn explain(
     let decision = match other {
         None => principal.decide(&state, verb, &place),
         Some(person) => {
-            let Some(person) = state.people.get(person) else { return Err(ApiError::not_found(format!("there is no person `{person}`"))) };
+            let Some(person) = state.person(person) else { return Err(ApiError::not_found(format!("there is no person `{person}`"))) };
             permission::decide(&state, &person.roles, verb, &place).map(|role| format!("the role `{role}` allows `{verb}` {place}"))
         }
     };

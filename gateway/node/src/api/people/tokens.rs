@@ -31,15 +31,15 @@ async fn list(app: App, ListTokens { query }: ListTokens) -> Result<Page<TokenRo
     let now = app.group.now();
     let rows = {
         let state = app.group.state().read();
-        let current = state.identity.api_tokens.values().filter(|token| token.expires_at > now || token.needs_renewal(now));
+        let current = state.api_tokens().filter(|token| token.expires_at > now || token.needs_renewal(now));
         current.map(|token| (token.name.to_string(), row(&state, token, now))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
 fn row(state: &State, token: &ApiToken, now: Timestamp) -> TokenRow {
-    let owner = state.identity.kind_of(token).owner().cloned();
-    let name_of = |id: &Arc<str>| state.people.get(id).map(|person| person.name.to_string()).filter(|name| !name.is_empty());
+    let owner = state.kind_of_token(token).owner().cloned();
+    let name_of = |id: &Arc<str>| state.known_name(id).map(str::to_owned);
     TokenRow {
         name: token.name.to_string(),
         allows: token.allows.clone(),
@@ -59,13 +59,13 @@ pub(in crate::api) fn warnings(state: &State, token: &ApiToken, now: Timestamp) 
         return token.needs_renewal(now).then_some(TokenWarning::Expired).into_iter().collect();
     }
     // An operator of the control plane need not be a person here.
-    let is_gone = |person: &Arc<str>| has_left(state, person) || state.people.contains_key(person) && !may_log_in(state, person);
-    let kind = state.identity.kind_of(token);
+    let is_gone = |person: &Arc<str>| has_left(state, person) || state.has_person(person) && !may_log_in(state, person);
+    let kind = state.kind_of_token(token);
     let ends_soon = token.needs_renewal(now) || kind.owner().is_none() && token.before_end(TOKEN_NOTICE_MS) <= now;
     let concern = match kind {
         TokenKind::Service { known_to } => known_to.iter().any(is_gone).then_some(TokenWarning::KnownToLeaver),
         TokenKind::Personal { .. } => {
-            let user = state.identity.token_named(&token.name).and_then(|(hash, _)| Principal::of_token(state, hash, now));
+            let user = state.token_named(&token.name).and_then(|(hash, _)| Principal::of_token(state, hash, now));
             let works = |user: Principal| token.allows.iter().all(|verb| user.decide(state, *verb, &Place::Anywhere).is_ok());
             (!user.is_some_and(works)).then_some(TokenWarning::OwnerLacksRights)
         }
@@ -109,7 +109,7 @@ async fn renew(app: App, principal: Principal, RenewToken { name, body }: RenewT
     let (hash, allows) = {
         let state = app.group.state().read();
         semantics::require(&state, GOVERNANCE)?;
-        let found = state.identity.token_named(&name).filter(|(_, token)| token.expires_at > now || token.needs_renewal(now));
+        let found = state.token_named(&name).filter(|(_, token)| token.expires_at > now || token.needs_renewal(now));
         let missing = || ApiError::not_found(format!("there is no API token `{name}`; `spalla token list` shows all"));
         found.map(|(hash, token)| (hash.clone(), token.allows.clone())).ok_or_else(missing)?
     };

@@ -118,11 +118,11 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     let viewed = principal.sites(&mesh, Verb::View);
     let has_several = tally.buildings.len() > 1;
     let title = |door: &str| {
-        let known = mesh.devices.get(&DeviceId::new(door)).filter(|_| viewed.contains(Some(&DeviceId::new(door).site())));
+        let known = mesh.device_state(&DeviceId::new(door)).filter(|_| viewed.contains(Some(&DeviceId::new(door).site())));
         let title = known.map(|known| &*known.device.title).filter(|title| !title.is_empty()).unwrap_or(door);
         let site = DeviceId::new(door).site();
-        let building = mesh.sites.get(site.as_str()).map(|site| &*site.title).filter(|title| !title.is_empty());
-        if has_several { format!("{title} ({})", building.unwrap_or(site.as_str())) } else { title.to_owned() }
+
+        if has_several { format!("{title} ({})", mesh.site_title(site.as_str())) } else { title.to_owned() }
     };
     let data = ActivityReport {
         from: from.to_string(),

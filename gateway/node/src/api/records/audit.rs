@@ -153,7 +153,7 @@ pub(crate) async fn record_export(app: &App, principal: &Principal, filter: &Aud
 /// A search for somebody who was erased must not write their name into the audit trail again.
 fn without_erased(app: &App, text: &str) -> String {
     let state = app.group.state().read();
-    let erasures = state.erasures.values().filter(|_| !state.people.contains_key(text));
+    let erasures = state.all_erasures().filter(|_| !state.has_person(text));
     erasures.fold(text.to_owned(), |text, erasure| erasure.erase_text(&text).unwrap_or(text))
 }
 

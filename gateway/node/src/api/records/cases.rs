@@ -31,11 +31,11 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
         let mesh = app.group.state().read();
         let named = [id_in(&record.subject), id_in(record.actor.as_str())].map(DeviceId::new);
         let site = (record.group.site())
-            .or_else(|| named.iter().find(|device| mesh.devices.contains_key(*device)).map(DeviceId::site))
+            .or_else(|| named.iter().find(|device| mesh.has_device(device)).map(DeviceId::site))
             .or_else(|| visit.as_ref()?.1.site.clone())
             .or_else(|| record.fields()["site"].as_str().map(SiteId::new))
             .or(site)
-            .or_else(|| mesh.instances.get(instance.as_ref()?).and_then(|running| mesh.building_of_instance(&running.id)));
+            .or_else(|| mesh.instance(instance.as_ref()?).and_then(|running| mesh.building_of_instance(&running.id)));
         let case = match (visit, instance, flow.and_then(|flow| flows.get(&flow))) {
             (Some((id, visit)), ..) => {
                 let title = if rights.sees(&visit) { visit.visitor.name.to_string() } else { String::new() };
@@ -43,7 +43,7 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
             }
             (None, Some(id), Some(Flow { is_alarm: true, .. })) => {
                 let device = business_key.map(DeviceId::new).filter(|device| viewed.contains(Some(&device.site())));
-                let title = device.and_then(|device| mesh.devices.get(&device)).map(|known| known.device.title.to_string());
+                let title = device.and_then(|device| mesh.device_state(&device)).map(|known| known.device.title.to_string());
                 Some(AuditCase { id: id.to_string(), kind: "alarm".into(), title: title.unwrap_or_default() })
             }
             (None, Some(id), flow) => {
@@ -64,8 +64,8 @@ struct Flow {
 /// By `namespace/name`.
 fn flows(app: &App) -> BTreeMap<String, Flow> {
     let mesh = app.group.state().read();
-    let flows = mesh.flows.iter().map(|(key, flow)| {
-        let title = mesh.plans.get(key).map(|plan| plan.title.to_string()).unwrap_or_default();
+    let flows = mesh.flow_versions().map(|(key, flow)| {
+        let title = mesh.plan(key).map(|plan| plan.title.to_string()).unwrap_or_default();
         (key.full_name(), Flow { title, is_alarm: flow.form() == Some("alarm") })
     });
     flows.collect()
@@ -81,6 +81,5 @@ pub(super) fn ids(app: &App, case: &str) -> Vec<String> {
 
 /// The instances of the mesh group that run for a building. The history knows the building only of those that have ended.
 pub(super) fn running_at(app: &App, site: &SiteId) -> Vec<InstanceId> {
-    let mesh = app.group.state().read();
-    mesh.instances.keys().filter(|id| mesh.building_of_instance(id).as_ref() == Some(site)).cloned().collect()
+    app.group.state().read().instances_at(site)
 }

@@ -63,15 +63,16 @@ fn select(
         let mesh = app.group.state().read();
         if [Verb::View, Verb::Start].into_iter().any(|verb| principal.decide(&mesh, verb, &Place::Anywhere).is_ok()) {
             let people: Vec<_> = match ids {
-                Some(ids) => ids.iter().filter_map(|id| mesh.people.get(id.as_str())).collect(),
-                None => mesh.people.values().collect(),
+                Some(ids) => ids.iter().filter_map(|id| mesh.person(id.as_str())).collect(),
+                None => mesh.all_people().collect(),
             };
             declared.extend(people.into_iter().filter_map(|person| named(&person.id, &person.name)));
         }
         let sites = principal.sites(&mesh, Verb::View);
-        let devices =
-            mesh.devices.iter().filter(|(id, _)| ids.is_none_or(|ids| ids.contains(id.as_str())) && sites.contains(Some(&id.site())));
-        declared.extend(devices.filter_map(|(id, known)| named(id.as_str(), &known.device.title)));
+        let devices = mesh
+            .all_devices()
+            .filter(|device| ids.is_none_or(|ids| ids.contains(device.id.as_str())) && sites.contains(Some(&device.id.site())));
+        declared.extend(devices.filter_map(|device| named(device.id.as_str(), &device.title)));
         declared.extend(permission::roles(&mesh).iter().filter_map(|role| named(&format!("role:{}", role.name), &role.title)));
     }
     let rights = Rights::of(app, principal);

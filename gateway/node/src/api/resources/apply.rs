@@ -126,7 +126,7 @@ impl Request {
         })?;
         let schedules: Vec<String> = {
             let state = app.group.state().read();
-            plans.iter().filter_map(|plan| local_time::describe_schedule(&state, state.plans.get(&plan.key)?)).collect()
+            plans.iter().filter_map(|plan| local_time::describe_schedule(&state, state.plan(&plan.key)?)).collect()
         };
         response.findings.extend(door_findings(&app, &devices));
         response.findings.extend(plans.iter().filter_map(|plan| not_set_up(&app.group.state().read(), &plan.key)));
@@ -256,11 +256,11 @@ fn shorten(response: &mut AppliedResources) {
 fn complete_organisation(state: &spalla_engine::State, resources: &mut [Resource]) -> Result<Option<String>, ApiError> {
     let found = resources.iter_mut().find_map(|resource| if let Resource::Organisation(one) = resource { Some(one) } else { None });
     let Some(organisation) = found else { return Ok(None) };
-    *organisation = organisation.clone().or(&state.organisation.clone().unwrap_or_default());
+    *organisation = organisation.clone().or(&state.declared_organisation().cloned().unwrap_or_default());
     let Some(server) = &organisation.mail else { return Ok(None) };
     check_server(server, None).map_err(|error| ApiError::invalid(format!("organisation: {error}")))?;
-    let stored = state.secrets.stored.get(MailServer::SECRET).map(|stored| &*stored.sealed.destination);
-    let is_missing = server.destination().is_some_and(|destination| stored != Some(&destination));
+
+    let is_missing = server.destination().is_some_and(|destination| state.secret_for(MailServer::SECRET, &destination).is_none());
     Ok(is_missing.then(|| format!("no password is stored for the mail server {}; enter it with `spalla mail set --password`", server.host)))
 }
 
@@ -297,7 +297,7 @@ fn outranked(state: &spalla_engine::State, resources: &[Resource]) -> Vec<String
             state.current_flow(&key.full_name()).filter(|current| version_order::order(&key.version, &current.version).is_lt())?;
         Some(format!("flow {key} is not used, because {current} is newer; increase its version, or run `spalla flow disable {current}`"))
     };
-    keys.filter(|key| !state.flows.contains_key(key)).filter_map(finding).collect()
+    keys.filter(|key| !state.is_flow_deployed(key)).filter_map(finding).collect()
 }
 
 /// Flows that policies block, and the approvals that policies in the mode `monitor` would require for this deploy.
@@ -335,30 +335,28 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
         let state = copy_of_state(&app.group);
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
         let viewed = principal.sites(&state, Verb::View);
-        let profiles = state.profiles.values().map(|profile| DeclaredProfile {
+        let profiles = state.all_profiles().map(|profile| DeclaredProfile {
             name: profile.name.to_string(),
             version: profile.version,
             title: profile.title.to_string(),
         });
-        let is_kept = |source: &Source| matches!(source, Source::Feed(_) | Source::Scim);
-        let of_systems = state.provenance.people.iter().filter(|(_, sources)| sources.fields.iter().any(|(source, _)| is_kept(source)));
+
         let lasts = |one: &Departure| one.source != Source::LastDay && !one.is_ended_by(&Source::of_declaration(&principal.actor));
-        let leavers = state.people.values().filter(|person| !person.is_active() && state.semantics >= spalla_shared::semantics::GOVERNANCE);
+        let leavers = state.all_people().filter(|person| !person.is_active() && state.semantics >= spalla_shared::semantics::GOVERNANCE);
         let kept_out = leavers.filter(|person| departures(&state, &person.id).iter().any(lasts));
         DeclaredResources {
             deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),
-            people_of_systems: sees_contacts.then(|| of_systems.map(|(id, _)| id.to_string()).collect()),
+            people_of_systems: sees_contacts.then(|| state.people_kept_by_systems().map(ToString::to_string).collect()),
             profiles: profiles.collect(),
             pools: pools(&state, &viewed),
-            areas: state.areas.values().filter_map(|area| areas::seen(area, &viewed)).collect(),
+            areas: state.all_areas().filter_map(|area| areas::seen(area, &viewed)).collect(),
             settings: state
-                .settings
-                .iter()
+                .settings_by_name()
                 .filter(|(_, settings)| viewed.contains(settings.site.as_ref()))
                 .map(|(name, _)| name.to_string())
                 .collect(),
             sites: sites(&state, app.group.now()),
-            people: state.people.values().map(|person| declared_person(person, sees_contacts)).collect(),
+            people: state.all_people().map(|person| declared_person(person, sees_contacts)).collect(),
         }
     };
     Ok(app.read(data))
@@ -367,10 +365,10 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
 /// Pools belong to no building, but their leases do.
 fn pools(state: &spalla_engine::State, viewed: &Sites) -> Vec<DeclaredPool> {
     let is_seen = |lease: &Lease| {
-        let of_visit = state.visits.get(&InstanceId::new(&lease.holder)).and_then(|visit| visit.site.clone());
+        let of_visit = state.visit(&InstanceId::new(&lease.holder)).and_then(|visit| visit.site.clone());
         viewed.contains(of_visit.or_else(|| state.building_of_instance(lease.owner.instance()?)).as_ref())
     };
-    let pools = state.pools.values().map(|pool| {
+    let pools = state.all_pools().map(|pool| {
         let leased = pool.leases.iter().filter(|(_, lease)| is_seen(lease)).map(|(unit, lease)| LeasedUnit {
             unit: unit.to_string(),
             holder: lease.holder.to_string(),
@@ -384,7 +382,7 @@ fn pools(state: &spalla_engine::State, viewed: &Sites) -> Vec<DeclaredPool> {
 /// The declared sites, and those with gateways.
 fn sites(state: &spalla_engine::State, now: Timestamp) -> Vec<DeclaredSite> {
     let row = |name: &str| {
-        let site = state.sites.get(name);
+        let site = state.declared_site(name);
         DeclaredSite {
             name: name.to_owned(),
             title: site.map(|site| site.title.to_string()),

@@ -51,7 +51,7 @@ impl FloorPictures {
         if self.named.is_empty() {
             return Ok(());
         }
-        let used = crate::files::in_use(&app.group.state().read());
+        let used = app.group.state().read().files_in_use();
         for (id, about) in self.named.iter().filter(|(id, _)| !used.contains(id)) {
             if app.files.get(id).await.is_none() {
                 return Err(ApiError::invalid(format!("{about} is a file that no reachable gateway has; upload the picture again")));

@@ -108,7 +108,7 @@ fn find(name: &str) -> Result<(&'static Item, &'static Resource), ApiError> {
 }
 
 fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
-    let plan = state.current_flow(&item.name).and_then(|key| state.plans.get(key));
+    let plan = state.current_flow(&item.name).and_then(|key| state.plan(key));
     let sites = plan
         .into_iter()
         .flat_map(|plan| state.site_names().into_iter().filter(|site| plan.runs_at(site) && state.is_switched_on(&plan.key, Some(site))));

@@ -41,7 +41,7 @@ async fn change(
 }
 
 async fn logo(app: App, ShowLogo { query }: ShowLogo) -> Result<Raw, ApiError> {
-    let organisation = app.group.state().read().organisation.clone().unwrap_or_default();
+    let organisation = app.group.state().read().declared_organisation().cloned().unwrap_or_default();
     let picture = organisation.logo_picture().ok_or_else(|| ApiError::not_found("the organisation has no logo"))?;
     Ok(Raw(pictures::response(picture, query.version == organisation.logo.as_deref().map(pictures::version))))
 }
@@ -62,7 +62,7 @@ async fn remove_logo(app: App, principal: Principal, _: RemoveLogo) -> Result<Da
 /// Changes the current settings; what others change at the same time is kept.
 pub(crate) async fn update(app: &App, principal: &Principal, change: impl Fn(&mut Organisation)) -> Result<(), ApiError> {
     let changed = |state: &spalla_engine::State| {
-        let mut organisation = state.organisation.as_deref().cloned().unwrap_or_default();
+        let mut organisation = state.declared_organisation().map(|declared| (**declared).clone()).unwrap_or_default();
         change(&mut organisation);
         organisation.check().map_err(|error| ApiError::invalid(error.to_string()))?;
         Ok::<_, ApiError>((vec![Resource::Organisation(organisation)], ()))
@@ -77,7 +77,7 @@ fn settings(app: &App) -> OrganisationSettings {
 }
 
 pub(crate) fn brand_of(state: &spalla_engine::State) -> Brand {
-    let logo = state.organisation.as_ref().and_then(|organisation| organisation.logo.as_deref());
+    let logo = state.declared_organisation().and_then(|organisation| organisation.logo.as_deref());
     let logo = logo.map(|logo| format!("/api/v1/organisation/logo?version={}", pictures::version(logo)));
     Brand { title: state.organisation_title().map(str::to_owned), logo }
 }

@@ -25,7 +25,7 @@ async fn list(
     let sight = Sight::of(&app, &principal);
     let rows = {
         let state = app.group.state().read();
-        let seen = state.pending_changes.iter().filter(|(_, change)| sight.sees_change(&state, change));
+        let seen = state.pending_changes_by_id().filter(|(_, change)| sight.sees_change(&state, change));
         // Keys are compared as texts.
         seen.map(|(id, change)| (format!("{:020},{id}", change.at.millis()), row(&state, id, change))).collect()
     };
@@ -44,7 +44,7 @@ async fn list_resources(
     let (data, total) = {
         let state = app.group.state().read();
         let missing = || ApiError::not_found(format!("no change `{id}` waits for anyone; `spalla change list` shows all"));
-        let change = &state.pending_changes.get(id.as_str()).filter(|change| sight.sees_change(&state, change)).ok_or_else(missing)?.change;
+        let change = &state.pending_change(id.as_str()).filter(|change| sight.sees_change(&state, change)).ok_or_else(missing)?.change;
         (resources(&state, change, start, limit), len(change))
     };
     let next = Some(start.saturating_add(limit)).filter(|next| *next < total);
@@ -71,7 +71,7 @@ fn resources(state: &spalla_engine::State, change: &Change, start: usize, limit:
         }
         Change::Flow { .. } | Change::Deletion(_) | Change::Token(_) => Vec::new(),
         Change::Members(change) => {
-            let people = change.people().skip(start).take(limit).filter_map(|id| state.people.get(id));
+            let people = change.people().skip(start).take(limit).filter_map(|id| state.person(id));
             people.map(|person| of_person(state, change.applied_to(person))).collect()
         }
         Change::Person(change) => {
@@ -83,7 +83,7 @@ fn resources(state: &spalla_engine::State, change: &Change, start: usize, limit:
             .take(limit)
             .map(|resource| {
                 if let Resource::Person(person) = resource {
-                    return of_person(state, person.with_kept_keys(state.people.get(&person.id)));
+                    return of_person(state, person.with_kept_keys(state.person(&person.id)));
                 }
                 let (kind, name) = resource.kind_and_name();
                 let (before, after) =
@@ -96,7 +96,7 @@ fn resources(state: &spalla_engine::State, change: &Change, start: usize, limit:
 
 fn of_person(state: &spalla_engine::State, after: Person) -> PendingResource {
     let shown = |person: Person| for_reviewers("person", to_document(&person.into()));
-    let (name, before) = (after.id.to_string(), state.people.get(&after.id).cloned().map(shown));
+    let (name, before) = (after.id.to_string(), state.person(&after.id).cloned().map(shown));
     PendingResource { kind: "person".into(), name, before, after: Some(shown(after)) }
 }
 
@@ -122,7 +122,7 @@ fn replaced(state: &spalla_engine::State, kind: &str, name: &str) -> Option<Valu
     document(state, kind, name).or_else(|| {
         let (flow, _) = name.rsplit_once(':').filter(|_| kind == "flow")?;
         let current =
-            state.current_flows.iter().map(ToString::to_string).find(|key| key.rsplit_once(':').is_some_and(|(key, _)| key == flow))?;
+            state.current_plans().map(|plan| plan.key.to_string()).find(|key| key.rsplit_once(':').is_some_and(|(key, _)| key == flow))?;
         document(state, kind, &current)
     })
 }

@@ -43,14 +43,14 @@ async fn list(app: App, ListPolicies { query }: ListPolicies) -> Result<Page<Pol
         would_deny: count(&policy.name, "would-deny"),
         exempted: count(&policy.name, "exempted"),
     };
-    let rows = app.group.state().read().policies.iter().map(|(name, policy)| (name.to_string(), row(policy))).collect();
+    let rows = app.group.state().read().all_policies().map(|policy| (policy.name.to_string(), row(policy))).collect();
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
 async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -> Result<Read<PolicyDetails>, ApiError> {
     let (policy, findings, sees_audit) = {
         let state = app.group.state().read();
-        let policy = state.policies.get(name.as_str()).cloned();
+        let policy = state.policy(name.as_str()).cloned();
         let policy = policy.ok_or_else(|| ApiError::not_found(format!("there is no policy `{name}`; `spalla policy list` shows all")))?;
         let findings = policy_impact::findings(&state, &[Resource::Policy((*policy).clone())]);
         (policy, findings, principal.decide(&state, Verb::Audit, &Place::Everywhere).is_ok())

@@ -2,14 +2,13 @@
 
 use crate::api::access::fire_readiness::FireReadiness;
 use crate::api::devices::reachability::Reachability;
-use crate::api::people::list::{awaits_login, valid_links};
+use crate::api::people::list::awaits_login;
 use crate::api::{App, Routes};
 use spalla_api::resources::setup::{BuildingProgress, SetupProgress, ShowSetup};
 use spalla_api::{ApiError, Read};
 use spalla_engine::State;
 use spalla_engine::core::permission;
 use spalla_shared::id::SiteId;
-use spalla_shared::resource::FlowSettings;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -29,17 +28,17 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
             title: state.organisation_title().map(str::to_owned),
             has_mail_server: app.config.notify.mail.is_some() || state.mail_server().is_some(),
             buildings: sites.iter().filter(|site| !state.is_witness(site.as_str())).map(|site| building(&state, site)).collect(),
-            rules: state.access_rules.rules.values().filter(|rule| !rule.deny).count(),
+            rules: state.all_access_rules().filter(|rule| !rule.deny).count(),
             url: app.config.public_url(),
             ..SetupProgress::default()
         };
         count_doors(&state, &reachability, &mut progress);
-        let links = valid_links(&state, now);
+        let links = state.valid_login_links(now);
         // Many people have the same roles.
         let mut is_tablet: BTreeMap<Vec<&Arc<str>>, bool> = BTreeMap::new();
-        for person in state.people.values().filter(|person| person.is_active()) {
+        for person in state.active_people() {
             if *is_tablet.entry(person.roles.iter().collect()).or_insert_with(|| permission::is_only_kiosk(&state, &person.id)) {
-                progress.tablets += usize::from(state.identity.accounts.get(&person.id).is_some_and(|login| login.password_hash.is_some()));
+                progress.tablets += usize::from(state.has_password(&person.id));
             } else {
                 progress.people += 1;
                 progress.uninvited += usize::from(awaits_login(&state, &links, person));
@@ -51,8 +50,8 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
 }
 
 fn building(state: &State, site: &SiteId) -> BuildingProgress {
-    let declared = state.sites.get(site.as_str());
-    let has_settings = [Some(site), None].into_iter().any(|site| state.settings.contains_key(&*FlowSettings::name_of(VISITOR_FLOW, site)));
+    let declared = state.declared_site(site.as_str());
+    let has_settings = [Some(site), None].into_iter().any(|site| state.settings_declared_for(VISITOR_FLOW, site).is_some());
     let fire = FireReadiness::of(state, site);
     let mut devices = state.devices_at(site);
     BuildingProgress {
@@ -60,17 +59,17 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
         title: declared.map(|site| site.title.to_string()).unwrap_or_default(),
         time_zone: declared.map(|site| site.time_zone.to_string()),
         address: declared.map(|site| site.address_lines().collect::<Vec<_>>().join("\n")).unwrap_or_default(),
-        has_doors: devices.any(|known| state.profiles.get(&known.device.profile).is_some_and(|profile| profile.is_door())),
+        has_doors: devices.any(|known| state.is_door(&known.device)),
         has_fire_panel: fire.has_panel,
         has_fire_release: fire.has_flow,
         fire_flow_gap: fire.gap,
-        has_gateway: state.nodes.values().any(|node| node.site == *site),
+        has_gateway: state.started_gateways_at(site).next().is_some(),
         receives_visitors: has_settings && state.current_flow(VISITOR_FLOW).is_some_and(|flow| state.is_switched_on(flow, Some(site))),
     }
 }
 
 fn count_doors(state: &State, reachability: &Reachability, progress: &mut SetupProgress) {
-    let doors = state.devices.values().filter(|known| state.profiles.get(&known.device.profile).is_some_and(|profile| profile.is_door()));
+    let doors = state.device_states().filter(|known| state.is_door(&known.device));
     let doors: Vec<_> = doors.collect();
     progress.doors = doors.len();
     progress.doors_online = doors.iter().filter(|door| reachability.is_online(door)).count();

@@ -13,7 +13,6 @@ use spalla_api::{ApiError, Data, Page, Read, Time};
 use spalla_engine::mesh::connection_alarms;
 use spalla_engine::provisioning::system::doors_of;
 use spalla_engine::state::connection_alarm::Cause;
-use spalla_engine::state::feed::feed_key;
 use spalla_engine::state::ledger::{Concern, Ledger, Status};
 use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector, Example};
@@ -44,7 +43,7 @@ impl Seen {
         let (activity, mut unwritten) = (app.connections.activity().await, BTreeMap::new());
         for group in app.local_groups() {
             let now = group.now();
-            for (name, ledger) in &group.state().read().ledgers {
+            for (name, ledger) in group.state().read().ledgers_by_connection() {
                 unwritten.extend(problem_of(ledger).map(|problem| (name.clone(), (now, problem))));
             }
         }
@@ -68,7 +67,7 @@ async fn list(app: App, ListConnections { query }: ListConnections) -> Result<Pa
     let seen = Seen::of(&app).await;
     let rows = {
         let state = app.group.state().read();
-        state.connections.iter().map(|(name, connection)| (name.to_string(), summary(&state, connection, &seen))).collect()
+        state.all_connections().map(|connection| (connection.name.to_string(), summary(&state, connection, &seen))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
@@ -77,7 +76,7 @@ async fn show(app: App, ShowConnection { name }: ShowConnection) -> Result<Read<
     let seen = Seen::of(&app).await;
     let data = {
         let state = app.group.state().read();
-        let connection = state.connections.get(name.as_str()).ok_or_else(|| unknown(&name))?;
+        let connection = state.connection(name.as_str()).ok_or_else(|| unknown(&name))?;
         ConnectionDetails {
             connection: summary(&state, connection, &seen),
             operations: state.connector(&connection.connector).map(|connector| operations(connection, connector)).unwrap_or_default(),
@@ -99,11 +98,11 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
     let is_call =
         |effect: &&spalla_engine::Effect| matches!(&effect.request, Request::Connection(call) if call.connection() == &*connection.name);
     let problem = activity.and_then(Activity::problem).or_else(|| seen.unwritten.get(&connection.name).cloned());
-    let alarms = state.connection_alarms.iter().filter(|(alarm, _)| alarm.connection == connection.name);
-    let alarms = alarms.filter(|(alarm, _)| !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }));
+    let alarms = state.open_connection_alarms().filter(|alarm| alarm.connection == connection.name);
+    let alarms = alarms.filter(|alarm| !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }));
     // The alarm itself ends a few seconds later.
     let is_accepted = activity.and_then(|activity| activity.login).is_some_and(|(_, is_refused)| !is_refused);
-    let alarms = alarms.filter(|(alarm, _)| !(is_accepted && alarm.cause == Cause::LoginRefused));
+    let alarms = alarms.filter(|alarm| !(is_accepted && alarm.cause == Cause::LoginRefused));
     let is_needed = connection.access.is_some() && !seen.sites_elsewhere.is_empty();
     let sites: BTreeSet<_> = if is_needed { doors_of(state, &connection.name).map(|door| door.site()).collect() } else { BTreeSet::new() };
     let has_doors = |site: &&SiteElsewhere| sites.contains(&site.name);
@@ -116,11 +115,11 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
         reaches: connector.and_then(|connector| connector.reaches.as_deref()).map(Into::into),
         product: connector.map(|connector| connector.title.to_string()),
         reachable_from: connection.reachable_from.iter().map(ToString::to_string).collect(),
-        open_calls: state.effects.values().filter(is_call).count(),
+        open_calls: state.open_effects().filter(is_call).count(),
         last_response_at: activity.and_then(|activity| activity.last_response_at).map(Time),
         problem: problem.map(|(at, problem)| ConnectionProblem { at: Time(at), problem: problem.to_string() }),
         alarms: alarms
-            .map(|(alarm, _)| ConnectionAlarmRow { kind: alarm.cause.kind().into(), text: connection_alarms::text(state, alarm) })
+            .map(|alarm| ConnectionAlarmRow { kind: alarm.cause.kind().into(), text: connection_alarms::text(state, alarm) })
             .collect(),
         secret_expires: connection.secret_expires.as_deref().map(Into::into),
         feeds: connection.feeds.iter().map(|name| feed(state, connection, connector, name)).collect(),
@@ -129,8 +128,8 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
 
 fn feed(state: &spalla_engine::State, connection: &Connection, connector: Option<&Arc<Connector>>, name: &Arc<str>) -> FeedStatus {
     let declared = connector.and_then(|connector| connector.feeds.get(name));
-    let known = state.feeds.get(&feed_key(&connection.name, name)).cloned().unwrap_or_default();
-    let name_of = |id: &Arc<str>| state.people.get(id).map(|person| &person.name).filter(|name| !name.is_empty()).unwrap_or(id).to_string();
+    let known = state.feed_progress(&connection.name, name).cloned().unwrap_or_default();
+    let name_of = |id: &Arc<str>| state.person_name(id);
     let mut losses = Vec::new();
     for (kind, people) in known.held_losses() {
         let (count, people) = (people.len(), people.into_iter().take(MISSING_MAX).map(name_of).collect());
@@ -176,7 +175,7 @@ fn operations(connection: &Connection, connector: &Connector) -> Vec<ConnectionO
 }
 
 async fn check(app: App, principal: Principal, CheckConnection { name }: CheckConnection) -> Result<Read<Vec<ConnectionCheck>>, ApiError> {
-    let sites = app.group.state().read().connections.get(name.as_str()).map(|connection| connection.reachable_from.clone());
+    let sites = app.group.state().read().connection(name.as_str()).map(|connection| connection.reachable_from.clone());
     let sites = sites.ok_or_else(|| unknown(&name))?;
     let mut checks = app.connections.check(&app.group, &name, app.config.node, &sites).await;
     if checks.iter().any(|check| check.ok)
@@ -209,8 +208,8 @@ async fn retry_feeds(app: &App, name: &str, principal: &Principal) -> Option<Str
 /// Each with its problem.
 fn failed_feeds(app: &App, name: &str) -> Vec<(Arc<str>, String)> {
     let state = app.group.state().read();
-    let Some(connection) = state.connections.get(name) else { return Vec::new() };
-    let problem = |feed: &Arc<str>| Some(state.feeds.get(&feed_key(&connection.name, feed))?.problem.as_ref()?.1.to_string());
+    let Some(connection) = state.connection(name) else { return Vec::new() };
+    let problem = |feed: &Arc<str>| Some(state.feed_progress(&connection.name, feed)?.problem.as_ref()?.1.to_string());
     connection.feeds.iter().filter_map(|feed| Some((feed.clone(), problem(feed)?))).collect()
 }
 

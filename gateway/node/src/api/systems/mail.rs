@@ -56,7 +56,7 @@ async fn set(
     }
     check_server(&server, password.as_deref()).map_err(ApiError::invalid)?;
     deploy::propose(&app.group, |state| {
-        let organisation = changed.clone().or(&state.organisation.clone().unwrap_or_default());
+        let organisation = changed.clone().or(&state.declared_organisation().cloned().unwrap_or_default());
         let command = validation::deploy(state, vec![Resource::Organisation(organisation)], principal.actor.clone());
         with_password(&app, state, command.map_err(DeployError::from)?, &server, password.as_deref())
     })
@@ -105,7 +105,7 @@ fn with_password(
     password: Option<&str>,
 ) -> Result<Command, ApiError> {
     let Some(destination) = server.destination() else { return Ok(deploy) };
-    let is_stored = state.secrets.stored.get(MailServer::SECRET).is_some_and(|stored| *stored.sealed.destination == *destination);
+    let is_stored = state.secret_for(MailServer::SECRET, &destination).is_some();
     match (password, deploy) {
         (Some(password), Command::Deploy { resources, checked, by }) => {
             let sealed = app.members.mail.secrets.seal(state, MailServer::SECRET, &destination, password);
@@ -132,6 +132,6 @@ fn settings(app: &App) -> Option<MailServerSettings> {
         tenant: server.tenant.as_deref().map(str::to_owned),
         greeting: server.greeting.as_deref().map(str::to_owned),
         certificate_authority: server.certificate_authority.as_deref().map(str::to_owned),
-        has_password: state.secrets.stored.contains_key(MailServer::SECRET),
+        has_password: state.stored_secret(MailServer::SECRET).is_some(),
     })
 }

@@ -8,9 +8,7 @@ use serde_json::Value;
 use spalla_api::systems::secrets::{SecretStatus, SetSecret, ShowSecret};
 use spalla_api::{ApiError, Data, ErrorCode, Read};
 use spalla_engine::command::SecretCommand;
-use spalla_engine::declare::change_control::approvals_for;
 use spalla_engine::declare::{unused_secrets, validation};
-use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::secret::{CONNECTION_PREFIX, WEBHOOK_PREFIX};
 use spalla_engine::{Command, State};
 use spalla_shared::flow::oauth2::OAuth2;
@@ -69,7 +67,7 @@ async fn status(app: &App, name: &str) -> Result<SecretStatus, ApiError> {
     let (file, is_stored) = {
         let state = app.group.state().read();
         let user = user(&state, name)?;
-        (user.file, state.secrets.stored.get(name).is_some_and(|stored| *stored.sealed.destination == *user.destination))
+        (user.file, state.secret_for(name, &user.destination).is_some())
     };
     let has_file = match file {
         Some(file) => SecretFolder::new(app.config.secrets.folder.clone()).has_file(&file).await,
@@ -82,17 +80,17 @@ fn user(state: &State, name: &str) -> Result<User, ApiError> {
     let find = || {
         let destination = unused_secrets::destination(state, name)?;
         if let Some(connection) = name.strip_prefix(CONNECTION_PREFIX) {
-            let connection = state.connections.get(connection)?;
+            let connection = state.connection(connection)?;
             let authentication = connection.authentication(state.connector(&connection.connector)?)?;
             let (scheme, file) = (authentication.scheme(), connection.secrets.get(authentication.slot()).cloned());
             return Some(User { resource: Resource::Connection((**connection).clone()), scheme, file, destination });
         }
         if let Some(webhook) = name.strip_prefix(WEBHOOK_PREFIX) {
-            let webhook = state.webhooks.get(webhook)?;
+            let webhook = state.webhook(webhook)?;
             let (scheme, file) = webhook.authentication.scheme_and_secret();
             return Some(User { resource: Resource::Webhook(webhook.clone()), scheme, file: Some(file.clone()), destination });
         }
-        let organisation = state.organisation.as_deref().filter(|_| name == IdentityProvider::SECRET)?;
+        let organisation = state.declared_organisation().map(|declared| &**declared).filter(|_| name == IdentityProvider::SECRET)?;
         Some(User { resource: Resource::Organisation(organisation.clone()), scheme: "bearer", file: None, destination })
     };
     find().ok_or_else(|| ApiError::not_found(format!("nothing that is declared uses a secret `{name}`")))
@@ -125,13 +123,7 @@ fn check_content(scheme: &str, content: &Value) -> Result<(), String> {
 /// Another login can lead to the people of another tenant, and the secret of a webhook starts flows. No one can review a secret, so it
 /// stays as it was when the resource was approved.
 fn check_four_eyes(state: &State, resource: &Resource, principal: &Principal) -> Result<(), ApiError> {
-    let mut without = state.snapshot();
-    match resource {
-        Resource::Connection(connection) => drop(without.connections.remove(&connection.name)),
-        Resource::Webhook(webhook) => drop(without.webhooks.remove(&webhook.name)),
-        _ => return Ok(()),
-    }
-    if approvals_for(&without, &Change::Resources(vec![resource.clone()]), &principal.actor).is_empty() {
+    if !state.would_need_approval_as_new(resource, &principal.actor) {
         return Ok(());
     }
     let message = "the secret was not stored, because four-eyes control protects what uses it; switch off the feeds of the connection or \

@@ -19,7 +19,7 @@ pub fn routes() -> Routes {
 }
 
 async fn list(app: App, ListServiceClients { query }: ListServiceClients) -> Result<Page<ServiceClient>, ApiError> {
-    let rows = app.group.state().read().clients.iter().map(|(name, client)| (name.to_string(), row(client))).collect();
+    let rows = app.group.state().read().service_clients().map(|client| (client.name.to_string(), row(client))).collect();
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
@@ -46,7 +46,7 @@ async fn add(
         None => old,
     };
     let declare = |state: &spalla_engine::State| {
-        let existing = state.clients.get(&*new.name).cloned();
+        let existing = state.service_client(&new.name).cloned();
         let client = existing.unwrap_or_else(|| Client { name: new.name.as_str().into(), ..Client::default() });
         Ok(Client {
             name: client.name,
@@ -105,6 +105,6 @@ fn row(client: &Client) -> ServiceClient {
 }
 
 fn find_client(state: &spalla_engine::State, name: &str) -> Result<Client, ApiError> {
-    let client = state.clients.get(name).cloned();
+    let client = state.service_client(name).cloned();
     client.ok_or_else(|| ApiError::not_found(format!("service client `{name}` does not exist; add it with `spalla client add`")))
 }

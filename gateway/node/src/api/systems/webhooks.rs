@@ -51,7 +51,7 @@ fn call_of<'c>(parts: &'c Parts, body: &'c [u8]) -> (WebhookCall<'c>, Option<IpA
 }
 
 async fn list(app: App, ListWebhooks { query }: ListWebhooks) -> Result<Page<WebhookRow>, ApiError> {
-    let webhooks: Vec<Webhook> = app.group.state().read().webhooks.values().cloned().collect();
+    let webhooks: Vec<Webhook> = app.group.state().read().all_webhooks().cloned().collect();
     let mut rows = Vec::with_capacity(webhooks.len());
     for webhook in webhooks {
         let (scheme, secret) = webhook.authentication.scheme_and_secret();

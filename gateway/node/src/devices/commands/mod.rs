@@ -24,7 +24,7 @@ impl Links {
             return &*self.default;
         }
         let state = state.read();
-        match state.devices.get(device).and_then(|declared| claimant(&self.registered, &state, &declared.device)) {
+        match state.device(device).and_then(|declared| claimant(&self.registered, &state, declared)) {
             Some(driver) => driver,
             None => &*self.default,
         }

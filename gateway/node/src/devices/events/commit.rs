@@ -3,7 +3,7 @@
 use super::freshness;
 use super::normalize::NormalizedEvent;
 use crate::devices::metrics::DeviceMetrics;
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::offset_between;
 use crate::ingress::{Ingress, RateLimit, propose_with_retry};
 use spalla_consensus::span::Span;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
@@ -182,7 +182,7 @@ impl EventCommitter {
         let access = routing::is_access_event(event).then(|| {
             // One lock at a time.
             let holder = site_group::presenter(&site.state().read(), event);
-            let offset = LogOffset::between(&self.ingress.mesh, site);
+            let offset = offset_between(&self.ingress.mesh, site);
             let mesh = self.ingress.mesh.state().read();
             // An older mesh group cannot answer the questions of a site.
             let can_answer = is_connected && mesh.rules().site_decides_its_doors();

@@ -26,11 +26,11 @@ pub(super) fn remove_pin(data: &mut Value) {
 /// For an event of another access control system: names whom Spalla has written under its `record`. Such a system reports a short code as a
 /// card, also after the record is gone.
 pub(super) fn name_record(ingress: &Ingress, device: &DeviceId, data: &mut Value, now: Timestamp) {
-    let Some(connection) = ingress.mesh.state().read().devices.get(device).and_then(|known| known.device.connection.clone()) else {
+    let Some(connection) = ingress.mesh.state().read().device(device).and_then(|declared| declared.connection.clone()) else {
         return;
     };
     let id = lookup::text(data, "record").and_then(|text| text.parse().ok().filter(|id: &u64| id.to_string() == *text));
-    let own = ingress.groups().find_map(|group| Some(group.state().read().ledgers.get(&connection)?.records.get(&id?)?.holder.clone()));
+    let own = ingress.groups().find_map(|group| Some(group.state().read().ledger_of(&connection)?.records.get(&id?)?.holder.clone()));
     let by_code = || Some(Holder::Pass(find_credential(ingress, &code_in_card(ingress, data, now)?, now)?.0));
     let (Some(holder), Value::Object(fields)) = (own.or_else(by_code), data) else { return };
     let fields = Arc::make_mut(fields);
@@ -154,8 +154,8 @@ fn hash(ingress: &Ingress, reader: &DeviceId, kind: Secret, digits: &str) -> Val
 
 /// Whether the site group has declarations, such as the first PIN, that this gateway's replica of the mesh group has not received.
 fn is_behind_site(ingress: &Ingress) -> bool {
-    let mirrored = ingress.site.as_ref().and_then(|site| Some(site.state().read().mesh_mirror.as_ref()?.mirrored_index));
-    mirrored.is_some_and(|mirrored| ingress.mesh.state().read().applied < mirrored)
+    let mirrored = ingress.site.as_ref().and_then(|site| site.state().read().mirrored_index());
+    mirrored.is_some_and(|mirrored| ingress.mesh.state().read().applied_index() < mirrored)
 }
 
 fn hasher(ingress: &Ingress) -> Result<Hasher, OpenError> {

@@ -44,11 +44,11 @@ struct BoundCodec {
 impl DeviceCodecs {
     /// `None`: the device or its profile is not declared.
     pub fn protocol_of(&self, state: &State, device: &DeviceId) -> Option<Protocol> {
-        self.protocol(state, &state.devices.get(device)?.device)
+        self.protocol(state, state.device(device)?)
     }
 
     fn protocol(&self, state: &State, device: &Device) -> Option<Protocol> {
-        let profile = state.profiles.get(&device.profile)?;
+        let profile = state.profile(&device.profile)?;
         if profile.convention.is_none() {
             return Some(Protocol::Native);
         }
@@ -57,8 +57,8 @@ impl DeviceCodecs {
             Err(problem) => return Some(Protocol::Invalid(problem)),
         };
         let mut devices = self.devices.lock();
-        if devices.len() > state.devices.len() + EVICTION_SLACK {
-            devices.retain(|id, _| state.devices.contains_key(id));
+        if devices.len() > state.count_devices() + EVICTION_SLACK {
+            devices.retain(|id, _| state.has_device(id));
         }
         let is_current = |bound: &&BoundCodec| Arc::ptr_eq(&bound.compiled, &compiled) && bound.parameters == device.parameters;
         let codec = match devices.get(&device.id).filter(is_current) {
@@ -75,8 +75,8 @@ impl DeviceCodecs {
 
     fn compiled(&self, state: &State, profile: &Arc<Profile>) -> Result<Arc<CompiledConvention>, Arc<str>> {
         let mut profiles = self.profiles.lock();
-        if profiles.len() > state.profiles.len() + EVICTION_SLACK {
-            profiles.retain(|name, _| state.profiles.contains_key(name));
+        if profiles.len() > state.all_profiles().len() + EVICTION_SLACK {
+            profiles.retain(|name, _| state.has_profile(name));
         }
         if let Some((_, compiled)) = profiles.get(&profile.name).filter(|(source, _)| Arc::ptr_eq(source, profile)) {
             return compiled.clone();
@@ -93,20 +93,20 @@ impl DeviceCodecs {
     /// The codecs of the devices that are connected through `bridge`.
     pub fn bridged_codecs(&self, state: &State, bridge: &DeviceId) -> BridgedCodecs {
         let mut all = self.bridged.lock();
-        if let Some((_, bridged)) = all.get(bridge).filter(|(applied, _)| *applied == state.applied) {
+        if let Some((_, bridged)) = all.get(bridge).filter(|(applied, _)| *applied == state.applied_index()) {
             return bridged.clone();
         }
-        if all.len() > state.devices.len() + EVICTION_SLACK {
+        if all.len() > state.count_devices() + EVICTION_SLACK {
             all.clear();
         }
-        let devices = state.devices.values().filter(|declared| declared.device.bridge.as_ref() == Some(bridge));
+        let devices = state.devices_behind(bridge);
         let bridged: BridgedCodecs = devices
             .filter_map(|declared| match self.protocol(state, &declared.device) {
                 Some(Protocol::Convention(codec)) => Some(codec),
                 _ => None,
             })
             .collect();
-        all.insert(bridge.clone(), (state.applied, bridged.clone()));
+        all.insert(bridge.clone(), (state.applied_index(), bridged.clone()));
         bridged
     }
 }

@@ -13,7 +13,6 @@ use spalla_broker::message::{Message, Qos};
 use spalla_broker::server::Broker;
 use spalla_consensus::GroupRef;
 use spalla_drivers::{Ack, Acknowledged, Answer, Event, Reading, Reception};
-use spalla_engine::State;
 use spalla_shared::device::convention::{Codec, DISCOVERY_PARAMETER, DeviceMessage, Proposal, RawMessage, birth_topic};
 use spalla_shared::device::{PRESENTED, discovery};
 use spalla_shared::id::DeviceId;
@@ -206,9 +205,9 @@ pub(super) async fn publish_birth_messages(mesh: GroupRef, broker: Arc<Broker>) 
     loop {
         {
             let state = mesh.state().read();
-            let revision = (state.declared_index, state.devices.len());
+            let revision = (state.declarations_index(), state.count_devices());
             if counted_at.replace(revision) != Some(revision) {
-                prefixes = discovery_prefixes(&state);
+                prefixes = state.discovery_prefixes();
             }
         }
         for (prefix, device_count) in prefixes.clone() {
@@ -256,20 +255,4 @@ fn note_decoded(watched: &mut WatchedMessage, device: &DeviceId, decoded: &Devic
             );
         }
     }
-}
-
-/// The discovery prefixes in use, each with the number of devices that were admitted through it.
-fn discovery_prefixes(state: &State) -> BTreeMap<Arc<str>, usize> {
-    let prefix_of = |profile: &Arc<str>| state.profiles.get(profile)?.convention.as_ref()?.home_assistant.clone();
-    let mut all = BTreeMap::new();
-    for declared in state.devices.values() {
-        if let Some(prefix) = prefix_of(&declared.device.profile) {
-            all.entry(prefix).or_insert(0);
-        }
-        let bridge = declared.device.bridge.as_ref().and_then(|bridge| state.devices.get(bridge));
-        if let Some(prefix) = bridge.and_then(|bridge| prefix_of(&bridge.device.profile)) {
-            *all.entry(prefix).or_insert(0) += 1;
-        }
-    }
-    all
 }

@@ -48,7 +48,7 @@ pub fn resources_to_deploy(
     options: AdmissionOptions,
 ) -> Result<(Vec<Resource>, Device), AdmissionError> {
     let id = options.id.unwrap_or_else(|| proposed.id.clone());
-    if state.devices.contains_key(&id) {
+    if state.has_device(&id) {
         return Err(AdmissionError::Conflict(format!("device `{id}` already exists; choose another id")));
     }
     let mut resources = Vec::new();
@@ -56,7 +56,7 @@ pub fn resources_to_deploy(
         None => options.profile.unwrap_or_else(|| proposed.profile.clone()),
         Some(announced) => {
             let announced = complete_profile(announced.clone(), options.profile, options.fail_mode, options.pulse_ms)?;
-            if state.profiles.get(&announced.name).is_some_and(|existing| **existing != announced) {
+            if state.profile(&announced.name).is_some_and(|existing| **existing != announced) {
                 let problem = format!("a different profile `{}` already exists; choose another name with `profile`", announced.name);
                 return Err(AdmissionError::Conflict(problem));
             }
@@ -138,7 +138,7 @@ pub(super) async fn admit_by_policy(mesh: GroupRef, proposals: Arc<Proposals>) {
 
 /// The resources to deploy, and the device. `None` if a person has to decide.
 fn admission_by_policy(state: &State, proposed: &ProposedDevice) -> Option<(Vec<Resource>, Device)> {
-    let bridge = &state.devices.get(&proposed.bridge)?.device;
+    let bridge = state.device(&proposed.bridge)?;
     let profile = proposed.known_profile(state)?;
     if proposed.own_login || !profile.can_be_admitted_automatically(&bridge.admits) {
         return None;

@@ -51,7 +51,7 @@ pub struct ProposedDevice {
 impl ProposedDevice {
     /// The profile that it would get: the one that it announced, that of the mesh, or that of the library.
     pub fn known_profile<'a>(&'a self, state: &'a State) -> Option<&'a Profile> {
-        let declared = || state.profiles.get(&self.profile).map(AsRef::as_ref);
+        let declared = || state.profile(&self.profile).map(AsRef::as_ref);
         self.declares.as_ref().or_else(declared).or_else(|| spalla_library::profile(&self.profile))
     }
 
@@ -62,7 +62,7 @@ impl ProposedDevice {
             (self.own_login || bridge == Some(&self.bridge))
                 && (*parameters == self.parameters || self.parameters.get(DISCOVERY_PARAMETER).is_some_and(has_topic))
         };
-        state.devices.values().any(|declared| same(declared.device.bridge.as_ref(), &declared.device.parameters))
+        state.all_devices().any(|device| same(device.bridge.as_ref(), &device.parameters))
     }
 }
 

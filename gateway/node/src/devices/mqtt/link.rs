@@ -55,7 +55,7 @@ impl Link for MqttLink {
     fn prepare<'a>(&'a self, device: &'a DeviceId, command: Command<'a>) -> Result<Box<dyn Outgoing + 'a>, Problem> {
         let (protocol, bridge) = {
             let state = self.group.state().read();
-            (self.codecs.protocol_of(&state, device), state.devices.get(device).and_then(|declared| declared.device.bridge.clone()))
+            (self.codecs.protocol_of(&state, device), state.device_state(device).and_then(|declared| declared.device.bridge.clone()))
         };
         let Command { id, name, args, issued_at, expires_at } = command;
         let encoding = match protocol {

@@ -67,12 +67,12 @@ impl DeclaredLogin {
     /// Finds a login by its user name.
     pub fn find(state: &State, username: &str) -> Option<Self> {
         if let Some(name) = username.strip_prefix(Client::PREFIX) {
-            let client = state.clients.get(name)?;
+            let client = state.service_client(name)?;
             let rules = format!("{:?}", Client { password_hash: None, ..client.clone() });
             let (hash, accepts_certificate) = (client.password_hash.clone(), !client.is_revoked());
             return Some(Self { principal: username.into(), hash, accepts_certificate, rules: rules.into() });
         }
-        let device = &state.devices.get(&DeviceId::new(username))?.device;
+        let device = state.device(&DeviceId::new(username))?;
         let accepts_certificate = device.bridge.is_none() && !device.is_revoked();
         let hash = device.password_hash.clone();
         Some(Self { principal: Actor::device(&device.id).as_str().into(), hash, accepts_certificate, rules: "".into() })
@@ -92,13 +92,13 @@ impl DeclaredLogin {
 /// received its declaration yet.
 fn is_revoked(state: &State, username: &str) -> Option<bool> {
     match username.strip_prefix(Client::PREFIX) {
-        Some(name) => state.clients.get(name).map(Client::is_revoked),
-        None => state.devices.get(&DeviceId::new(username)).map(|device| device.device.is_revoked()),
+        Some(name) => state.service_client(name).map(Client::is_revoked),
+        None => state.device_state(&DeviceId::new(username)).map(|device| device.device.is_revoked()),
     }
 }
 
 pub(super) fn is_declared(ingress: &Ingress, device: &DeviceId) -> bool {
-    ingress.groups().any(|group| group.state().read().devices.contains_key(device))
+    ingress.groups().any(|group| group.state().read().has_device(device))
 }
 
 /// The device of a principal, if it is one.
@@ -156,7 +156,7 @@ impl LoginSessions {
     fn remove_outdated(&self, state: &State) -> Vec<Arc<str>> {
         let mut inner = self.inner.lock();
         // Comparing thousands of sessions after each log entry would delay doors.
-        if inner.compared_at.replace(state.declared_index) == Some(state.declared_index) {
+        if inner.compared_at.replace(state.declarations_index()) == Some(state.declarations_index()) {
             return Vec::new();
         }
         let is_outdated = |principal: &str, open: &BTreeMap<u64, SessionCredentials>| {
@@ -194,7 +194,7 @@ impl Logins {
 
     pub async fn authenticate(&self, credentials: &Credentials) -> Result<Principal, AuthError> {
         // In the part of the log that a new gateway has applied so far, a login may not exist yet, or not be revoked yet.
-        if self.options.joined && self.ingress.mesh.state().read().roster.predates(self.ingress.node) {
+        if self.options.joined && self.ingress.mesh.state().read().membership().predates(self.ingress.node) {
             self.counters.logins_deferred.inc();
             return Err(AuthError::Unavailable);
         }

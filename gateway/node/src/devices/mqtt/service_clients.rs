@@ -33,17 +33,17 @@ pub(super) fn client_of(principal: &Principal) -> Option<&str> {
 impl MqttDriver {
     fn with_client<T>(&self, name: &str, pick: impl FnOnce(&State, &Client) -> T) -> Option<T> {
         let state = self.ingress.mesh.state().read();
-        state.clients.get(name).map(|client| pick(&state, client))
+        state.service_client(name).map(|client| pick(&state, client))
     }
 
     /// `None`: the client's rules do not allow the topic.
     fn purpose_of(&self, name: &str, topic: &str) -> Option<Purpose> {
         self.with_client(name, |state, client| {
             if let Some(parsed) = DeviceTopic::parse(topic) {
-                let declared = &state.devices.get(parsed.device())?.device;
+                let declared = state.device(parsed.device())?;
                 return match parsed {
                     DeviceTopic::Command(_) => {
-                        let profile = state.profiles.get(&declared.profile)?;
+                        let profile = state.profile(&declared.profile)?;
                         (selects_device(&client.commands, declared) && accepts_client_commands(profile)).then_some(Purpose::Command)
                     }
                     _ => selects_device(&client.publish_as, declared).then(|| Purpose::OnBehalfOf(declared.id.clone())),
@@ -54,11 +54,11 @@ impl MqttDriver {
             }
             let (mut sender, mut subscriber, mut commanded) = (None, None, None);
             let is_named = client.publish.iter().any(|filter| filter_matches(filter, topic));
-            for declared in state.devices.values() {
+            for declared in state.device_states() {
                 let Some(Protocol::Convention(codec)) = self.codecs.protocol_of(state, &declared.device.id) else { continue };
                 if codec.commands_below(topic) {
                     // What opens something is left to flows and grants.
-                    let profile = state.profiles.get(&declared.device.profile)?;
+                    let profile = state.profile(&declared.device.profile)?;
                     if profile.can_open() || !is_named && !selects_device(&client.commands, &declared.device) {
                         return None;
                     }
@@ -105,7 +105,7 @@ impl MqttDriver {
             client.subscribe.iter().any(|rule| match rule.strip_prefix("group:") {
                 None => filter_covers(rule, filter),
                 Some(group) => {
-                    let devices = state.devices.values().filter(|declared| declared.device.groups.iter().any(|own| **own == *group));
+                    let devices = state.device_states().filter(|declared| declared.device.groups.iter().any(|own| **own == *group));
                     devices.into_iter().any(|declared| match self.codecs.protocol_of(state, &declared.device.id) {
                         Some(Protocol::Native) => device_publish_filters(&declared.device.id).iter().any(|own| filter_covers(own, filter)),
                         Some(Protocol::Convention(codec)) => codec.publish_filters().iter().any(|own| filter_covers(own, filter)),
@@ -168,10 +168,10 @@ impl MqttDriver {
         }
         let state = self.ingress.mesh.state().read();
         // Retained messages are stored for clients that are declared later.
-        if state.clients.is_empty() && !message.retain {
+        if !state.has_service_clients() && !message.retain {
             return verdict;
         }
-        let declared = state.devices.get(device);
+        let declared = state.device_state(device);
         let hidden = match DeviceTopic::parse(&message.topic) {
             Some(DeviceTopic::Event(_, name)) => name == device::PRESENTED,
             Some(_) => false,
@@ -184,9 +184,9 @@ impl MqttDriver {
 
 /// Whether its profile, or that of a device behind it, has an event that presents a credential.
 fn presents_credentials(state: &State, device: &Device) -> bool {
-    let bridged = state.devices.values().map(|declared| &declared.device).filter(|other| other.bridge.as_ref() == Some(&device.id));
+    let bridged = state.devices_behind(&device.id).map(|declared| &declared.device);
     std::iter::once(device).chain(bridged).any(|device| {
-        let profile = state.profiles.get(&device.profile);
+        let profile = state.profile(&device.profile);
         profile.and_then(|profile| profile.convention.as_ref()).is_some_and(|convention| convention.events.contains_key(device::PRESENTED))
     })
 }

@@ -3,7 +3,7 @@
 use super::Connections;
 use spalla_consensus::GroupRef;
 use spalla_engine::state::connection_alarm::{Cause, ConnectionAlarm};
-use spalla_engine::state::feed::{FeedState, feed_key};
+use spalla_engine::state::feed::FeedState;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::Connection;
 use spalla_shared::semantics::CONNECTOR_RULES;
@@ -30,7 +30,10 @@ pub async fn watch_connections(group: GroupRef, connections: Connections) {
     let mut logins = Logins::new();
     for check in 0..u64::MAX {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let has_work = |state: &State| state.semantics >= CONNECTOR_RULES && state.connections.len() + state.connection_alarms.len() > 0;
+        let has_work = |state: &State| {
+            state.semantics >= CONNECTOR_RULES
+                && (state.all_connections().next().is_some() || state.open_connection_alarms().next().is_some())
+        };
         let is_leader = group.leadership().borrow().is_self;
         if !is_leader || !has_work(&group.state().read()) {
             logins.clear();
@@ -53,19 +56,20 @@ pub async fn watch_connections(group: GroupRef, connections: Connections) {
 }
 
 fn changes(state: &State, logins: &Logins, now: Timestamp) -> Vec<Command> {
-    let raised: BTreeSet<ConnectionAlarm> = state.connection_alarms.iter().map(|(alarm, _)| alarm.clone()).collect();
+    let raised: BTreeSet<ConnectionAlarm> = state.open_connection_alarms().cloned().collect();
     let mut due = BTreeSet::new();
-    for (name, connection) in &state.connections {
+    for connection in state.all_connections() {
+        let name = &connection.name;
         let alarm = |cause| ConnectionAlarm { connection: name.clone(), cause };
         // After a restart, no gateway knows until the next request.
         let is_refused =
             logins.get(name).copied().flatten().map_or_else(|| raised.contains(&alarm(Cause::LoginRefused)), |(_, is_refused)| is_refused);
         let stopped = connection.feeds.iter().filter_map(|feed| {
             let every_ms = parse_duration_ms(&state.connector(&connection.connector)?.feeds.get(feed)?.every)?;
-            has_stopped(state.feeds.get(&feed_key(name, feed))?, every_ms, now).then(|| Cause::FeedStopped { feed: feed.clone() })
+            has_stopped(state.feed_progress(name, feed)?, every_ms, now).then(|| Cause::FeedStopped { feed: feed.clone() })
         });
         let waits = |feed: &FeedState| feed.needs_confirmation || feed.losses.values().flatten().any(|pending| pending.is_held);
-        let waiting = connection.feeds.iter().filter(|feed| state.feeds.get(&feed_key(name, feed)).is_some_and(waits));
+        let waiting = connection.feeds.iter().filter(|feed| state.feed_progress(name, feed).is_some_and(waits));
         due.extend(waiting.map(|feed| alarm(Cause::ConfirmationNeeded { feed: feed.clone() })));
         due.extend(stopped.chain(is_refused.then_some(Cause::LoginRefused)).chain(expiry(connection, now)).map(alarm));
     }

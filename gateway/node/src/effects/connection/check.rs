@@ -1,13 +1,14 @@
 //! Tests a connection for a person, at each gateway that may have to use it.
 
-use super::{Connections, REFUSES_LOGIN, controllers, refusal};
+use super::{Connections, controllers, refusal};
 use futures::FutureExt;
+use spalla_api::stored_sentences::{CheckFailure, read_check_failure};
 use spalla_api::systems::connections::{ConnectionCheck, UntrustedCertificate};
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_shared::connector::{CompiledConnector, Connection, Failure, FeedFailure, PageContext, SEND};
 use spalla_shared::id::{NodeId, SiteId};
-use spalla_systems::http::{NOT_TRUSTED, ServerCertificate};
+use spalla_systems::http::ServerCertificate;
 use spalla_systems::ldap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,23 +32,23 @@ impl Connections {
         let Some((first, others)) = gateways.split_first() else { return Vec::new() };
         let first = self.check_at(group, name, own, first).boxed().shared();
         let early = tokio::time::timeout(HEAD_START, first.clone()).await.ok();
-        let (first, mut all) = match early.filter(|check| check.problem.as_ref().is_some_and(|problem| problem.starts_with(REFUSES_LOGIN)))
-        {
-            Some(first) => {
-                let problem = Some(format!("not tried, because the system has refused the login of gateway {}", first.node));
-                let untried = |(node, site): &(NodeId, SiteId)| ConnectionCheck {
-                    node: *node,
-                    site: site.clone(),
-                    problem: problem.clone(),
-                    ..first.clone()
-                };
-                (first.clone(), others.iter().map(untried).collect())
-            }
-            None => {
-                let others: Vec<_> = others.iter().map(|gateway| self.check_at(group, name, own, gateway)).collect();
-                tokio::join!(first, futures::future::join_all(others))
-            }
-        };
+        let (first, mut all) =
+            match early.filter(|check| check.problem.as_deref().map(read_check_failure) == Some(CheckFailure::LoginRefused)) {
+                Some(first) => {
+                    let problem = Some(format!("not tried, because the system has refused the login of gateway {}", first.node));
+                    let untried = |(node, site): &(NodeId, SiteId)| ConnectionCheck {
+                        node: *node,
+                        site: site.clone(),
+                        problem: problem.clone(),
+                        ..first.clone()
+                    };
+                    (first.clone(), others.iter().map(untried).collect())
+                }
+                None => {
+                    let others: Vec<_> = others.iter().map(|gateway| self.check_at(group, name, own, gateway)).collect();
+                    tokio::join!(first, futures::future::join_all(others))
+                }
+            };
         all.push(first);
         all.sort_by_key(|check| check.node);
         all
@@ -62,7 +63,9 @@ impl Connections {
         };
         let certificate = match &result {
             Ok(()) => None,
-            Err(problem) if !problem.contains(NOT_TRUSTED) || started.elapsed() > HANDSHAKE_TIME_MAX => None,
+            Err(problem) if read_check_failure(problem) != CheckFailure::UntrustedCertificate || started.elapsed() > HANDSHAKE_TIME_MAX => {
+                None
+            }
             Err(_) if node == own => self.untrusted_certificate(group, name).await,
             Err(_) => self.remote.untrusted_certificate(node, name).await,
         };
@@ -154,5 +157,15 @@ impl Connections {
     pub(super) async fn untrusted_certificate(&self, group: &GroupRef, name: &str) -> Option<ServerCertificate> {
         let (connection, connector) = self.find(&group.state().read(), name, None).ok()?;
         self.http.untrusted_certificate(&self.system(&connection, &connector, "")).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_problem_of_an_untrusted_certificate_is_recognised() {
+        assert_eq!(read_check_failure(spalla_systems::http::NOT_TRUSTED), CheckFailure::UntrustedCertificate);
     }
 }

@@ -20,6 +20,7 @@ pub use remote::{ConnectionService, MeshGateways, PREFIX, RemoteGateways, SendRe
 use crate::mesh::secrets::EnteredSecrets;
 use gate::Gate;
 use parking_lot::Mutex;
+use spalla_api::stored_sentences::LOGIN_REFUSED;
 use spalla_broker::clock::wall_now;
 use spalla_drivers::zkteco::Controllers;
 use spalla_engine::State;
@@ -38,8 +39,6 @@ use tokio::time::Instant;
 
 /// Compiled connectors that are kept. The oldest is compiled again when it is needed.
 const COMPILED_MAX: usize = 256;
-/// Beginning of the problem if a login is refused.
-const REFUSES_LOGIN: &str = "the system refuses the login";
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -111,9 +110,9 @@ impl Connections {
         version: Option<(&str, u32)>,
     ) -> Result<(Arc<Connection>, Arc<CompiledConnector>), Problem> {
         let missing = |detail: String| Problem::standard("configuration", 404, detail);
-        let connection = state.connections.get(name).cloned().ok_or_else(|| missing(format!("connection `{name}` is not declared")))?;
+        let connection = state.connection(name).cloned().ok_or_else(|| missing(format!("connection `{name}` is not declared")))?;
         let connector = match version {
-            Some((name, version)) => state.connectors.get(name).and_then(|versions| versions.get(&version)),
+            Some((name, version)) => state.connector_version(name, version),
             None => state.connector(&connection.connector),
         };
         let connector = connector.ok_or_else(|| missing(format!("connector `{}` is not declared", connection.connector)))?;
@@ -275,7 +274,7 @@ impl Connections {
 
     /// Lets the controllers of these connections call this gateway, and no others.
     pub fn expect_calls(&self, state: &State) {
-        self.pushing.declare(state.connections.values().filter_map(|one| one.base(state.connector(&one.connector)?)));
+        self.pushing.declare(state.all_connections().filter_map(|one| one.base(state.connector(&one.connector)?)));
     }
 
     pub(super) async fn send_from_here(
@@ -348,7 +347,7 @@ fn problem_of(status: Result<u16, &ExchangeError>) -> Option<Arc<str>> {
 }
 
 fn refusal(status: u16) -> String {
-    format!("{REFUSES_LOGIN} with status {status}; check the secret, or enter the login again at the connection")
+    format!("{LOGIN_REFUSED} with status {status}; check the secret, or enter the login again at the connection")
 }
 
 #[cfg(test)]

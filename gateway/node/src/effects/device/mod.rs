@@ -12,7 +12,7 @@ mod outcome;
 use super::context::ExecutorContext;
 use crate::devices::commands::acks::AckWaiter;
 use crate::devices::telemetry::{Quality, Telemetry};
-use crate::ingress::log_offset::LogOffset;
+use crate::ingress::log_offset::offset_between;
 use crate::reported_lockdowns::knows_lockdowns;
 use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, done_outcome, outcome_of_ack, unconfirmed_outcome, unknown_outcome};
 use spalla_broker::clock::wall_now;
@@ -167,13 +167,13 @@ fn unmet_condition(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> 
     let is_busy = {
         let state = context.group.state().read();
         let attempted_at = |effect: &Effect| effect.attempt.as_ref().map(|attempt| (attempt.at, effect.id));
-        let own_attempt = state.effects.get(&outgoing.effect.id).and_then(attempted_at);
+        let own_attempt = state.open_effect(&outgoing.effect.id).and_then(attempted_at);
         let is_earlier = |other: &Effect| attempted_at(other).is_some_and(|other| own_attempt.is_none_or(|own| other < own));
         let is_opening_of_device = |other: &Effect| {
             let same_device = matches!(&other.request, Request::DeviceCommand { device, .. } if device == outgoing.device);
             same_device && other.id != outgoing.effect.id && other.class == EffectClass::Opening
         };
-        state.effects.values().any(|other| is_opening_of_device(other) && is_earlier(other))
+        state.open_effects().any(|other| is_opening_of_device(other) && is_earlier(other))
     };
     if is_busy {
         return Some(Problem::spalla(
@@ -204,7 +204,7 @@ fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem>
     if with_other_group(context, effect, CommandIntent::ends_evacuation_of)? && !other_group.freshness().stale {
         return Some(Problem::spalla("refused", 409, format!("{device} stays released until the all-clear of the evacuation")));
     }
-    let issued_at = LogOffset::between(&context.group, &other_group).convert(effect.issued_at);
+    let issued_at = offset_between(&context.group, &other_group).convert(effect.issued_at);
     let reason = with_other_group(context, effect, |intent, other| intent.conflict_with(other, issued_at))??;
     Some(Problem::spalla("refused", 409, reason))
 }
@@ -232,9 +232,9 @@ fn is_already_open(context: &ExecutorContext, effect: &Effect) -> bool {
 }
 
 fn precaution(context: &ExecutorContext, outgoing: &RunningCommand<'_>) -> Option<Precaution> {
-    let of_mesh = context.mesh().state().read().door_modes.last_switches.get(outgoing.device).copied();
+    let of_mesh = context.mesh().state().read().last_switch_of(outgoing.device);
     let of_mesh = of_mesh.map(|switch| {
-        let at = LogOffset::between(context.mesh(), &context.group).convert_door_change(switch.at, switch.holds_open);
+        let at = offset_between(context.mesh(), &context.group).convert_door_change(switch.at, switch.holds_open);
         Switch { at, ..switch }
     });
     controller_holds::precaution(&context.group.state().read(), outgoing.effect, of_mesh, &*context.deps.telemetry)
@@ -333,7 +333,7 @@ async fn claim_attempt(context: &ExecutorContext, outgoing: &RunningCommand<'_>)
                         if !matches!(caught_up, Ok(Ok(_))) {
                             return AttemptClaim::Abandoned;
                         }
-                        let current = context.group.state().read().effects.get(&outgoing.effect.id).cloned();
+                        let current = context.group.state().read().open_effect(&outgoing.effect.id).cloned();
                         match current {
                             Some(effect) if effect.attempt.is_some() => check_recorded_attempt(context, &effect),
                             // Rejected for another reason: expired, or the device is connected elsewhere by now.
@@ -499,7 +499,7 @@ async fn send_and_wait(
 
 fn with_spec<T>(context: &ExecutorContext, device: &DeviceId, command: &str, pick: impl FnOnce(&CommandSpec) -> T) -> Option<T> {
     let state = context.group.state().read();
-    let profile = state.profiles.get(&state.devices.get(device)?.device.profile)?;
+    let profile = state.profile_of(device)?;
     profile.command(command).map(pick)
 }
 

@@ -3,6 +3,7 @@
 use super::{Progress, RunningCommand, with_spec};
 use crate::devices::telemetry::Quality;
 use crate::effects::context::ExecutorContext;
+use spalla_api::stored_sentences::COMMAND_REJECTED;
 use spalla_broker::clock::wall_now;
 use spalla_drivers::NotSent;
 use spalla_engine::{EffectClass, Outcome};
@@ -18,7 +19,7 @@ pub(super) async fn outcome_of_ack(context: &ExecutorContext, outgoing: &Running
     match ack.status {
         AckStatus::Failed => {
             let detail = ack.detail.as_str().map_or_else(|| ack.detail.to_json(), str::to_owned);
-            failed(Problem::spalla("refused", 409, format!("the device rejected the command: {}", truncated(&detail))))
+            failed(Problem::spalla("refused", 409, format!("{COMMAND_REJECTED}{}", truncated(&detail))))
         }
         AckStatus::Accepted => verified_outcome(context, outgoing, "accepted", ack.detail).await,
         AckStatus::Done => verified_outcome(context, outgoing, "done", ack.detail).await,

@@ -1,7 +1,6 @@
 //! The records of a page as the changes that enter the log.
 
 use spalla_api::people::card_list;
-use spalla_engine::people::guesses::people::find_same;
 use spalla_engine::state::feed::FeedState;
 use spalla_engine::{FeedChange, State};
 use spalla_shared::connector::{Feed, FeedRecord, SkippedRecord, is_greater};
@@ -45,9 +44,9 @@ pub fn changes(feed: &Feed, known: &FeedState, is_full: bool, records: Vec<FeedR
 /// If the page also lists that person's own id, the record is a second account, which must neither end nor prolong their access.
 pub fn name_declared_people(state: &State, records: &mut [FeedRecord]) {
     let listed: BTreeSet<Arc<str>> = records.iter().map(|record| record.id.clone()).collect();
-    for record in records.iter_mut().filter(|record| record.key.is_none() && !state.people.contains_key(&record.id)) {
+    for record in records.iter_mut().filter(|record| record.key.is_none() && !state.has_person(&record.id)) {
         let name = record.data.as_ref().and_then(|data| data.get("name")?.as_str());
-        let found = find_same(&state.people, &record.id, None, name.unwrap_or_default());
+        let found = state.find_same_person(&record.id, None, name.unwrap_or_default());
         if let Some(person) = found.filter(|person| !listed.contains(&person.id)) {
             record.id = person.id.clone();
         }
@@ -60,7 +59,7 @@ pub fn drop_mangled_cards(state: &State, connection: &str, FeedRecord { id, data
     let Some(cards) = fields.get("cards").and_then(Value::as_array) else { return };
     let is_intact = |card: &&Value| {
         let card = card.to_text();
-        let is_held = state.people.get(&**id).is_some_and(|person| person.cards.contains(&card));
+        let is_held = state.person(id).is_some_and(|person| person.cards.contains(&card));
         let checked = if is_held { Ok(()) } else { card_list::check(&card) };
         checked.inspect_err(|problem| tracing::warn!(connection, person = %id, %problem, "a card of a feed is left out")).is_ok()
     };

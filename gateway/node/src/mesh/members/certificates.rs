@@ -186,7 +186,7 @@ impl CertificateService {
 impl Members {
     /// The certificates of all gateways.
     pub async fn certificates(&self) -> Vec<MemberCertificates> {
-        let members = self.group.state().read().roster.members.clone();
+        let members = self.group.state().read().membership().members.clone();
         let of_member = async |(node, site): (NodeId, SiteId)| {
             let (certificates, error) = match self.call(node, &GetCertificates, REQUEST_TIMEOUT).await {
                 Ok(Ok(certificates)) => (Some(certificates), None),
@@ -207,7 +207,7 @@ impl Members {
         match self.call(node, &ChangeCertificates(action), REQUEST_TIMEOUT).await {
             Ok(Ok(request)) => Ok(request),
             Ok(Err(reason)) => Err(MembershipError::new(ErrorCode::Conflict, format!("{}: {reason}", self.name_of(node)))),
-            Err(_) if !self.group.state().read().roster.members.contains_key(&node) => {
+            Err(_) if !self.group.state().read().membership().members.contains_key(&node) => {
                 let message = format!("gateway {node} is not a member of this mesh; `spalla mesh status` lists the members");
                 Err(MembershipError::new(ErrorCode::NotFound, message))
             }

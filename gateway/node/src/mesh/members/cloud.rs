@@ -27,7 +27,7 @@ impl Members {
         let login = config.cloud.as_ref().map(crate::uplink::login_file::read).transpose().map_err(failed)?.flatten();
         let missing = "this gateway has no login at a control plane; use `spalla cloud claim` first";
         let login = login.ok_or_else(|| MembershipError::new(ErrorCode::Conflict, missing))?;
-        let members = self.group.state().read().roster.members.clone();
+        let members = self.group.state().read().membership().members.clone();
         let others = members.into_iter().filter(|(node, _)| *node != self.node());
         let send = async |(node, site): (NodeId, SiteId)| {
             let (is_new, error) = match self.call(node, &SetCloudLogin(login.clone()), REQUEST_TIMEOUT).await {

@@ -56,7 +56,7 @@ impl IncarnationReconciler {
         let mut settled_roster = None;
         let mut outages = BTreeMap::new();
         loop {
-            let roster = group.state().read().roster.clone();
+            let roster = group.state().read().membership().clone();
             // Not held across the select below: the mesh must be able to stop.
             let Some(mesh) = self.members.mesh.upgrade() else { return };
             self.start_assigned_incarnations(&mesh, &roster).await;
@@ -71,7 +71,7 @@ impl IncarnationReconciler {
             }
             drop(mesh);
             let roster_changed = async {
-                while group.state().read().roster == roster {
+                while *group.state().read().membership() == roster {
                     tokio::time::sleep(COMPARISON_PAUSE).await;
                     applied.changed().await?;
                 }
@@ -98,7 +98,7 @@ impl IncarnationReconciler {
     async fn check_site_groups(&self, mesh: &Mesh, roster: &Roster, closed: &[SiteId], outages: &mut BTreeMap<SiteId, Outage>) -> bool {
         let requests = roster.members.keys().map(|node| async move { (*node, mesh.replica_statuses_at(*node, STATUS_TIMEOUT).await) });
         let mut statuses: ReplicaStatuses = futures::future::join_all(requests).await.into_iter().collect();
-        let started: BTreeSet<SiteId> = self.members.group.state().read().nodes.values().map(|node| node.site.clone()).collect();
+        let started: BTreeSet<SiteId> = self.members.group.state().read().sites_with_started_gateway().into_iter().cloned().collect();
         let (mut sites, mut is_settled) = (BTreeSet::new(), true);
         for (node, member) in &roster.members {
             if started.contains(&member.site) {
@@ -152,8 +152,7 @@ impl IncarnationReconciler {
 /// Sites that are deleted with all their devices, and so expect no gateway. Without a quorum, no one could end their alarms and lockdowns.
 fn closed_sites(mesh: &State) -> Vec<SiteId> {
     let listed = mesh.listed_sites();
-    let has_gateway = |site: &SiteId| mesh.roster.members.values().any(|member| member.site == *site);
-    mesh.roster.incarnations.keys().filter(|site| !listed.contains(*site) && !has_gateway(site)).cloned().collect()
+    mesh.membership().incarnations.keys().filter(|site| !listed.contains(*site) && !mesh.has_member_at(site)).cloned().collect()
 }
 
 #[derive(Debug, PartialEq, Eq)]

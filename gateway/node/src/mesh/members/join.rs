@@ -85,7 +85,7 @@ impl Members {
         // Requests without a valid token must not reach the log. A follower receives a new invitation a moment after the leader.
         let token: Arc<str> = hash_secret(token).into();
         let mut applied = self.group.applied();
-        let replicated = applied.wait_for(|_| self.group.state().read().roster.invitations.contains_key(&token));
+        let replicated = applied.wait_for(|_| self.group.state().read().membership().invitations.contains_key(&token));
         if !tokio::time::timeout(REPLICATION_TIMEOUT, replicated).await.is_ok_and(|result| result.is_ok()) {
             return Err(MembershipError::new(
                 ErrorCode::Forbidden,
@@ -107,7 +107,7 @@ impl Members {
         let Accepted::Member { node } = self.group.propose(Command::Member(command)).await?.reply? else {
             return Err(MembershipError::new(ErrorCode::Failed, "the mesh did not assign a node id"));
         };
-        let members = self.group.state().read().roster.members.clone();
+        let members = self.group.state().read().membership().members.clone();
         let gateway = |(node, member): (NodeId, spalla_engine::state::roster::Member)| crate::config::Gateway {
             node,
             site: member.site,

@@ -196,7 +196,7 @@ impl Members {
     /// The name of the gateway's site, with the node id if the site has several gateways.
     fn name_of(&self, node: NodeId) -> String {
         let state = self.group.state().read();
-        let members = &state.roster.members;
+        let members = &state.membership().members;
         let Some(member) = members.get(&node) else { return format!("gateway {node}") };
         let is_only_gateway = members.values().filter(|other| other.site == member.site).count() == 1;
         if is_only_gateway { member.site.to_string() } else { format!("{} ({node})", member.site) }

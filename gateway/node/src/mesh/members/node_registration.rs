@@ -22,9 +22,9 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
         applied.borrow_and_update();
         let command = {
             let state = group.state().read();
-            if state.nodes.get(&node).is_none_or(|entry| entry.boot < boot) {
+            if state.started_gateway(&node).is_none_or(|entry| entry.boot < boot) {
                 Command::NodeUp { node, site: site.clone(), boot, version: version.clone(), api: api.clone() }
-            } else if state.supported_semantics.get(&node) != Some(&supported) {
+            } else if state.reported_semantics(node) != Some(supported) {
                 Command::ReportSemantics { node, semantics: supported }
             } else {
                 break;
@@ -51,7 +51,7 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
 
 /// Gives the group the random text that makes the keys of its calls differ from those of every other mesh.
 async fn set_call_seed(group: &GroupRef) {
-    let is_missing = |state: &State| state.semantics >= GOVERNANCE && state.calls.seed.is_none();
+    let is_missing = |state: &State| state.semantics >= GOVERNANCE && !state.has_call_seed();
     let command = Command::Calls(CallsCommand::SetSeed { seed: format!("{:032x}", rand::random::<u128>()).into() });
     while is_missing(&group.state().read()) {
         if group.propose(command.clone()).await.is_ok_and(|receipt| receipt.reply.is_ok()) {

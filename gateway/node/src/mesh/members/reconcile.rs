@@ -82,7 +82,7 @@ impl MeshGroupReconciler {
             leadership.borrow_and_update();
             // Not held across the select below: the mesh must be able to stop.
             let Some(mesh) = self.members.mesh.upgrade() else { return };
-            let roster = self.members.group.state().read().roster.clone();
+            let roster = self.members.group.state().read().membership().clone();
             if roster != applied_roster {
                 if let Err(error) = mesh.update_roster(&roster) {
                     tracing::error!(%error, "cannot use an address in the roster");
@@ -229,7 +229,7 @@ impl SiteGroupReconciler {
         loop {
             draining.borrow_and_update();
             if leadership.borrow_and_update().is_self {
-                let roster = self.members.group.state().read().roster.clone();
+                let roster = self.members.group.state().read().membership().clone();
                 let tenure = tenure.get_or_insert_with(|| Tenure::start(self.members.node(), &self.site, &roster, &self.group.members()));
                 self.reconcile(&roster, tenure).await;
             } else {
@@ -248,7 +248,7 @@ impl SiteGroupReconciler {
         let (own, members) = (self.members.node(), self.group.members());
         let draining_since = self.members.draining_since.borrow().filter(|_| is_sole_voter(own, &members));
         let successor = draining_since.and_then(|since| drain_successor(own, &self.site, roster, &members, since.elapsed()));
-        let hosts: Vec<NodeId> = self.group.state().read().nodes.keys().copied().collect();
+        let hosts: Vec<NodeId> = self.group.state().read().started_gateways().map(|(id, _)| *id).collect();
         let change = match successor {
             Some(successor) => Some(MembershipChange::SetVoters(BTreeSet::from([successor]))),
             None if draining_since.is_none() && tenure.keeps_vote() => None,
@@ -270,16 +270,15 @@ impl SiteGroupReconciler {
             (self.members.node(), |node: &NodeId| roster.members.get(node).is_some_and(|member| member.site == self.site));
         transfer::successor(own, members).filter(|next| is_at_site(next) && !is_at_site(&own))?;
         let state = self.group.state().read();
-        let has_drivers = state.profiles.values().any(|profile| profile.driver.is_some());
-        (has_drivers || state.devices.values().any(|known| known.device.connection.is_some()))
-            .then_some(MembershipChange::TransferLeadership)
+        let has_drivers = state.all_profiles().any(|profile| profile.driver.is_some());
+        (has_drivers || state.all_devices().any(|device| device.connection.is_some())).then_some(MembershipChange::TransferLeadership)
     }
 
     /// Removed gateways must not delay new semantics of the group's log, nor keep devices.
     async fn drop_removed_gateways(&self, roster: &Roster) {
         let removed: Vec<NodeId> = {
             let state = self.group.state().read();
-            let known = state.nodes.keys().chain(state.supported_semantics.keys());
+            let known = state.registered_gateways();
             known.copied().filter(|node| roster.is_removed(*node)).collect::<BTreeSet<_>>().into_iter().collect()
         };
         if removed.is_empty() {

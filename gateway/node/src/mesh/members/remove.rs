@@ -143,8 +143,8 @@ impl Members {
     /// What people will notice at the doors after the removal.
     fn consequences(&self, request: &RemoveRequest) -> Vec<String> {
         let mesh = self.group.state().read();
-        let Some(site) = mesh.roster.members.get(&request.node).map(|member| &member.site) else { return Vec::new() };
-        let is_last = mesh.roster.members.values().filter(|member| member.site == *site).count() == 1;
+        let Some(site) = mesh.mesh_member(&request.node).map(|member| &member.site) else { return Vec::new() };
+        let is_last = mesh.membership().members.values().filter(|member| member.site == *site).count() == 1;
         let doors = (is_last && mesh.devices_at(site).next().is_some())
             .then(|| format!("the site {site} has no gateway left: its doors get no commands, and its alarms reach nobody"));
         let codes =
@@ -160,7 +160,7 @@ impl Members {
         let has_majority = |voters: &BTreeSet<NodeId>| {
             members.iter().filter(stays).filter(|member| voters.contains(&member.node)).count() * 2 > voters.len()
         };
-        let mut remaining = self.group.state().read().roster.clone();
+        let mut remaining = self.group.state().read().membership().clone();
         remaining.members.remove(&node);
         let next = reconcile::next_voters(&remaining, &members);
         // The remaining voters lack a majority only with `force`.
@@ -200,7 +200,7 @@ impl Members {
 
     /// Checks that the remaining voters have a quorum. Returns whether `node` is a member at all.
     fn check_quorum(&self, node: NodeId, force: bool) -> Result<bool, MembershipError> {
-        let mut remaining = self.group.state().read().roster.clone();
+        let mut remaining = self.group.state().read().membership().clone();
         if remaining.members.remove(&node).is_none() {
             return Ok(false);
         }
@@ -282,8 +282,8 @@ impl Members {
     async fn find_unique_history(&self, node: NodeId) -> UniqueHistory {
         let (members, has_started) = {
             let state = self.group.state().read();
-            let members: Vec<NodeId> = state.roster.members.keys().copied().collect();
-            (members, state.nodes.contains_key(&node))
+            let members: Vec<NodeId> = state.membership().members.keys().copied().collect();
+            (members, state.started_gateway(&node).is_some())
         };
         let requests = members.into_iter().map(async |member| (member, self.history_of(member).await));
         let (removed, others): (Vec<_>, Vec<_>) = join_all(requests).await.into_iter().partition(|(member, _)| *member == node);
@@ -300,7 +300,7 @@ impl Members {
     /// Sites without a gateway: their groups get no new replicas.
     fn abandoned_sites(&self, unique: &UniqueHistory) -> Vec<String> {
         let state = self.group.state().read();
-        let has_gateway = |site| state.roster.members.values().any(|member| member.site == site);
+        let has_gateway = |site| state.has_member_at(&site);
         unique.missing.keys().filter_map(GroupId::site).filter(|site| !has_gateway(site.clone())).map(|site| site.to_string()).collect()
     }
 }
@@ -350,7 +350,7 @@ impl Members {
     /// A group whose membership is changing does not count.
     fn is_dispensable(&self) -> bool {
         let Some(mesh) = self.mesh.upgrade() else { return false };
-        let mut remaining = self.group.state().read().roster.clone();
+        let mut remaining = self.group.state().read().membership().clone();
         remaining.members.remove(&self.node());
         let groups = mesh.groups();
         let mut site_groups = groups.iter().map(|group| group.id()).filter(|id| id.site().is_some());

@@ -13,7 +13,7 @@ pub fn of(mesh: &Mesh, mesh_group: &GroupRef, site: &SiteId) -> Option<SiteOverv
     let open_alarms = count_running(mesh_group, &site_group, "alarm");
     let is_locked = locked_since(&site_group.state().read()).is_some();
     let doors_not_back = count_not_back(&site_group.state().read());
-    let sought = site_group.state().read().roll_call.sought();
+    let sought = site_group.state().read().count_sought_people();
     Some(SiteOverview {
         sought,
         open_alarms,
@@ -31,5 +31,5 @@ fn count_running(mesh_group: &GroupRef, site_group: &GroupRef, form: &str) -> us
     // One lock after the other: two at a time could wait for each other.
     let flows = mesh_group.state().read().flows_with_form(form);
     let state = site_group.state().read();
-    state.instances.values().filter(|instance| flows.contains(&instance.flow)).count()
+    state.open_instances().filter(|instance| flows.contains(&instance.flow)).count()
 }

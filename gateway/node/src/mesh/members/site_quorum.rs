@@ -48,9 +48,9 @@ impl Members {
 
     /// Names the sites that will continue from a replica once the dead gateway `node` is removed.
     pub(super) async fn loss_warning(&self, node: NodeId) -> Option<String> {
-        let (mesh, mut remaining) = (self.mesh.upgrade()?, self.group.state().read().roster.clone());
+        let (mesh, mut remaining) = (self.mesh.upgrade()?, self.group.state().read().membership().clone());
         // One that has never started has nothing to lose.
-        let own_site = self.group.state().read().nodes.get(&node)?.site.clone();
+        let own_site = self.group.state().read().started_gateway(&node)?.site.clone();
         remaining.members.remove(&node);
         let reports = join_all(remaining.members.keys().map(|other| mesh.replica_statuses_at(*other, STATUS_TIMEOUT))).await;
         let mut replicas: Vec<ReplicaStatus> = reports.into_iter().flatten().flatten().collect();
@@ -86,7 +86,7 @@ impl Members {
         let site = group.id().site()?;
         let voters = super::reconcile::current_voters(&group.members());
         let own = *voters.get(&self.node())?;
-        let roster = self.group.state().read().roster.clone();
+        let roster = self.group.state().read().membership().clone();
         let others: Vec<NodeId> = voters.iter().copied().filter(|voter| *voter != own && !roster.is_removed(*voter)).collect();
         let reached = join_all(others.iter().map(|voter| self.can_reach(*voter))).await;
         let unreachable: Vec<NodeId> = others.iter().zip(reached).filter(|(_, is_up)| !is_up).map(|(voter, _)| *voter).collect();

@@ -28,7 +28,7 @@ impl Members {
 
     /// Names the stand-in, if `drained` is the only gateway of its site.
     pub(super) fn stand_in_warning(&self, drained: NodeId) -> Option<String> {
-        let roster = self.group.state().read().roster.clone();
+        let roster = self.group.state().read().membership().clone();
         let site = &roster.members.get(&drained)?.site;
         let is_last = roster.members.values().filter(|member| member.site == *site).count() == 1;
         let (_, node) = roster.stand_ins.iter().filter_map(|(node, sites)| Some((sites.get(site)?, *node))).max()?;

@@ -148,8 +148,8 @@ impl Members {
             leader,
             as_of: as_of(&freshness),
             semantics: state.semantics,
-            epoch: state.roster.recoveries,
-            invitations: state.roster.invitations.len(),
+            epoch: state.count_recoveries(),
+            invitations: state.membership().invitations.len(),
             missing_history: lost.map(|lost| lost.into_iter().map(|(group, missing)| (group, reported_history::gaps(missing))).collect()),
             members,
             mail_warnings: mail_server::warnings(&mail, state.mail_server().is_some()),
@@ -185,7 +185,7 @@ impl Members {
         leader: Option<NodeId>,
         node_statuses: &mut BTreeMap<NodeId, (Option<i64>, NodeStatus)>,
     ) -> MemberStatus {
-        let entry = self.group.state().read().roster.members.get(&member.node).cloned();
+        let entry = self.group.state().read().mesh_member(&member.node).cloned();
         let configured = self.config.peers.gateways.iter().find(|gateway| gateway.node == member.node);
         let site = entry.as_ref().map(|entry| entry.site.clone()).or_else(|| configured.map(|gateway| gateway.site.clone()));
         let (clock_skew_ms, node_status) =

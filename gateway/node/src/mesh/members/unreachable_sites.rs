@@ -28,10 +28,10 @@ impl UnreachableSites {
     /// Sites to record as unreachable: without contact for `timeout`, and not recorded yet.
     fn detect(&mut self, own: NodeId, state: &State, members: &[Member], timeout: Duration, now: Instant) -> Vec<SiteId> {
         let mut shared = presence::sites_sharing_areas(state);
-        shared.retain(|site| state.roster.members.values().any(|member| member.site == *site));
+        shared.retain(|site| state.has_member_at(site));
         let responded =
             |member: &&Member| member.node == own || member.last_contact_ms.is_some_and(|age| u128::from(age) <= timeout.as_millis());
-        let site_of = |member: &Member| state.roster.members.get(&member.node).map(|member| member.site.clone());
+        let site_of = |member: &Member| state.mesh_member(&member.node).map(|member| member.site.clone());
         let reachable: BTreeSet<SiteId> = members.iter().filter(responded).filter_map(site_of).collect();
         // A site whose last contact is known has been unreachable since then.
         let has_known_contact = |site: &SiteId| {
@@ -41,7 +41,7 @@ impl UnreachableSites {
         let without_contact = shared.into_iter().filter(|site| !reachable.contains(site));
         let timed_out = without_contact
             .filter(|site| has_known_contact(site) || now.duration_since(*self.0.entry(site.clone()).or_insert(now)) >= timeout);
-        timed_out.filter(|site| !state.anti_passback.unreachable_sites.contains(site)).collect()
+        timed_out.filter(|site| !state.lacks_passages_of(site)).collect()
     }
 
     /// Called when another gateway is the leader: the times noted here are no longer valid.

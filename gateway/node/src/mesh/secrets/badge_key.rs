@@ -61,7 +61,7 @@ impl BadgeKey {
 
     pub fn get(&self) -> Result<Hasher, OpenError> {
         let state = self.mesh.state().read();
-        let version = state.secrets.stored.get(KEY_SECRET).ok_or(OpenError::Missing)?.version;
+        let version = state.stored_secret(KEY_SECRET).ok_or(OpenError::Missing)?.version;
         let mut opened = self.opened.lock();
         if let Some((_, hasher)) = opened.as_ref().filter(|(known, _)| *known == version) {
             return Ok(hasher.clone());
@@ -96,9 +96,9 @@ impl BadgeKey {
             let unchecked = {
                 let state = self.mesh.state().read();
                 // Otherwise the other gateways would take the new key for one that no member can read.
-                let is_registered = state.secrets.keys.get(&self.mesh.node()).is_some_and(|keys| keys.own == *self.secrets.key.public());
-                let is_due = is_registered && state.semantics >= DOORS && checked_index != Some(state.declared_index);
-                is_due.then(|| (state.declared_index, sites_issue_codes(&state)))
+                let is_registered = state.sealing_keys_of(self.mesh.node()).is_some_and(|keys| keys.own == *self.secrets.key.public());
+                let is_due = is_registered && state.semantics >= DOORS && checked_index != Some(state.declarations_index());
+                is_due.then(|| (state.declarations_index(), sites_issue_codes(&state)))
             };
             if let Some((declared_index, is_needed)) = unchecked
                 && (!is_needed || self.get_or_create().await.is_ok())
@@ -116,8 +116,8 @@ impl BadgeKey {
     fn creation(&self) -> Option<SecretCommand> {
         let state = self.mesh.state().read();
         let sealed = self.secrets.seal(&state, KEY_SECRET, KEY_DESTINATION, &hex::encode(rand::random::<[u8; 32]>()))?;
-        let Some(stored) = state.secrets.stored.get(KEY_SECRET) else { return Some(SecretCommand::CreateBadgeKey { sealed }) };
-        let mut members = state.secrets.keys.iter().filter(|(node, _)| !state.roster.is_removed(**node));
+        let Some(stored) = state.stored_secret(KEY_SECRET) else { return Some(SecretCommand::CreateBadgeKey { sealed }) };
+        let mut members = state.sealing_keys().filter(|(node, _)| !state.is_gateway_removed(**node));
         let is_lost = !members.any(|(_, keys)| stored.sealed.recipients.contains_key(&keys.own));
         is_lost.then(|| SecretCommand::Reseal { name: KEY_SECRET.into(), version: stored.version, sealed })
     }
@@ -150,7 +150,7 @@ impl Secret {
 
 /// Whether a flow that runs in site groups names the argument that asks for a short code or a PIN.
 fn sites_issue_codes(mesh: &State) -> bool {
-    let mut of_sites = mesh.flows.iter().filter(|(key, _)| mesh.plans.get(*key).is_some_and(|plan| plan.scope == Scope::Site));
+    let mut of_sites = mesh.flow_versions().filter(|(key, _)| mesh.plan(key).is_some_and(|plan| plan.scope == Scope::Site));
     of_sites.any(|(_, flow)| flow.document.to_json().contains("shortCode"))
 }
 

@@ -77,7 +77,7 @@ impl MeshSecrets {
 
     /// The value, to be sent to `destination`.
     pub fn open(&self, mesh: &State, name: &str, destination: &str) -> Result<String, OpenError> {
-        let stored = mesh.secrets.stored.get(name).filter(|stored| *stored.sealed.destination == *destination).ok_or(OpenError::Missing)?;
+        let stored = mesh.secret_for(name, destination).ok_or(OpenError::Missing)?;
         self.key.open(name, &stored.sealed).ok_or(OpenError::Unreadable)
     }
 
@@ -141,15 +141,15 @@ impl MeshSecrets {
         if state.semantics < MESH_SECRETS {
             return Work::None;
         }
-        if state.secrets.keys.get(&node) != Some(keys) {
+        if state.sealing_keys_of(node) != Some(keys) {
             return Work::Register;
         }
         let recipients = secret::recipients(state);
         let is_outdated = |sealed: &SealedSecret| sealed.recipients.contains_key(&keys.own) && !sealed.recipients.keys().eq(&recipients);
-        let outdated = state.secrets.stored.iter().filter(|(_, stored)| is_outdated(&stored.sealed));
+        let outdated = state.secrets_by_name().filter(|(_, stored)| is_outdated(&stored.sealed));
         let outdated: BTreeMap<_, _> = outdated.map(|(name, stored)| (name.clone(), stored.clone())).collect();
         let Some(first) = outdated.values().next() else { return Work::None };
-        let before = state.secrets.keys.range(..node).filter(|(_, other)| recipients.contains(&other.own));
+        let before = state.sealing_keys().filter(|(id, other)| **id < node && recipients.contains(&other.own));
         let turn = before.filter(|(_, other)| first.sealed.recipients.contains_key(&other.own)).count() as u32;
         Work::Reseal { turn, outdated, recipients }
     }

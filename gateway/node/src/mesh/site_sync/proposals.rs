@@ -2,8 +2,9 @@
 
 use crate::declare::deploy::DeployError;
 use crate::declare::staging::Staging;
-use crate::ingress::log_offset::{LogOffset, leader_time_if_behind};
+use crate::ingress::log_offset::leader_time_if_behind;
 use spalla_consensus::{GroupRef, ProposeError, Receipt};
+use spalla_engine::core::log_offset::LogOffset;
 use spalla_engine::core::relay::needs_relayed_event;
 use spalla_engine::declare::staged::STAGED_MAX;
 use spalla_engine::mesh::sharing::{Groups, Pace, Proposal, Replica};

@@ -141,8 +141,8 @@ async fn leave(app: &App, id: InstanceId, visit: Visit, returns: bool, by: Actor
     if visit.journey.is_some() {
         return proposals::act(app, &[(id, visit)], VisitAction::CheckOut { returns }, by).await;
     }
-    let group = app.find_group(&GroupQuery::default(), |state| state.visits.contains_key(&id))?;
-    let running = group.state().read().instances.get(&id).filter(|_| visit.state == VisitState::Inside).cloned();
+    let group = app.find_group(&GroupQuery::default(), |state| state.has_visit(&id))?;
+    let running = group.state().read().instance(&id).filter(|_| visit.state == VisitState::Inside).cloned();
     let command = match running {
         Some(running) if running.is_listening(LEFT_EVENT) => {
             let event = Event {
@@ -188,7 +188,7 @@ async fn act(app: &App, principal: Principal, id: String, may: fn(&Rights, &Visi
 
 /// Proposes a command for a visit that its flow keeps by itself.
 async fn propose_for_flow(app: &App, id: &InstanceId, command: Command) -> Response {
-    let group = app.find_group(&GroupQuery::default(), |state| state.visits.contains_key(id))?;
+    let group = app.find_group(&GroupQuery::default(), |state| state.has_visit(id))?;
     let (receipt, accepted) = propose_to(&group, command).await?;
     let data = VisitChanged { id: id.to_string(), index: receipt.index, duplicate: accepted == Accepted::Duplicate, confirmed: true };
     Ok(Data { data })

@@ -204,7 +204,7 @@ pub(super) async fn start_flow(
     }
     let group = if plan.scope == Scope::Site { proposals::building(app, booking.site.as_ref())? } else { app.group.clone() };
     let flow = FlowSelector { namespace: plan.key.namespace.clone(), name: plan.key.name.clone(), version: None };
-    let on_behalf_of = app.group.state().read().identity.creator_of_token(&by).cloned();
+    let on_behalf_of = app.group.state().read().creator_of_token(&by).cloned();
     let input = Value::from(&input);
     let command = Command::StartInstance { flow, input: input.clone(), key: id.as_str().into(), by, on_behalf_of, reach };
     let started = propose_to(&group, command).await.map_err(|error| match refused_input(plan, &input) {

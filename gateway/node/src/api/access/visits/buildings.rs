@@ -37,6 +37,6 @@ async fn list(app: App, principal: Principal, ListVisitBuildings { query }: List
 
 /// Including those that wait for a new one, which gets their invitations.
 pub(super) fn with_gateway(mesh: &spalla_engine::State) -> BTreeSet<&SiteId> {
-    let sites = mesh.nodes.values().map(|node| &node.site).chain(mesh.roster.members.values().map(|member| &member.site));
+    let sites = mesh.sites_with_gateway().into_iter();
     sites.chain(mesh.sites_awaiting_gateway()).filter(|site| !mesh.is_witness(site.as_str())).collect()
 }

@@ -63,7 +63,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
             let (_, booking, _) = booking::check(app, principal, &site, &visit)?;
             if is_new(app, &booking, &earlier)? {
                 let host = booking.host.as_deref().unwrap_or_default();
-                listed.host_name = app.group.state().read().people.get(host).map(|person| person.name.to_string());
+                listed.host_name = app.group.state().read().person(host).map(|person| person.name.to_string());
                 listed.visit = Some(NewVisit { site: Some(site.to_string()), host: Some(host.into()), ..visit });
                 earlier.push(booking);
             }

@@ -103,7 +103,7 @@ pub fn visitor(new: &NewVisitor) -> Result<Visitor, ApiError> {
 pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Result<Arc<str>, ApiError> {
     let text = line("host", Some(text))?.unwrap_or_default();
     let id = suggested_id(&text);
-    let (key, people) = (name_key(&text), || mesh.people.values().filter(|person| person.is_active() && is_host(person)));
+    let (key, people) = (name_key(&text), || mesh.active_people().filter(|person| is_host(person)));
     let tests: [&dyn Fn(&Person) -> bool; 3] = [
         &|person| [Some(&person.id), person.contact.get("email")].into_iter().flatten().any(|own| own.eq_ignore_ascii_case(id)),
         &|person| !key.is_empty() && name_key(&person.name) == key,

@@ -29,7 +29,7 @@ pub(super) fn suggest(mesh: &State, typed: &str) -> Vec<KioskHost> {
         let name = name_key(&person.name);
         key.split(' ').all(|start| name.split(' ').any(|word| word.starts_with(start))) && is_host(mesh, person)
     };
-    let found: Vec<&Person> = mesh.people.values().filter(matches).take(SUGGESTIONS_MAX + 1).collect();
+    let found: Vec<&Person> = mesh.all_people().filter(matches).take(SUGGESTIONS_MAX + 1).collect();
     let row = |person: &&Person| KioskHost {
         name: person.name.to_string(),
         department: person.department.as_deref().map(str::to_owned),
@@ -43,7 +43,7 @@ pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request
         return default(mesh, reception, site).ok_or_else(|| refusal("host", "host", "this building has no reception; name the host"));
     }
     let is_suggested = |person: &&Person| *person.name == *request.host && request.host_key.as_deref() == Some(&*key_of(person));
-    match mesh.people.values().filter(is_suggested).find(|person| is_host(mesh, person)) {
+    match mesh.all_people().filter(is_suggested).find(|person| is_host(mesh, person)) {
         Some(person) => Ok(person.id.clone()),
         None => input::host(mesh, &without_salutation(&request.host), |person| is_host(mesh, person)),
     }
@@ -51,9 +51,9 @@ pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request
 
 /// The host of visitors who ask for reception. Everybody at reception can answer in their place.
 pub(super) fn default(mesh: &State, reception: &Reception, site: &SiteId) -> Option<Arc<str>> {
-    let named = reception.default_host().and_then(|id| mesh.people.get(id)).filter(|person| is_host(mesh, person));
+    let named = reception.default_host().and_then(|id| mesh.person(id)).filter(|person| is_host(mesh, person));
     let at_desk = || {
-        let mut people = mesh.people.values();
+        let mut people = mesh.all_people();
         people.find(|person| permission::holds(mesh, person, reception.desk_role(), Some(site)) && is_host(mesh, person))
     };
     named.or_else(at_desk).map(|person| person.id.clone())

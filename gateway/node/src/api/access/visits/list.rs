@@ -118,11 +118,11 @@ struct Filter<'a> {
 impl<'a> Filter<'a> {
     fn new(mesh: &spalla_engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
         let search = query.search.as_deref().map(|search| folded(search.trim())).filter(|search| !search.is_empty());
-        let named = search.iter().flat_map(|search| mesh.people.values().filter(move |person| folded(&person.name).contains(search)));
+        let named = search.iter().flat_map(|search| mesh.all_people().filter(move |person| folded(&person.name).contains(search)));
         let hosts = named.map(|person| person.id.clone()).collect();
         let mut days = BTreeMap::new();
         if let Some(day) = &query.day {
-            let of_sites = mesh.sites.values().map(|site| (Some(SiteId::new(&site.name)), site.rules.clone()));
+            let of_sites = mesh.declared_sites().map(|site| (Some(SiteId::new(&site.name)), site.rules.clone()));
             for (site, rules) in of_sites.chain([(None, local_time::of_flow(mesh, None).rules)]) {
                 let (start, _) = input::day("day", day, &rules, now)?;
                 let (_, end) = input::day("last_day", query.last_day.as_ref().unwrap_or(day), &rules, now)?;
@@ -181,10 +181,10 @@ async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Re
     let (mut items, mut has_incident, mut instance_status) = (Vec::<WorkItem>::new(), false, None);
     for group in app.local_groups() {
         let state = group.state().read();
-        let Some(running) = instance.and_then(|instance| state.instances.get(instance)) else { continue };
+        let Some(running) = instance.and_then(|instance| state.instance(instance)) else { continue };
         has_incident = running.incident.is_some();
         instance_status = Some(if running.status == InstanceStatus::Suspended { "suspended" } else { "running" }.to_owned());
-        items.extend(state.work_items.values().filter(|item| item.owner.instance() == instance).cloned());
+        items.extend(state.open_work_items_of(&running.id).cloned());
     }
     if let (None, Some(instance)) = (&instance_status, instance) {
         // Reception must see the visit also while the history is busy or broken.
@@ -228,7 +228,7 @@ fn question(mesh: &spalla_engine::State, principal: &Principal, item: &WorkItem,
         to_name: recipient_name(mesh, &item.to),
         choices,
         has_details: item.data.get("watchList").is_some(),
-        is_mine: principal.person().and_then(|person| mesh.people.get(person)).is_some_and(is_asked),
-        is_unassigned: !mesh.people.values().any(is_asked),
+        is_mine: principal.person().and_then(|person| mesh.person(person)).is_some_and(is_asked),
+        is_unassigned: !mesh.all_people().any(is_asked),
     }
 }

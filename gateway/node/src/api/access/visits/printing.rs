@@ -4,7 +4,7 @@ use super::rights::{self, Rights};
 use super::{input, proposals};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
-use crate::visits::{can_print, printers_at};
+use crate::visits::can_print;
 use spalla_api::access::visits::printing::{PrintResult, PrintVisitorBadge, PrinterChoice, TestPrinter};
 use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};
@@ -25,7 +25,7 @@ pub(super) fn choices(app: &App, principal: &Principal, visit: &Visit) -> Vec<Pr
         return Vec::new();
     };
     let mesh = app.group.state().read();
-    printers_at(&mesh, site).map(|printer| PrinterChoice { name: printer.name.to_string(), title: printer.shown_title().into() }).collect()
+    mesh.printers_at(site).map(|printer| PrinterChoice { name: printer.name.to_string(), title: printer.shown_title().into() }).collect()
 }
 
 /// As for showing the pass.
@@ -50,7 +50,7 @@ async fn print(app: App, principal: Principal, PrintVisitorBadge { id, body }: P
 }
 
 async fn test(app: App, TestPrinter { name }: TestPrinter) -> Result<Data<PrintResult>, ApiError> {
-    let printer = app.group.state().read().printers.get(name.as_str()).cloned();
+    let printer = app.group.state().read().printer(name.as_str()).cloned();
     let result = app.printers.test(&printer.ok_or_else(|| ApiError::not_found(format!("there is no printer `{name}`")))?).await;
     let outcome = match &result {
         Ok(Printed::Confirmed) => "printed",

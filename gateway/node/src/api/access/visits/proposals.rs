@@ -56,7 +56,7 @@ pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction,
 
 /// Gives the building a visit that only this gateway's replica of the mesh group has so far.
 pub async fn adopt(group: &GroupRef, id: &InstanceId, visit: &Visit) -> Result<(), ApiError> {
-    if !visit.state.has_ended() && !group.state().read().visits.contains_key(id) {
+    if !visit.state.has_ended() && !group.state().read().has_visit(id) {
         if group.id().site().is_some() && !group.state().read().has_mirrored() {
             return Err(ApiError::new(ErrorCode::NoQuorum, "the building is still receiving its data; retry in a moment"));
         }
@@ -80,10 +80,10 @@ pub async fn propose(
     };
     // The response is followed by a read of this gateway's replica.
     let mut applied = group.applied();
-    let is_applied = || group.state().read().applied >= receipt.index;
+    let is_applied = || group.state().read().applied_index() >= receipt.index;
     let is_confirmed = || {
         let state = group.state().read();
-        state.visits.get(&id).and_then(|visit| visit.journey.as_ref()).is_none_or(|journey| !journey.is_unconfirmed())
+        state.visit(&id).and_then(|visit| visit.journey.as_ref()).is_none_or(|journey| !journey.is_unconfirmed())
     };
     let waits = !app.visits().is_cut_off(site);
     drop(tokio::time::timeout(CONFIRMATION_WAIT, applied.wait_for(|_| is_applied() && (!waits || is_confirmed()))).await);

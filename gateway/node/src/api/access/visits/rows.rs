@@ -3,7 +3,7 @@
 use super::rights::Rights;
 use crate::api::App;
 use crate::api::access::systems;
-use crate::visits::{Reception, Register, format_code, pass_view, person_name, place_title};
+use crate::visits::{Reception, Register, format_code, pass_view};
 use spalla_api::Time;
 use spalla_api::access::visits::documents::IdDocumentRow;
 use spalla_api::access::visits::rows::{
@@ -56,10 +56,10 @@ pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) ->
         host: visit.host.as_ref().map(|host| HostRow {
             id: host.to_string(),
             has_left: has_left(mesh, host),
-            name: mesh.people.get(host).map(|person| person.name.to_string()).filter(|name| !name.is_empty()),
+            name: mesh.known_name(host).map(str::to_owned),
         }),
         room: text(&visit.room),
-        room_title: visit.room.as_ref().map(|room| place_title(mesh, room)),
+        room_title: visit.room.as_ref().map(|room| mesh.place_title(room)),
         from: visit.from.map(Time),
         until: visit.until.map(Time),
         arrived_at: visit.arrived_at.map(Time),
@@ -190,22 +190,22 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// What a message was about, and its recipient.
 fn message(step: &Step) -> Option<(&str, &str)> {
-    step.subject.as_ref().filter(|_| step.kind.is_sent() || step.kind.is_not_sent())?.split_once(' ')
+    if step.kind.is_sent() || step.kind.is_not_sent() { step.message() } else { None }
 }
 
 /// The name of `user:…` or `role:…`.
 pub(in crate::api) fn recipient_name(mesh: &State, to: &str) -> String {
     match to.split_once(':') {
         Some(("role", role)) => permission::role(mesh, permission::known_assignment(mesh, role).0).title.to_string(),
-        Some(("user", id)) => person_name(mesh, id),
+        Some(("user", id)) => mesh.person_name(id),
         _ => to.to_owned(),
     }
 }
 
 fn actor_name(mesh: &State, actor: &Actor) -> Option<String> {
     match actor.as_str().split_once(':')? {
-        ("user", person) => Some(person_name(mesh, person)),
-        ("device", device) => Some(place_title(mesh, device)),
+        ("user", person) => Some(mesh.person_name(person)),
+        ("device", device) => Some(mesh.place_title(device)),
         ("connection", name) => Some(connection_title(mesh, name).unwrap_or(name).to_owned()),
         ("token" | "cloud", name) => Some(name.to_owned()),
         _ => None,
@@ -213,11 +213,11 @@ fn actor_name(mesh: &State, actor: &Actor) -> Option<String> {
 }
 
 fn printer_title(mesh: &State, name: &str) -> String {
-    mesh.printers.get(name).map_or(name, |printer| printer.shown_title()).to_owned()
+    mesh.printer(name).map_or(name, |printer| printer.shown_title()).to_owned()
 }
 
 fn connection_title<'a>(mesh: &'a State, name: &str) -> Option<&'a str> {
-    let connection = mesh.connections.get(name)?;
+    let connection = mesh.connection(name)?;
     [&*connection.title, &*mesh.connector(&connection.connector)?.title].into_iter().find(|title| !title.is_empty())
 }
 

@@ -48,7 +48,7 @@ fn matches(state: &spalla_engine::State, role: &Arc<str>, (attribute, value): &C
         "id" => is_same(role, value),
         "displayname" => is_same(&group_of(state, role).name, value),
         "externalid" => group_of(state, role).external_id.as_deref() == Some(value.as_str()),
-        "members" => state.people.find_id(value).is_some_and(|person| person.roles.contains(role)),
+        "members" => state.find_person_by_id(value).is_some_and(|person| person.roles.contains(role)),
         _ => false,
     }
 }
@@ -126,7 +126,7 @@ pub(super) async fn remove(State(app): State<App>, principal: Principal, Path(id
     rewrite(&app, &principal, &id, &Search::default(), |_| (empty.clone(), Ok(()))).await?;
     let is_unused = {
         let state = app.group.state().read();
-        state.roles.get(id.as_str()).is_some_and(|role| role.allows == [Verb::Approve] && role.sites.is_empty())
+        state.declared_role(id.as_str()).is_some_and(|role| role.allows == [Verb::Approve] && role.sites.is_empty())
             && members(&state, &id).0.is_empty()
     };
     if is_unused {
@@ -175,7 +175,7 @@ async fn rewrite(
 
 fn sources(state: &spalla_engine::State, person: &str, role: &str) -> Vec<Source> {
     let field = Field::Role(role.into());
-    state.provenance.people.get(person).into_iter().flat_map(|sources| sources.of(&field)).cloned().collect()
+    state.sources_of_field(person, &field).cloned().collect()
 }
 
 /// A role from before semantics version 3 has no source. It counts as that of the group if the provider has sent the person.
@@ -186,7 +186,7 @@ fn is_given_by_group(state: &spalla_engine::State, id: &str, role: &str) -> bool
 
 /// Those who do not have the role, or have it only from another system or without a source. A role that was given by hand stays so.
 fn new_members(state: &spalla_engine::State, role: &str, mut named: Ids) -> Ids {
-    let has_role = |id: &str| state.people.get(id).is_some_and(|person| person.roles.iter().any(|own| **own == *role));
+    let has_role = |id: &str| state.person(id).is_some_and(|person| person.roles.iter().any(|own| **own == *role));
     let is_claimed = |id: &str| {
         let sources = sources(state, id, role);
         (sources.iter().any(Source::is_system) || sources.is_empty() && state.semantics >= GOVERNANCE)
@@ -197,7 +197,7 @@ fn new_members(state: &spalla_engine::State, role: &str, mut named: Ids) -> Ids 
 }
 
 fn group_of(state: &spalla_engine::State, role: &str) -> ProvidedGroup {
-    state.provenance.groups.get(role).cloned().unwrap_or_else(|| ProvidedGroup { name: role.into(), external_id: None })
+    state.provided_group(role).cloned().unwrap_or_else(|| ProvidedGroup { name: role.into(), external_id: None })
 }
 
 fn stated_group(document: &Value) -> Result<ProvidedGroup, Refusal> {
@@ -210,7 +210,7 @@ fn stated_group(document: &Value) -> Result<ProvidedGroup, Refusal> {
 }
 
 fn check_free(state: &spalla_engine::State, name: &str) -> Result<(), Refusal> {
-    match state.provenance.groups.iter().find(|(_, group)| is_same(&group.name, name)) {
+    match state.provided_groups().find(|(_, group)| is_same(&group.name, name)) {
         Some((role, _)) => Err(taken(format!("the group `{name}` exists already, with the id `{role}`"))),
         None => Ok(()),
     }
@@ -220,10 +220,10 @@ fn check_free(state: &spalla_engine::State, name: &str) -> Result<(), Refusal> {
 fn role_for(state: &spalla_engine::State, name: &str) -> Result<Arc<str>, Refusal> {
     check_free(state, name)?;
     let roles = role_names(state);
-    let has_no_group = |role: &str| !state.provenance.groups.contains_key(role);
+    let has_no_group = |role: &str| state.provided_group(role).is_none();
     let known = roles.get(name).or_else(|| roles.iter().find(|role| is_same(role, name))).filter(|role| has_no_group(role));
     // An earlier attempt may have declared it.
-    let is_own = |role: &str| has_no_group(role) && state.roles.get(role).is_some_and(|declared| *declared.title == *name);
+    let is_own = |role: &str| has_no_group(role) && state.declared_role(role).is_some_and(|declared| *declared.title == *name);
     Ok(known.cloned().unwrap_or_else(|| free_id(&name.replace(['/', '?', '#', '%'], "-"), |role| !roles.contains(role) || is_own(role))))
 }
 
@@ -249,7 +249,7 @@ async fn change_members(app: &App, principal: &Principal, role: &str, added: Ids
     }
     let unknown = {
         let state = app.group.state().read();
-        added.iter().find(|id| !state.people.contains_key(*id))
+        added.iter().find(|id| !state.has_person(id))
     };
     if let Some(unknown) = unknown {
         return Err(invalid(format!("the member `{unknown}` does not exist; create the user first")));
@@ -264,11 +264,11 @@ async fn change_members(app: &App, principal: &Principal, role: &str, added: Ids
 
 /// Declared roles, default roles, and other roles of people and groups.
 fn role_names(state: &spalla_engine::State) -> Ids {
-    let used: BTreeSet<&Arc<str>> = state.people.values().flat_map(|person| &person.roles).collect();
+    let used = state.roles_in_use();
     permission::roles(state)
         .into_iter()
         .map(|role| role.name)
-        .chain(used.into_iter().chain(state.provenance.groups.keys()).cloned())
+        .chain(used.into_iter().chain(state.provided_groups().map(|(role, _)| role)).cloned())
         .collect()
 }
 
@@ -285,15 +285,15 @@ fn require(app: &App, role: &str) -> Result<(), Refusal> {
 /// Who has the role, and who gets it with a change that waits.
 fn members(state: &spalla_engine::State, role: &str) -> (Ids, Ids) {
     let field = Field::Role(role.into());
-    let current = state.people.values().filter(|person| field.value_in(person).is_some()).map(|person| person.id.clone());
-    let changes = state.pending_changes.values().map(|pending| &pending.change);
+    let current = state.all_people().filter(|person| field.value_in(person).is_some()).map(|person| person.id.clone());
+    let changes = state.pending_changes_by_id().map(|(_, pending)| &pending.change);
     let edits = changes.filter_map(|change| if let Change::Person(change) = change { Some(&change.edits) } else { None }).flatten();
     let waiting = edits.filter(|edit| !edit.is_new && edit.values.iter().any(|(own, value)| *own == field && value.is_some()));
     (current.collect(), waiting.map(|edit| edit.id.clone()).collect())
 }
 
 fn listed(state: &spalla_engine::State, document: &Value) -> Ids {
-    let id = |text: &str| state.people.find_id(text).map_or_else(|| text.into(), |person| person.id.clone());
+    let id = |text: &str| state.find_person_by_id(text).map_or_else(|| text.into(), |person| person.id.clone());
     document["members"].as_array().into_iter().flatten().filter_map(|member| member["value"].as_str()).map(id).collect()
 }
 

@@ -2,14 +2,14 @@
 //!
 //! Times are compared in the log of the site. `offset` is from that log to the one of the mesh group.
 
-use crate::ingress::log_offset::{LogOffset, SKEW_MAX_MS};
-use crate::visits::people_inside::Known;
-use spalla_engine::State;
-use spalla_engine::doors::modes::DoorMode;
-use spalla_engine::emergencies::evacuation::{evacuations, inside_at_alarm};
-use spalla_engine::emergencies::muster::IDLE_MAX_MS;
-use spalla_engine::state::muster::{EvacuationMessage, RollCall};
-use spalla_engine::state::provenance::{Departure, departures};
+use super::people_inside::Known;
+use crate::State;
+use crate::core::log_offset::{LogOffset, SKEW_MAX_MS};
+
+use crate::emergencies::evacuation::{evacuations, inside_at_alarm};
+use crate::emergencies::muster::IDLE_MAX_MS;
+use crate::state::muster::{EvacuationMessage, RollCall};
+use crate::state::provenance::{Departure, departures};
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,11 +17,6 @@ use std::sync::Arc;
 
 /// The reason for somebody on the roll call who was no recipient.
 const NOT_KNOWN: &str = "not-known";
-
-/// The start of the oldest fire release in the state of a site group.
-pub(super) fn released_since(site: &State) -> Option<Timestamp> {
-    site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::Released).map(|order| order.since).min()
-}
 
 fn alarm_at(mesh: &State, site: &SiteId, released_since: Option<Timestamp>, offset: LogOffset) -> Option<Timestamp> {
     released_since.into_iter().chain(evacuations(mesh).remove(site).map(|since| offset.significant().convert_back(since))).min()
@@ -89,8 +84,8 @@ impl<'a> Warning<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_engine::state::muster::NotReached;
-    use spalla_engine::state::visit::{Visit, VisitState};
+    use crate::state::muster::NotReached;
+    use crate::state::visit::{Visit, VisitState};
     use spalla_shared::id::GroupId;
 
     const SENT_AT: Timestamp = Timestamp(100_000);

@@ -1,9 +1,9 @@
 //! Who is at a site, as doors and reception know it. Both the mesh group and the group of the site see people pass.
 
-use crate::ingress::log_offset::LogOffset;
-use spalla_engine::State;
-use spalla_engine::state::presence::LastSeen;
-use spalla_engine::state::visit::Visit;
+use crate::State;
+use crate::core::log_offset::LogOffset;
+use crate::state::presence::LastSeen;
+use crate::state::visit::Visit;
 use spalla_shared::id::{CredentialId, DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
