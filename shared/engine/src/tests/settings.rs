@@ -215,7 +215,7 @@ fn the_event_of_a_lost_connection_has_the_kinds_of_the_device_from_semantics_3_o
     for (semantics, kinds) in [(2, "null"), (3, r#"["barrier"]"#)] {
         let mut group = mesh(&super::harness::named("flow", listen).replace("'1.0.0'", "'1.0.0', metadata: { spalla/scope: site }"));
         group.state.group = GroupId::of_site(&"pune".into());
-        group.state.rebuild_plans(3).unwrap();
+        group.state.rebuild_plans(spalla_shared::semantics::VERSION).unwrap();
         group.state.semantics = semantics;
         let (device, node) = (spalla_shared::id::DeviceId::new("pune/gate"), spalla_shared::id::NodeId(1));
         group.apply(Command::NodeUp { node, site: "pune".into(), boot: 1, version: "1".into(), api: None });

@@ -344,7 +344,7 @@ fn a_week_of_passages_fits_into_the_queue_and_arrives_once_and_in_order() {
     }
     let site = &mut campus.sites[HQ];
     site.state = State::from_bytes(&site.state.to_bytes()).unwrap();
-    site.state.rebuild_plans(DOORS).unwrap();
+    site.state.rebuild_plans(spalla_shared::semantics::VERSION).unwrap();
     let outbox = &site.state.relay.outboxes[&GroupId::mesh()];
     assert_eq!((outbox.pending_len(), &outbox.loss), (3 * PASSAGES, &None));
     let per_passage = 3 * outbox.packs_size() / (outbox.pending_len() - outbox.items.len());
