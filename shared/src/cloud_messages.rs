@@ -1,6 +1,6 @@
 //! Messages between a mesh and the cloud: batches of numbered events, and one summary per site.
 
-use crate::event::Event;
+use crate::event::{Event, OwnEvent};
 use crate::id::{NodeId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -276,7 +276,7 @@ pub enum OutboxClass {
 impl OutboxItem {
     /// Flows cannot publish one, because their events have another class.
     pub fn is_erasure(&self) -> bool {
-        self.class == OutboxClass::Audit && *self.event.kind == *crate::erasure::ERASURE_EVENT
+        self.class == OutboxClass::Audit && self.event.is(OwnEvent::Erasure)
     }
 
     /// Approximate size in a request to the cloud, bytes.

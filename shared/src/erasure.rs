@@ -19,8 +19,6 @@ use std::sync::Arc;
 
 /// Names, addresses and numbers that can be entered for one person.
 pub const IDENTIFIERS_MAX: usize = 50;
-/// Type of the event that makes a control plane erase a person. Its data is the [`Erasure`].
-pub const ERASURE_EVENT: &str = "spalla.erasure";
 /// Words of one identifier; longer ones are ignored.
 const WORDS_MAX: usize = 6;
 /// Shorter texts would match too much.

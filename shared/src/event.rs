@@ -1,5 +1,9 @@
 //! Events in the format of CloudEvents 1.0.
 
+mod own;
+
+pub use own::OwnEvent;
+
 use crate::id::{DeviceId, SiteId};
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -11,23 +15,8 @@ pub const DATA_SIZE_MAX: usize = 64 * 1024;
 
 /// Beginning of the type of an event of a device, followed by its name in the profile.
 pub const DEVICE_EVENTS: &str = "spalla.device.";
-/// A device has been disconnected for too long.
-pub const LOST: &str = "spalla.connection.lost";
-/// A lost device is connected again.
-pub const RESTORED: &str = "spalla.connection.restored";
-/// An API token ends within a month, or has ended.
-pub const TOKEN_EXPIRING: &str = "spalla.token.expiring";
-/// An alarm of a connection to another system is over. `data.alarm` is its type without `spalla.`.
-pub const CONNECTION_ALARM_ENDED: &str = "spalla.connection.alarm-ended";
 /// Types of events that only devices, flows and gateways send: doors and alarms react to them.
 const RESERVED_TYPES: [&str; 2] = ["spalla.", "io.serverlessworkflow."];
-/// That token was renewed or removed.
-pub const TOKEN_EXPIRY_ENDED: &str = "spalla.token.expiry-ended";
-/// Decisions of access control.
-pub const GRANTED_EVENT: &str = "spalla.access.granted";
-pub const DENIED_EVENT: &str = "spalla.access.denied";
-/// The mesh group tells the group of a door that one of its flows has opened or locked it. No flow receives this event.
-pub const DOOR_OPENING_EVENT: &str = "spalla.door.opening";
 /// Beginning of the type of a reading, followed by the property.
 pub const TELEMETRY: &str = "spalla.telemetry.";
 /// Beginning of the type of a change of a reading, followed by the property.
@@ -58,6 +47,15 @@ impl Event {
     pub const WEBHOOK_SOURCE: &str = "webhook:";
     /// Beginning of the source of an event that the feed of a connection reported; the name of the connection follows.
     pub const CONNECTION_SOURCE: &str = "connection:";
+
+    pub fn is(&self, kind: OwnEvent) -> bool {
+        *self.kind == *kind.as_str()
+    }
+
+    /// `None` unless Spalla raises events of this type.
+    pub fn own_kind(&self) -> Option<OwnEvent> {
+        OwnEvent::parse(&self.kind)
+    }
 
     /// `{id, source, type, subject, time (RFC 3339), data, specversion, …extensions}`: the event as expressions read it.
     pub fn to_value(&self) -> Value {

@@ -3,6 +3,7 @@
 //! It performs no I/O: nothing here opens a file or a socket, waits, reads a clock or uses a random source. The one exception is the time
 //! zone database, which is read by `time_zone::resolve` and for calendar files, never while a log entry is applied.
 
+pub mod audit;
 pub mod card_format;
 pub mod cloud_messages;
 pub mod connector;
@@ -34,5 +35,6 @@ pub mod topic;
 pub mod uri_template;
 pub mod value;
 pub mod verb;
+pub mod visit_step;
 pub mod webhook;
 pub mod yaml;

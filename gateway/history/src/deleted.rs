@@ -5,6 +5,7 @@ use super::retention::Kind;
 use super::schema::{signed, unsigned};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use serde::{Deserialize, Serialize};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -136,7 +137,7 @@ pub fn export_text(group: &str, seq: u64, hash: &str) -> String {
 
 /// Called for each new audit record: notes which part of the trail an operator has exported.
 pub fn note_export(transaction: &Transaction<'_>, action: &str, data: &Value) -> rusqlite::Result<()> {
-    if action != "audit.archived" {
+    if action != AuditAction::AuditArchived.as_str() {
         return Ok(());
     }
     let mut words = data.get("through").and_then(Value::as_str).unwrap_or_default().split(' ');

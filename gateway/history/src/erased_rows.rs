@@ -8,8 +8,7 @@ use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
 use super::schema::signed;
 use super::trace_lines;
 use rusqlite::{Connection, Transaction, params};
-use spalla_engine::erasure::ERASED;
-use spalla_engine::erasure::retention::EXPIRED;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
@@ -94,6 +93,11 @@ pub fn erased_by(data: &Value) -> Option<&str> {
 }
 
 impl AuditRow {
+    /// `None` if only another release writes this action.
+    pub fn known_action(&self) -> Option<AuditAction> {
+        AuditAction::parse(&self.action)
+    }
+
     /// The data without the wrapping of an erasure.
     pub fn fields(&self) -> &Value {
         erased_by(&self.data).and(self.data.get("data")).unwrap_or(&self.data)
@@ -102,7 +106,8 @@ impl AuditRow {
 
 /// Whether the audit trail records that the person with this pseudonym was erased.
 pub fn is_recorded(connection: &Connection, pseudonym: &str) -> rusqlite::Result<bool> {
-    connection.prepare_cached("SELECT 1 FROM audit WHERE subject = ?1 AND action IN (?2, ?3) LIMIT 1")?.exists([pseudonym, ERASED, EXPIRED])
+    let values = [pseudonym, AuditAction::PersonErased.as_str(), AuditAction::VisitorsExpired.as_str()];
+    connection.prepare_cached("SELECT 1 FROM audit WHERE subject = ?1 AND action IN (?2, ?3) LIMIT 1")?.exists(values)
 }
 
 /// Called by the writer. Returns the number of changed rows.

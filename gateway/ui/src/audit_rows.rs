@@ -4,6 +4,8 @@ use super::times;
 use serde::Serialize;
 use serde_json::json;
 use spalla_api::records::audit::{AuditCase, AuditRecord};
+use spalla_shared::audit::{AuditAction, AuditCategory};
+use spalla_shared::event::OwnEvent;
 use std::collections::BTreeSet;
 
 /// The mesh gets the alarm of a connected building within this time.
@@ -41,12 +43,18 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     rows.retain(|row| row.record.actor.as_str() != "group:mesh");
     let door_alarms = rows.iter().filter_map(|Row { record, .. }| {
         let source = spalla_api::records::names::id_in(record.actor.as_str());
-        Some((format!("spalla.device.{}", record.action.strip_prefix("door.")?), source, record.at))
+        let kind = match AuditAction::parse(&record.action)? {
+            AuditAction::DoorForced => OwnEvent::DoorForced,
+            AuditAction::DoorHeld => OwnEvent::DoorHeld,
+            _ => return None,
+        };
+        Some((kind, source, record.at))
     });
     let door_alarms: Vec<_> = door_alarms.collect();
     // An event can reach the mesh first, but its building runs the alarm.
-    let event =
-        |record: &AuditRecord| record.action.starts_with("event.").then(|| json!([record.subject, record.fields()["id"]]).to_string());
+    let event = |record: &AuditRecord| {
+        AuditCategory::Event.contains(&record.action).then(|| json!([record.subject, record.fields()["id"]]).to_string())
+    };
     let at_site = rows
         .iter()
         .filter(|Row { record, .. }| record.group.site().is_some_and(|site| record.subject.starts_with(&format!("/sites/{site}/"))));
@@ -57,16 +65,17 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     rows.reverse();
     rows.retain(|Row { record, .. }| {
         let (action, subject, data) = (&record.action, &record.subject, record.fields());
-        if action.starts_with("event.") {
+        if AuditCategory::Event.contains(action) {
             let source = spalla_api::records::names::id_in(subject);
-            let is_same = |(kind, device, at): &(String, String, _)| {
-                data["type"] == **kind && *device == source && record.at.since(*at) <= RELAY_TIME_MAX_MS
+            let is_same = |(kind, device, at): &(OwnEvent, String, _)| {
+                data["type"] == kind.as_str() && *device == source && record.at.since(*at) <= RELAY_TIME_MAX_MS
             };
             let is_of_door = door_alarms.iter().filter(|(.., at)| *at <= record.at).any(is_same);
             return !is_of_door && shown.insert(json!([subject, data["id"]]).to_string());
         }
-        let at =
-            data["presentedAt"].as_str().or(data["at"].as_str().filter(|_| data["holder"].is_string() || action.starts_with("access.")));
+        let at = data["presentedAt"]
+            .as_str()
+            .or(data["at"].as_str().filter(|_| data["holder"].is_string() || AuditCategory::Access.contains(action)));
         at.is_none_or(|at| shown.insert(json!([at, action, subject, data["holder"], data["person"], data["about"]]).to_string()))
     });
     rows.reverse();

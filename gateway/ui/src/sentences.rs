@@ -6,7 +6,9 @@ use minijinja::Value;
 use minijinja::value::ValueKind;
 use spalla_api::records::names::id_in;
 use spalla_api::stored_sentences::{AcknowledgementNote, read_acknowledgement_note, read_device_answer};
+use spalla_shared::audit::{AuditAction, AuditCategory};
 use spalla_shared::diagram::sentence_case;
+use spalla_shared::visit_step::StepKind;
 
 /// Fields of the data that hold a code, which the message `recorded-CODE` puts into words.
 const CODES: [&str; 5] = ["reason", "choice", "state", "type", "command"];
@@ -26,7 +28,9 @@ impl Words {
         values.set("what", subject.clone());
         let has_subject = !is_opaque(&raw("subject"));
         let field = |name: &str| data.get_attr(name).map(|value| value.to_string()).unwrap_or_default();
-        if action.starts_with("effect.") && matches!(field("command").as_str(), "open" | "unlock") && !field("problem").is_empty() {
+        let known = AuditAction::parse(&action);
+        if AuditCategory::Effect.contains(&action) && matches!(field("command").as_str(), "open" | "unlock") && !field("problem").is_empty()
+        {
             let key = match field("problem").as_str() {
                 "refused" => "not-opened-refused",
                 "device-offline" => "not-opened-offline",
@@ -37,25 +41,27 @@ impl Words {
             values.set("answer", answer.unwrap_or_default().to_owned());
             return format!("{subject}: {}", self.get(language, if answer.is_some() { "not-opened-answer" } else { key }, &values));
         }
-        if action == "note"
+        if known == Some(AuditAction::Note)
             && let Some(text) = self.acknowledgement(language, &field("text"))
         {
             values.set("text", text);
         }
-        match &*action {
-            "visit.corrected" => values.set("about", self.visit_fields(language, &field("about"))),
-            "visit.signed" => values.set("about", self.library_text(language, &field("about"))),
+        match known {
+            Some(AuditAction::VisitStep(StepKind::Corrected)) => values.set("about", self.visit_fields(language, &field("about"))),
+            Some(AuditAction::VisitStep(StepKind::Signed)) => values.set("about", self.library_text(language, &field("about"))),
             _ => {}
         }
-        let key = match &*action {
-            "visit.signed" if !field("paper").is_empty() => "recorded-paper-signature".to_owned(),
-            "access.admitted" if field("direction") == "out" => "let-somebody-out".to_owned(),
-            "resource.deployed" if raw("subject").starts_with("badge ") => badge_message(&field("state"), &field("holder")).to_owned(),
-            "note" if !has_subject => "note-without-subject".to_owned(),
-            "work-item.voted" if matches!(field("choice").as_str(), "approve" | "reject" | "acknowledge") => {
+        let key = match known {
+            Some(AuditAction::VisitStep(StepKind::Signed)) if !field("paper").is_empty() => "recorded-paper-signature".to_owned(),
+            Some(AuditAction::AccessAdmitted) if field("direction") == "out" => "let-somebody-out".to_owned(),
+            Some(AuditAction::ResourceDeployed) if raw("subject").starts_with("badge ") => {
+                badge_message(&field("state"), &field("holder")).to_owned()
+            }
+            Some(AuditAction::Note) if !has_subject => "note-without-subject".to_owned(),
+            Some(AuditAction::WorkItemVoted) if matches!(field("choice").as_str(), "approve" | "reject" | "acknowledge") => {
                 format!("voted-{}", field("choice"))
             }
-            action => format!("record-{}", action.replace('.', "-")),
+            _ => format!("record-{}", action.replace('.', "-")),
         };
         let is_named = name_of(&id_in(&raw("subject")), names).is_some();
         let sentence = match self.get(language, &key, &values) {
@@ -65,7 +71,7 @@ impl Words {
             sentence if is_named && !sentence.contains(&subject) => format!("{sentence}: {subject}"),
             sentence => sentence,
         };
-        let via = data.get_attr("via").ok().filter(|_| action.starts_with("work-item."));
+        let via = data.get_attr("via").ok().filter(|_| AuditCategory::WorkItem.contains(&action));
         let key = match via.as_ref().and_then(Value::as_str) {
             Some("link") => "answered-via-link",
             Some("handed-link") => "answered-via-handed-link",

@@ -46,7 +46,7 @@ pub struct AuditRecord {
     /// Starts at 1, without gaps.
     pub seq: u64,
     pub actor: Actor,
-    /// `instance.started`, `effect.done`, `access.granted`, `access.denied`, `work-item.completed`, `resource.deployed`, …
+    /// The text of a [`spalla_shared::audit::AuditAction`], or of an action that only another release writes.
     pub action: Arc<str>,
     pub subject: Arc<str>,
     pub data: Value,

@@ -7,8 +7,8 @@ use spalla_broker::message::Message;
 use spalla_service::uplink::event_sequence::BatchHeader;
 use spalla_service::uplink::wire::{Encoding, TopicNamespace, WireError, decode, encoding};
 use spalla_shared::cloud_messages::{EventBatch, NodeState, OutboxClass, OutboxItem, SiteSummary};
-use spalla_shared::erasure::{ERASURE_EVENT, Erasure};
-use spalla_shared::event::{CONNECTION_ALARM_ENDED, RESTORED, TOKEN_EXPIRY_ENDED};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::{CloudTopic, is_name};
@@ -208,7 +208,7 @@ impl ReceivedEvent {
 
     /// The erasure that the event carries, and the event without it: its hashes let a reader test whether an address was erased.
     pub fn erasure(&self) -> Option<(Erasure, String)> {
-        if self.class != EventClass::Audit || self.kind != ERASURE_EVENT {
+        if self.class != EventClass::Audit || self.kind != OwnEvent::Erasure.as_str() {
             return None;
         }
         let mut event: Value = serde_json::from_str(&self.body).ok()?;
@@ -218,7 +218,7 @@ impl ReceivedEvent {
 
     /// The device is connected again, which ends the alarm about its loss.
     fn is_restored(&self) -> bool {
-        self.kind == RESTORED
+        self.kind == OwnEvent::ConnectionRestored.as_str()
     }
 
     /// The alarms of this device or token that the event ends, and who has acknowledged them in the building.
@@ -226,11 +226,12 @@ impl ReceivedEvent {
         if self.is_restored() {
             return Some(EndedAlarms { kind: "lost".into(), by: String::new() });
         }
-        if self.kind == TOKEN_EXPIRY_ENDED {
-            return Some(EndedAlarms { kind: "token.expiring".into(), by: String::new() });
+        if self.kind == OwnEvent::TokenExpiryEnded.as_str() {
+            return Some(EndedAlarms { kind: OwnEvent::TokenExpiring.name().into(), by: String::new() });
         }
-        let event: Value =
-            serde_json::from_str(&self.body).ok().filter(|_| self.kind == ACKNOWLEDGED || self.kind == CONNECTION_ALARM_ENDED)?;
+        let event: Value = serde_json::from_str(&self.body)
+            .ok()
+            .filter(|_| self.kind == ACKNOWLEDGED || self.kind == OwnEvent::ConnectionAlarmEnded.as_str())?;
         let text = |name: &str| event["data"][name].as_str().unwrap_or_default();
         Some(EndedAlarms { kind: text("alarm").into(), by: text("by").trim_start_matches("user:").into() })
     }

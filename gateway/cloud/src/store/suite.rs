@@ -11,7 +11,7 @@ use crate::ingest::report::{Batch, Content, EventClass, ReceivedEvent};
 use crate::rollout::{RolloutState, Target, TargetState};
 use spalla_service::uplink::event_sequence::BatchHeader;
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};
-use spalla_shared::event::{LOST, RESTORED};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -106,15 +106,26 @@ async fn events_are_found_by_text_and_page() {
 async fn alarms_stay_open_until_they_are_acknowledged_or_end() {
     for store in stores().await {
         let alarm = |seq, kind| event(seq, EventClass::Alarm, kind);
-        write(&store, [batch(1, 0, vec![alarm(1, "spalla.device.forced"), alarm(2, LOST), event(3, EventClass::State, "x")])]).await;
+        write(
+            &store,
+            [batch(
+                1,
+                0,
+                vec![alarm(1, "spalla.device.forced"), alarm(2, OwnEvent::ConnectionLost.as_str()), event(3, EventClass::State, "x")],
+            )],
+        )
+        .await;
         let open = async || {
             let filter = EventFilter { alarms_only: true, limit: 10, ..EventFilter::default() };
             store.events(OLGA, filter).await.expect("reads").events
         };
         let alarms = open().await;
-        assert_eq!(alarms.iter().map(|alarm| alarm.kind.as_str()).collect::<Vec<_>>(), [LOST, "spalla.device.forced"]);
+        assert_eq!(
+            alarms.iter().map(|alarm| alarm.kind.as_str()).collect::<Vec<_>>(),
+            [OwnEvent::ConnectionLost.as_str(), "spalla.device.forced"]
+        );
         assert_eq!(store.fleet(OLGA).await.expect("reads").buildings[0].alarms, 2);
-        write(&store, [batch(1, 3, vec![alarm(4, RESTORED)])]).await;
+        write(&store, [batch(1, 3, vec![alarm(4, OwnEvent::ConnectionRestored.as_str())])]).await;
         assert_eq!(open().await.len(), 1);
         assert!(store.acknowledge_alarm(alarms[1].id, OLGA, Timestamp(9)).await.expect("writes"));
         assert!(!store.acknowledge_alarm(alarms[1].id, OLGA, Timestamp(9)).await.expect("writes"), "only once");

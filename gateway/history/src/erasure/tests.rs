@@ -2,9 +2,9 @@ use super::*;
 use crate::{Verification, verify_audit};
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
-use spalla_engine::erasure::ERASED;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
@@ -41,7 +41,7 @@ fn the_history_does_not_name_an_erased_person_and_its_audit_trail_still_verifies
     };
     append(1, at, ("user:vera@example.com", "note", "vera@example.com"), visit("i1").into());
     let erasure = Erasure::new("erased-1", "salt", at, "vera@example.com", ["Vera Vogel"]);
-    append(2, Timestamp(11), ("user:max", ERASED, "erased-1"), Vec::new());
+    append(2, Timestamp(11), ("user:max", AuditAction::PersonErased.as_str(), "erased-1"), Vec::new());
     // The records may still be on their way to the file.
     assert_eq!(history.erase(&erasure, at).unwrap(), 3, "one audit record, one trace line and one instance");
     assert_eq!(history.erase(&erasure, at).unwrap(), 0);
@@ -87,7 +87,7 @@ fn an_expiry_changes_only_the_time_of_its_visits_and_no_byte_of_the_files_keeps_
     };
     // Enough for the index of subjects to split its pages.
     (1..=600).for_each(|index| append(index, "note", &format!("{} Vera Vogel", index * 7919 % 1000)));
-    append(601, spalla_engine::erasure::retention::EXPIRED, "erased-1");
+    append(601, AuditAction::VisitorsExpired.as_str(), "erased-1");
     history.flush(&group, 601).unwrap();
     let expiry = |pseudonym: &str, since, until| Erasure { since, ..Erasure::new(pseudonym, "salt", Timestamp(until), "Vera Vogel", []) };
     assert_eq!(history.erase(&expiry("erased-1", Some(Timestamp(101)), 500), Timestamp(700)).unwrap(), 400);

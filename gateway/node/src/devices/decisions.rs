@@ -5,6 +5,7 @@ use spalla_drivers::Decision;
 use spalla_engine::record::{Record, RecordBody};
 use spalla_engine::state::audit::AuditChain;
 use spalla_engine::state::incarnation::SwitchPoint;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{DeviceId, GroupId};
 use tokio::sync::broadcast;
 
@@ -53,9 +54,9 @@ impl<S: RecordSink> RecordSink for Tap<S> {
 
 fn decision(record: &Record) -> Option<Decision> {
     let RecordBody::Audit(audit) = &record.body else { return None };
-    let is_granted = match &*audit.action {
-        "access.granted" => true,
-        "access.denied" => false,
+    let is_granted = match AuditAction::parse(&audit.action)? {
+        AuditAction::AccessGranted => true,
+        AuditAction::AccessDenied => false,
         _ => return None,
     };
     // The mesh group repeats the decisions of sites.

@@ -10,14 +10,16 @@ use crate::state::effect::{Effect, EffectClass, Owner, Request};
 use crate::state::index::OwnedItem;
 use crate::state::precedence::Priority;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::Event;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, CredentialId, EffectId, InstanceId, derived_u64};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::ResourceKind;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 pub struct ApplyContext<'a> {
     pub state: &'a mut State,
@@ -121,11 +123,17 @@ impl<'a> ApplyContext<'a> {
 
     pub fn record(&mut self, body: RecordBody) {
         match &body {
-            RecordBody::Audit(record) => Topic::of_action(&record.action).iter().for_each(|topic| self.changed(*topic)),
+            RecordBody::Audit(_) => {}
             RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::Task(_) => self.changed(Topic::Instances),
         }
         let ordinal = u32::try_from(self.records.len()).unwrap_or(u32::MAX);
         self.records.push(Record { index: self.index, ordinal, at: self.now, body });
+    }
+
+    /// An event of this entry, with a new id. `relay::raise` passes it on.
+    pub(crate) fn new_event(&mut self, kind: OwnEvent, source: impl Into<Arc<str>>, subject: Option<Arc<str>>, data: Value) -> Event {
+        let id = self.new_id("event").into();
+        Event { id, source: source.into(), kind: kind.as_str().into(), subject, time: self.now, data, extensions: Default::default() }
     }
 
     /// Adds an event to the outbox for the cloud, and returns its sequence number there.
@@ -137,8 +145,9 @@ impl<'a> ApplyContext<'a> {
     }
 
     /// Appends a record to the audit chain, and queues it for the cloud.
-    pub fn audit(&mut self, actor: Actor, action: &str, subject: impl AsRef<str>, data: Value) {
-        let record = self.state.audit.append(self.now, actor, action, subject.as_ref(), data);
+    pub fn audit(&mut self, actor: Actor, action: AuditAction, subject: impl AsRef<str>, data: Value) {
+        Topic::of_action(action).iter().for_each(|topic| self.changed(*topic));
+        let record = self.state.audit.append(self.now, actor, action.as_str(), subject.as_ref(), data);
         let event = crate::state::audit::to_event(&record, self.now, &self.state.group);
         self.send_to_cloud(OutboxClass::Audit, event);
         self.record(RecordBody::Audit(record));
@@ -152,7 +161,7 @@ impl<'a> ApplyContext<'a> {
 
     /// Records a change of a resource. A site has the rules and badges of all buildings, but its trail is read by people who may not see
     /// them, so only the trail of the mesh names them.
-    pub fn audit_resource(&mut self, actor: Actor, action: &str, (kind, name): (&str, &str), data: Value) {
+    pub fn audit_resource(&mut self, actor: Actor, action: AuditAction, (kind, name): (&str, &str), data: Value) {
         let is_of_mesh = [ResourceKind::AccessRule, ResourceKind::Badge].map(ResourceKind::as_str).contains(&kind);
         if is_of_mesh && self.state.rules().audits_rules_in_mesh_only() && self.state.group.site().is_some() {
             return self.changed(Topic::Resources);

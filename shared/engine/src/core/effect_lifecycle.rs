@@ -11,6 +11,7 @@ use super::trace;
 use crate::command::{Accepted, Reply};
 use crate::state::effect::{Attempt, Effect, EffectClass, Executor, Outcome, Owner, Repeat, Request};
 use crate::state::index::OwnedItem;
+use spalla_shared::audit::{AuditAction, EffectData};
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::{Actor, EffectId, NodeId};
 use spalla_shared::problem::Problem;
@@ -106,14 +107,14 @@ pub fn handle_outcome(context: &mut ApplyContext, id: EffectId, outcome: &Outcom
     let Some(effect) = context.close_effect(id) else { return Ok(Accepted::Duplicate) };
     let (action, result) = match outcome {
         Outcome::Done { output } if output.size() > DATA_SIZE_MAX => {
-            ("effect.failed", Err(Problem::spalla("limit", 413, format!("the output is larger than {DATA_SIZE_MAX} bytes"))))
+            (AuditAction::EffectFailed, Err(Problem::spalla("limit", 413, format!("the output is larger than {DATA_SIZE_MAX} bytes"))))
         }
         Outcome::Done { output } => {
             let result = context.reactions.output_received(context, &effect.request, output);
-            (if result.is_ok() { "effect.done" } else { "effect.failed" }, result)
+            (if result.is_ok() { AuditAction::EffectDone } else { AuditAction::EffectFailed }, result)
         }
-        Outcome::Failed { problem } => ("effect.failed", Err(problem.clone())),
-        Outcome::Unknown { detail } => ("effect.unknown", Err(unknown_outcome(context, &effect, detail))),
+        Outcome::Failed { problem } => (AuditAction::EffectFailed, Err(problem.clone())),
+        Outcome::Unknown { detail } => (AuditAction::EffectUnknown, Err(unknown_outcome(context, &effect, detail))),
     };
     finish(context, effect, action, Actor::node(node), result);
     Ok(Accepted::Applied)
@@ -128,19 +129,22 @@ pub fn handle_deadline(context: &mut ApplyContext, id: EffectId) {
     let Some(effect) = context.close_effect(id) else { return };
     let subject = subject(&effect.request);
     let (action, problem) = match (&effect.request, &effect.attempt) {
-        _ if effect.class == EffectClass::Opening && effect.attempt.is_some() => {
-            ("effect.unknown", unknown_outcome(context, &effect, "the command was sent, but not acknowledged before its deadline"))
-        }
-        (Request::Connection(request), Some(_)) if request.repeat != Repeat::Always => {
-            ("effect.unknown", unknown_outcome(context, &effect, "the request was sent, but its result was not found before the deadline"))
-        }
+        _ if effect.class == EffectClass::Opening && effect.attempt.is_some() => (
+            AuditAction::EffectUnknown,
+            unknown_outcome(context, &effect, "the command was sent, but not acknowledged before its deadline"),
+        ),
+        (Request::Connection(request), Some(_)) if request.repeat != Repeat::Always => (
+            AuditAction::EffectUnknown,
+            unknown_outcome(context, &effect, "the request was sent, but its result was not found before the deadline"),
+        ),
         (Request::DeviceCommand { .. }, _) if effect.executor(context.state) == Executor::Unavailable => {
-            ("effect.expired", Problem::spalla("device-offline", 503, format!("{subject} was offline until the deadline")))
+            (AuditAction::EffectExpired, Problem::spalla("device-offline", 503, format!("{subject} was offline until the deadline")))
         }
-        (Request::ReadDevice { .. }, _) => {
-            ("effect.expired", Problem::spalla("stale", 504, format!("no gateway returned a value of {subject} before the deadline")))
-        }
-        _ => ("effect.expired", Problem::timeout(format!("{subject} did not respond before the deadline"))),
+        (Request::ReadDevice { .. }, _) => (
+            AuditAction::EffectExpired,
+            Problem::spalla("stale", 504, format!("no gateway returned a value of {subject} before the deadline")),
+        ),
+        _ => (AuditAction::EffectExpired, Problem::timeout(format!("{subject} did not respond before the deadline"))),
     };
     finish(context, effect, action, Actor::system(), Err(problem));
 }
@@ -149,14 +153,14 @@ pub fn handle_deadline(context: &mut ApplyContext, id: EffectId) {
 pub fn abandon(context: &mut ApplyContext, id: EffectId, detail: &str) {
     if let Some(effect) = context.close_effect(id) {
         let problem = unknown_outcome(context, &effect, detail);
-        finish(context, effect, "effect.unknown", Actor::system(), Err(problem));
+        finish(context, effect, AuditAction::EffectUnknown, Actor::system(), Err(problem));
     }
 }
 
 /// Ends an effect that was not sent yet and must not be sent any more.
 pub fn refuse(context: &mut ApplyContext, id: EffectId, reason: &str) {
     if let Some(effect) = context.close_effect(id) {
-        finish(context, effect, "effect.refused", Actor::system(), Err(Problem::spalla("refused", 409, reason)));
+        finish(context, effect, AuditAction::EffectRefused, Actor::system(), Err(Problem::spalla("refused", 409, reason)));
     }
 }
 
@@ -165,7 +169,7 @@ pub fn fail_offline(context: &mut ApplyContext, id: EffectId) {
     if let Some(effect) = context.close_effect(id) {
         let problem =
             Problem::spalla("device-offline", 503, format!("{} disconnected before the command was sent", subject(&effect.request)));
-        finish(context, effect, "effect.failed", Actor::system(), Err(problem));
+        finish(context, effect, AuditAction::EffectFailed, Actor::system(), Err(problem));
     }
 }
 
@@ -173,7 +177,7 @@ pub fn fail_offline(context: &mut ApplyContext, id: EffectId) {
 pub fn fail_executor_restarted(context: &mut ApplyContext, id: EffectId) {
     if let Some(effect) = context.close_effect(id) {
         let problem = unknown_outcome(context, &effect, "the gateway that sent the command restarted before it was acknowledged");
-        finish(context, effect, "effect.unknown", Actor::system(), Err(problem));
+        finish(context, effect, AuditAction::EffectUnknown, Actor::system(), Err(problem));
     }
 }
 
@@ -208,7 +212,7 @@ pub fn withdraw(context: &mut ApplyContext, id: EffectId) {
     }
     let Some(effect) = context.close_effect(id) else { return };
     let by = effect.owner.instance().map_or_else(Actor::system, Actor::flow);
-    audit(context, by, "effect.withdrawn", &effect, &Ok(Value::Null));
+    audit(context, by, AuditAction::EffectWithdrawn, &effect, &Ok(Value::Null));
     context.reactions.effect_withdrawn(context, &effect);
 }
 
@@ -253,10 +257,10 @@ pub fn take_group_result(context: &mut ApplyContext, caller: &Owner) -> Option<R
     Some(result)
 }
 
-fn finish(context: &mut ApplyContext, effect: Effect, action: &str, by: Actor, result: Result<Value, Problem>) {
+fn finish(context: &mut ApplyContext, effect: Effect, action: AuditAction, by: Actor, result: Result<Value, Problem>) {
     audit(context, by.clone(), action, &effect, &result);
     trace::record_result(context, &effect.owner, &by, &subject(&effect.request), result.as_ref().err());
-    let is_unknown = action == "effect.unknown";
+    let is_unknown = action == AuditAction::EffectUnknown;
     let result = context.reactions.effect_ended(context, &effect, result, is_unknown);
     let waiters = close_recent_command(context, &effect, result.as_ref().ok(), is_unknown);
     for owner in std::iter::once(effect.owner).chain(waiters) {
@@ -300,27 +304,25 @@ fn unknown_outcome(context: &mut ApplyContext, effect: &Effect, detail: &str) ->
 }
 
 /// Never includes an output, because it may contain the token of a credential.
-fn audit(context: &mut ApplyContext, by: Actor, action: &str, effect: &Effect, result: &Result<Value, Problem>) {
-    let mut data = vec![("key", Value::String(effect.key.clone()))];
+fn audit(context: &mut ApplyContext, by: Actor, action: AuditAction, effect: &Effect, result: &Result<Value, Problem>) {
+    let instance = effect.owner.instance().map(|instance| instance.as_str().into());
+    let problem = result.as_ref().err().map(|problem| problem.title.clone());
+    let mut data = EffectData { key: Some(effect.key.clone()), instance, problem, ..EffectData::default() };
     if let Request::DeviceCommand { command, .. } = &effect.request {
-        data.push(("command", Value::String(command.clone())));
-        // No flow receives the result of a test, so only this record says how far the command got.
-        if effect.owner == Owner::Detached && effect.priority.is_none() && context.state.rules().audits_answers_of_devices() {
-            data.extend(["status", "confirmed"].into_iter().filter_map(|name| Some((name, result.as_ref().ok()?.get(name)?.clone()))));
+        data.command = Some(command.clone());
+        match result {
+            _ if !context.state.rules().audits_answers_of_devices() => {}
+            // No flow receives the result of a test, so only this record says how far the command got.
+            Ok(output) if effect.owner == Owner::Detached && effect.priority.is_none() => {
+                data.status = output.get("status").cloned();
+                data.confirmed = output.get("confirmed").cloned();
+            }
+            // A door that opens for a card has no flow whose trace would keep the answer of its lock.
+            Err(problem) if action == AuditAction::EffectFailed && &*problem.title == "refused" => data.detail = problem.detail.clone(),
+            _ => {}
         }
     }
-    if let Some(instance) = effect.owner.instance() {
-        data.push(("instance", Value::from(instance.as_str())));
-    }
-    if let Err(problem) = result {
-        data.push(("problem", Value::String(problem.title.clone())));
-        // A door that opens for a card has no flow whose trace would keep the answer of its lock.
-        let is_refused = action == "effect.failed" && &*problem.title == "refused";
-        if is_refused && matches!(effect.request, Request::DeviceCommand { .. }) && context.state.rules().audits_answers_of_devices() {
-            data.extend(problem.detail.clone().map(|detail| ("detail", Value::String(detail))));
-        }
-    }
-    context.audit(by, action, subject(&effect.request), Value::object(data));
+    context.audit(by, action, subject(&effect.request), data.to_value());
 }
 
 fn subject(request: &Request) -> Arc<str> {

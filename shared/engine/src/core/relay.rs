@@ -19,17 +19,15 @@ use crate::state::effect::Owner;
 use crate::state::instance::PolicyHistory;
 use crate::state::lineage::Reach;
 use crate::state::relay::{DELIVERY_LEN_MAX, LARGE_DELIVERY_LEN_MAX, PACKS_SIZE_MAX, RelayPayload};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{DENIED_EVENT, Event, GRANTED_EVENT};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Raised when a queue is full and events are dropped. Data: `{from, to, lost}`, with all events that this queue has ever dropped.
-pub const OVERFLOW: &str = "spalla.relay.overflow";
-pub(crate) const OVERFLOW_ACTION: &str = "relay.overflow";
 /// Time between two such alarms of one queue.
 pub(crate) const LOSS_ALARM_INTERVAL_MS: u64 = 10 * 60 * 1000;
 
@@ -64,22 +62,12 @@ fn report_loss(context: &mut ApplyContext, to: &GroupId, count: u64) {
     let site = from.site().or_else(|| to.site()).map(|site| site.to_string()).unwrap_or_default();
     let lost = Value::Int(i64::try_from(count).unwrap_or(i64::MAX));
     let data = Value::object([("from", Value::from(from.as_str())), ("to", Value::from(to.as_str())), ("lost", lost)]);
-    context.audit(Actor::system(), OVERFLOW_ACTION, &site, data.clone());
+    context.audit(Actor::system(), AuditAction::RelayOverflow, &site, data.clone());
     if !has_task {
         open_loss_task(context, to, &site);
     }
-    let alarm = Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{site}/queues/relay").into(),
-        kind: OVERFLOW.into(),
-        subject: Some(site.into()),
-        time: now,
-        data,
-        extensions: Default::default(),
-    };
-    context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
-    enqueue_event(context, &alarm, None);
-    context.events.push_back(alarm);
+    let alarm = context.new_event(OwnEvent::RelayOverflow, format!("/sites/{site}/queues/relay"), Some(site.into()), data);
+    raise(context, alarm, Receivers::All(OutboxClass::Alarm));
 }
 
 /// Tells the operators, whichever flows are deployed.
@@ -102,6 +90,30 @@ pub fn delivery_len_max(to: &State) -> usize {
 /// Whether `count` more visits can be queued for group `to`.
 pub(crate) fn has_room(state: &State, to: &GroupId, count: usize) -> bool {
     state.relay.outboxes.get(to).is_none_or(|outbox| outbox.has_room(count))
+}
+
+/// Who receives an event that this group raises.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Receivers {
+    /// The flows of this group.
+    Group,
+    /// The flows of this group and of the others.
+    AllGroups,
+    /// The flows of this group, and the control plane.
+    GroupAndCloud(OutboxClass),
+    /// The flows of all groups, and the control plane.
+    All(OutboxClass),
+}
+
+/// Passes an event on. The flows of this group receive it before the entry ends.
+pub(crate) fn raise(context: &mut ApplyContext, event: Event, receivers: Receivers) {
+    if let Receivers::GroupAndCloud(class) | Receivers::All(class) = receivers {
+        context.send_to_cloud(class, event.clone());
+    }
+    if matches!(receivers, Receivers::AllGroups | Receivers::All(_)) {
+        enqueue_event(context, &event, None);
+    }
+    context.events.push_back(event);
 }
 
 /// Queues an event of this group for other groups. A site group queues all its events for the mesh group; the gateway that carries them
@@ -134,12 +146,12 @@ pub fn needs_relayed_event(state: &State, event: &Event) -> bool {
 
 /// Whether the event explains to a site group why one of its doors is opened.
 pub(crate) fn is_opening_of_mesh(state: &State, event: &Event) -> bool {
-    &*event.kind == spalla_shared::event::DOOR_OPENING_EVENT && !state.door_control.watches.is_empty()
+    event.is(OwnEvent::DoorOpening) && !state.door_control.watches.is_empty()
 }
 
 /// Whether the event reports a gap in what the mesh group has received from a site.
 pub(crate) fn is_overflow_of_site(state: &State, event: &Event) -> bool {
-    state.rules().packs_relay_queues() && state.group == GroupId::mesh() && &*event.kind == OVERFLOW
+    state.rules().packs_relay_queues() && state.group == GroupId::mesh() && event.is(OwnEvent::RelayOverflow)
 }
 
 pub(crate) fn has_listener(state: &State, event: &Event) -> bool {
@@ -151,7 +163,7 @@ pub(crate) fn has_listener(state: &State, event: &Event) -> bool {
 pub(crate) fn is_decision_of_site(state: &State, event: &Event) -> bool {
     state.rules().mesh_repeats_decisions_of_sites()
         && state.group == GroupId::mesh()
-        && matches!(&*event.kind, GRANTED_EVENT | DENIED_EVENT)
+        && matches!(event.own_kind(), Some(OwnEvent::AccessGranted | OwnEvent::AccessDenied))
 }
 
 /// Sites with a gateway that has started at least once.

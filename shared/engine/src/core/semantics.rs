@@ -8,6 +8,7 @@ use super::context::ApplyContext;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::state::State;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::semantics::BASELINE;
 use spalla_shared::value::Value;
@@ -64,7 +65,7 @@ pub(crate) fn enable(context: &mut ApplyContext, version: u32) -> Reply {
         return Err(Rejection::new("conflict", message));
     }
     state.semantics = version;
-    context.audit(Actor::system(), "semantics.enabled", version.to_string(), Value::Null);
+    context.audit(Actor::system(), AuditAction::SemanticsEnabled, version.to_string(), Value::Null);
     Ok(Accepted::Applied)
 }
 

@@ -8,6 +8,7 @@ use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::provenance::has_left;
 use crate::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, InstanceId, WorkItemId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -29,8 +30,8 @@ pub(crate) fn open_without_flow(context: &mut ApplyContext, to: Arc<str>, kind: 
         WorkItemKind::Approval { question, .. } => ("approval", question.clone()),
         WorkItemKind::Task { title, .. } => ("task", title.clone()),
     };
-    let record = Value::object([("kind", Value::from(name)), ("to", Value::String(to.clone())), ("text", Value::String(text))]);
-    context.audit(Actor::system(), "work-item.created", id.as_str(), record);
+    let record = WorkItemData { kind: Some(name.into()), to: Some(to.clone()), text: Some(text), ..WorkItemData::default() };
+    context.audit(Actor::system(), AuditAction::WorkItemCreated, id.as_str(), record.to_value());
     open(context, WorkItem::new(id.clone(), Owner::Detached, to, kind, data, context.now));
     id
 }
@@ -53,7 +54,7 @@ pub fn withdraw(context: &mut ApplyContext, instance: &InstanceId, matches: impl
     withdrawn.retain(|id| context.state.work_items.get(id).is_some_and(|item| matches(&item.owner)));
     for id in withdrawn {
         close(context, &id);
-        context.audit(Actor::flow(instance), "work-item.withdrawn", id.as_str(), Value::empty_object());
+        context.audit(Actor::flow(instance), AuditAction::WorkItemWithdrawn, id.as_str(), Value::empty_object());
     }
 }
 

@@ -12,6 +12,7 @@ use crate::core::context::ApplyContext;
 use crate::flows::schedule;
 use crate::state::State;
 use crate::visits;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::resource::ResourceKey;
 use spalla_shared::value::Value;
@@ -69,7 +70,7 @@ pub(crate) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Ac
     let kept_days = context.state.visits_kept_days();
     let is_deleted = with_kind!(resource.kind, K => K::remove(context, &resource.name, by));
     if is_deleted {
-        context.audit_resource(by.clone(), "resource.deleted", (resource.kind.as_str(), &resource.name), Value::empty_object());
+        context.audit_resource(by.clone(), AuditAction::ResourceDeleted, (resource.kind.as_str(), &resource.name), Value::empty_object());
         context.configuration_changed();
         unused_secrets::remove(context, by);
         visits::register::renew_removals(context, kept_days);

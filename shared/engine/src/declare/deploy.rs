@@ -10,6 +10,7 @@ use crate::command::{Accepted, Checked, Reply};
 use crate::core::context::ApplyContext;
 use crate::core::semantics;
 use crate::state::State;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Resource;
 use std::collections::BTreeSet;
@@ -45,7 +46,7 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
     for resource in resources {
         if deployable(resource).declare(context, by) {
             let (kind, name) = resource.kind_and_name();
-            context.audit_resource(by.clone(), "resource.deployed", (kind, &name), deployable(resource).audit_detail());
+            context.audit_resource(by.clone(), AuditAction::ResourceDeployed, (kind, &name), deployable(resource).audit_detail());
             changed.push(Arc::from(format!("{kind} {name}")));
             match resource {
                 Resource::Person(_) => context.state.declared_index = context.index,

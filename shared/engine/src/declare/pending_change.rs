@@ -27,6 +27,7 @@ use crate::state::gain::{Gain, GainKind, Named};
 use crate::state::pending_change::{Change, PendingChange};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
 use crate::{Rejection, State};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::resource::{AccessRule, BadgeState, Resource, ResourceKey, ResourceKind};
@@ -248,7 +249,7 @@ fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item
     let is_decided = votes.len() + 1 >= *quorum as usize;
     let (subject, data) = (title(&pending.change), vote.to_value());
     if *vote.choice == *REJECT {
-        let action = if is_proposer(context.state, pending, &vote.by) { "change.withdrawn" } else { "change.rejected" };
+        let action = if is_proposer(context.state, pending, &vote.by) { AuditAction::ChangeWithdrawn } else { AuditAction::ChangeRejected };
         proposal::close(context, id);
         context.audit(vote.by.clone(), action, subject, data);
         return Ok(Accepted::Applied);
@@ -261,9 +262,9 @@ fn count(context: &mut ApplyContext, (id, pending): (&str, &PendingChange), item
         reply = take_effect(context, &pending.change, &pending.by)?;
     }
     let action = match () {
-        () if pending.is_in_effect => "change.reviewed",
-        () if !is_last && context.state.rules().audits_votes_apart() => "change.voted",
-        () => "change.approved",
+        () if pending.is_in_effect => AuditAction::ChangeReviewed,
+        () if !is_last && context.state.rules().audits_votes_apart() => AuditAction::ChangeVoted,
+        () => AuditAction::ChangeApproved,
     };
     context.audit(vote.by.clone(), action, subject, data);
     if !is_decided {

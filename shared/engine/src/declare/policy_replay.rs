@@ -10,6 +10,7 @@ use crate::flows::policy::approvals::{self, Claim};
 use crate::flows::policy::decision::{Decision, Facts, Subject, decide};
 use crate::state::approval::{Approval, ApprovalUses, DecidedApproval, Via};
 use crate::state::{State, precedence};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, WorkItemId};
@@ -223,14 +224,14 @@ impl<'a> Replay<'a> {
             let time = |name: &str| data.get(name).and_then(Value::as_str).and_then(Timestamp::parse_rfc3339);
             Some((time(from)?, time(until)?))
         };
-        match action {
-            "credential.issued" => {
+        match AuditAction::parse(action) {
+            Some(AuditAction::CredentialIssued) => {
                 let holder = text("holder");
                 self.holders.extend(holder.clone().map(|holder| (subject.clone(), holder)));
                 let about = Subject { holder, validity: validity("validFrom", "validUntil"), ..Subject::default() };
                 self.decide(at, PolicyAction::Credential, &instance, data.clone(), about, find);
             }
-            "access.grant" => {
+            Some(AuditAction::AccessGrant) => {
                 let credential = text("credential").unwrap_or_default();
                 let known = || self.state.credentials.get(&CredentialId::new(&credential)).map(|credential| credential.holder.clone());
                 let holder = self.holders.get(&credential).cloned().or_else(known);

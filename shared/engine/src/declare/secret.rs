@@ -8,6 +8,7 @@ use crate::flows::schedule;
 use crate::state::State;
 use crate::state::badge::KEY_SECRET;
 use crate::state::secret::{SealedSecret, StoredSecret};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
@@ -32,7 +33,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &SecretCommand) -> Rep
             }
             if before.is_some_and(|before| before.own == keys.own) {
                 let data = Value::object([("authorities", Value::array(keys.authorities.iter().cloned().map(Value::String).collect()))]);
-                context.audit(Actor::system(), "mesh.authorities-changed", node.to_string(), data);
+                context.audit(Actor::system(), AuditAction::MeshAuthoritiesChanged, node.to_string(), data);
             }
             Ok(Accepted::Applied)
         }
@@ -42,7 +43,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &SecretCommand) -> Rep
             context.state.secrets.stored.insert(KEY_SECRET.into(), StoredSecret { sealed: sealed.clone(), version: context.index });
             context.audit(
                 Actor::system(),
-                "secret.stored",
+                AuditAction::SecretStored,
                 KEY_SECRET,
                 Value::object([("destination", Value::String(sealed.destination.clone()))]),
             );
@@ -76,7 +77,12 @@ fn declare(
     for (name, sealed) in secrets {
         if unused_secrets::is_used(context.state, name, sealed) {
             context.state.secrets.stored.insert(name.clone(), StoredSecret { sealed: sealed.clone(), version: context.index });
-            context.audit(by.clone(), "secret.stored", name, Value::object([("destination", Value::String(sealed.destination.clone()))]));
+            context.audit(
+                by.clone(),
+                AuditAction::SecretStored,
+                name,
+                Value::object([("destination", Value::String(sealed.destination.clone()))]),
+            );
         }
     }
     Ok(deployed)

@@ -4,6 +4,7 @@ use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::badge::{KEY_DESTINATION, KEY_SECRET};
 use crate::state::secret::{CONNECTION_PREFIX, DEVICE_PREFIX, SealedSecret, WEBHOOK_PREFIX};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::{IdentityProvider, MailServer};
@@ -14,7 +15,7 @@ pub(crate) fn remove(context: &mut ApplyContext, by: &Actor) {
     for name in context.state.secrets.stored.keys().cloned().collect::<Vec<_>>() {
         if context.state.secrets.stored.get(&name).is_some_and(|stored| !is_used(context.state, &name, &stored.sealed)) {
             context.state.secrets.stored.remove(&name);
-            context.audit(by.clone(), "secret.removed", &name, Value::empty_object());
+            context.audit(by.clone(), AuditAction::SecretRemoved, &name, Value::empty_object());
         }
     }
 }

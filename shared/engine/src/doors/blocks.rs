@@ -15,6 +15,7 @@ use crate::state::State;
 use crate::state::block::{Block, BlockTarget, Blocks, Lift, Revoked};
 use crate::state::changes::Topic;
 use crate::state::retention::CUT_OFF_MAX_MS;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::value::Value;
@@ -140,7 +141,7 @@ fn erase_in(block: &mut Block, erasure: &Erasure) {
 }
 
 fn add(context: &mut ApplyContext, block: Block) {
-    audit(context, "block.added", block.by.clone(), &block);
+    audit(context, AuditAction::BlockAdded, block.by.clone(), &block);
     await_confirmation(context.state, Revoked::Block(block.id.clone()));
     context.state.blocks.insert(block);
 }
@@ -148,7 +149,7 @@ fn add(context: &mut ApplyContext, block: Block) {
 /// Returns false if there is no such block.
 fn lift(context: &mut ApplyContext, id: &Arc<str>, lift: Lift) -> bool {
     let Some(block) = context.state.blocks.remove(id) else { return false };
-    audit(context, "block.lifted", lift.by.clone(), &block);
+    audit(context, AuditAction::BlockLifted, lift.by.clone(), &block);
     let lifted = &mut context.state.blocks.lifted;
     if lifted.len() >= LIFTS_MAX
         && let Some(oldest) = lifted.iter().min_by_key(|(_, lift)| lift.at).map(|(id, _)| id.clone())
@@ -159,7 +160,7 @@ fn lift(context: &mut ApplyContext, id: &Arc<str>, lift: Lift) -> bool {
     true
 }
 
-fn audit(context: &mut ApplyContext, action: &str, by: Actor, block: &Block) {
+fn audit(context: &mut ApplyContext, action: AuditAction, by: Actor, block: &Block) {
     let subject = match &block.target {
         BlockTarget::Person(id) => Actor::user(id).as_str().to_owned(),
         BlockTarget::Medium(id) => id.to_string(),

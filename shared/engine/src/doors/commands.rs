@@ -16,6 +16,7 @@ use crate::state::device_command::RecentCommand;
 use crate::state::effect::{AckStage, Owner, Request};
 use crate::state::precedence::{self, CommandRequest, Hold, Holds, Mode, Priority};
 use sha2::{Digest, Sha256};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::{Bound, CommandClass, CommandSpec, OPENING_EXPIRY_MAX_MS};
 use spalla_shared::id::{Actor, DeviceId, EffectId};
 use spalla_shared::problem::Problem;
@@ -90,7 +91,7 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, device: &DeviceId, comman
         && let Some(reason) = interlock::conflict(context.state, context.now, device, None)
     {
         let data = Value::object([("command", Value::String(command.name.clone())), ("interlock", Value::from(&*reason))]);
-        context.audit(command.by.clone(), "device.refused", device.as_str(), data);
+        context.audit(command.by.clone(), AuditAction::DeviceRefused, device.as_str(), data);
         return CallOutcome::Done(Err(Problem::spalla(
             "refused",
             409,
@@ -168,7 +169,7 @@ fn check_holds(context: &mut ApplyContext, device: &DeviceId, mode: Option<Mode>
         ("priority", Value::from(command.priority.name())),
         ("heldBy", Value::from(held.name())),
     ]);
-    context.audit(command.by.clone(), "device.refused", device.as_str(), data);
+    context.audit(command.by.clone(), AuditAction::DeviceRefused, device.as_str(), data);
     Some(Problem::spalla("refused", 409, detail))
 }
 
@@ -191,7 +192,7 @@ fn check_mode(
         ("priority", Value::from(command.priority.name())),
         ("heldBy", Value::from(Priority::of_mode(door_mode).name())),
     ]);
-    context.audit(command.by.clone(), "device.refused", device.as_str(), data);
+    context.audit(command.by.clone(), AuditAction::DeviceRefused, device.as_str(), data);
     Some(Problem::spalla("refused", 409, format!("{device} is {}", enforcement::describe(door_mode))))
 }
 
@@ -211,7 +212,7 @@ pub fn overrides_lockdown(holds: &Holds, priority: Priority) -> bool {
 
 pub fn audit_override(context: &mut ApplyContext, device: &DeviceId, command: &DeviceCommand) {
     let data = Value::object([("command", Value::String(command.name.clone()))]);
-    context.audit(command.by.clone(), "device.lockdown-overridden", device.as_str(), data);
+    context.audit(command.by.clone(), AuditAction::DeviceLockdownOverridden, device.as_str(), data);
 }
 
 /// Removes the holds that the command ends, and adds the hold that it creates. Commands that open permanently create a hold from priority

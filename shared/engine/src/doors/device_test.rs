@@ -10,6 +10,7 @@ use crate::legacy::Rules;
 use crate::state::effect::Owner;
 use crate::state::precedence::{self, Priority};
 use crate::{Rejection, State};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::value::Value;
@@ -17,8 +18,6 @@ use std::sync::Arc;
 
 /// Somebody watches the device, and must not be surprised by a command that arrives later.
 pub const ANSWER_TIME_MAX_MS: u64 = 5_000;
-/// The action in the audit trail. Its `key` is also that of the record with the result.
-pub const TESTED: &str = "device.tested";
 
 /// Other securing commands put a device into a state that only an opening or a release ends.
 pub fn is_testable(name: &str, class: CommandClass) -> bool {
@@ -66,7 +65,12 @@ pub(crate) fn handle(context: &mut ApplyContext, device: &DeviceId, name: &Arc<s
         return Err(Rejection::new("conflict", format!("`{name}` was not sent to {device}: {}", problem.title)));
     }
     let key = context.effects.get(first_new).map(|effect| Value::String(effect.key.clone())).unwrap_or_default();
-    context.audit(by.clone(), TESTED, device.as_str(), Value::object([("command", Value::String(name.clone())), ("key", key)]));
+    context.audit(
+        by.clone(),
+        AuditAction::DeviceTested,
+        device.as_str(),
+        Value::object([("command", Value::String(name.clone())), ("key", key)]),
+    );
     Ok(Accepted::Applied)
 }
 

@@ -13,6 +13,7 @@ use crate::core::context::ApplyContext;
 use crate::people::badges::lookup::{Claim, Standing};
 use crate::state::State;
 use crate::state::badge::{FirstHalf, Keypad};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, DeviceId};
 use spalla_shared::resource::BadgeKind;
@@ -214,7 +215,7 @@ fn record_failure(context: &mut ApplyContext, reader: &DeviceId, door: &DeviceId
     keypad.failed_at = now;
     if keypad.failures == FAILURES_MAX {
         let data = Value::object([("door", Value::from(door.as_str())), ("until", Value::from(now.plus(PAUSE_MS).to_rfc3339()))]);
-        context.audit(Actor::device(reader), "keypad.paused", reader.as_str(), data);
+        context.audit(Actor::device(reader), AuditAction::KeypadPaused, reader.as_str(), data);
     }
 }
 

@@ -19,6 +19,7 @@ use super::interlock;
 use crate::Rejection;
 use crate::command::{Accepted, AntiPassbackCommand, Reply};
 use crate::core::context::ApplyContext;
+use crate::core::relay::{self, Receivers};
 use crate::people::badges::lookup::{self, Standing};
 use crate::state::State;
 use crate::state::admission::{BadgeOpening, Presentation};
@@ -26,9 +27,10 @@ use crate::state::block::BlockTarget;
 use crate::state::changes::Topic;
 use crate::state::credential::Credential;
 use crate::state::presence::{AreaSnapshot, LastSeen, Opening, Passage};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::PASSED;
-use spalla_shared::event::{DEVICE_EVENTS, Event};
+use spalla_shared::event::{DEVICE_EVENTS, Event, OwnEvent};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId};
 use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
 use spalla_shared::time::Timestamp;
@@ -43,8 +45,6 @@ const NAME_LEN_MAX: usize = 256;
 pub const PEOPLE_MAX: usize = 50_000;
 /// People who left are removed each time the number of people reaches a multiple of this.
 const SWEEP_EVERY: usize = 1024;
-/// Raised when a person is missing from the list of people inside because the list is full.
-pub const LIST_FULL: &str = "spalla.presence.list-full";
 /// Time between two such alarms.
 const LIST_FULL_INTERVAL_MS: u64 = 10 * 60 * 1000;
 /// How long an exit is kept, so that an older passage that arrives late cannot put the person back inside.
@@ -121,18 +121,9 @@ fn raise_list_full(context: &mut ApplyContext, device: &DeviceId) {
     }
     context.state.presence_full_at = Some(now);
     let data = Value::object([("limit", Value::Int(PEOPLE_MAX as i64)), ("device", Value::from(device.as_str()))]);
-    context.audit(Actor::system(), "presence.list-full", device.as_str(), data.clone());
-    let alarm = Event {
-        id: context.new_id("event").into(),
-        source: format!("/groups/{}/presence", context.state.group).into(),
-        kind: LIST_FULL.into(),
-        subject: None,
-        time: now,
-        data,
-        extensions: BTreeMap::new(),
-    };
-    context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
-    context.events.push_back(alarm);
+    context.audit(Actor::system(), AuditAction::PresenceListFull, device.as_str(), data.clone());
+    let alarm = context.new_event(OwnEvent::PresenceListFull, format!("/groups/{}/presence", context.state.group), None, data);
+    relay::raise(context, alarm, Receivers::GroupAndCloud(OutboxClass::Alarm));
 }
 
 /// Records that a door was opened for somebody. `until`: the door is closed again by then.
@@ -328,14 +319,14 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
             if !context.state.anti_passback.unreachable_sites.insert(site.clone()) {
                 return Ok(Accepted::Duplicate);
             }
-            context.audit(Actor::system(), "site.unreachable", site.as_str(), Value::Null);
+            context.audit(Actor::system(), AuditAction::SiteUnreachable, site.as_str(), Value::Null);
         }
         AntiPassbackCommand::SiteCaughtUp { site } => {
             if !context.state.anti_passback.unreachable_sites.remove(site) {
                 return Ok(Accepted::Duplicate);
             }
             interlock::site_caught_up(context, site);
-            context.audit(Actor::system(), "site.caught-up", site.as_str(), Value::Null);
+            context.audit(Actor::system(), AuditAction::SiteCaughtUp, site.as_str(), Value::Null);
         }
         AntiPassbackCommand::Forgive { area, person, by } => {
             if context.state.areas.get(area).is_none_or(|area| area.anti_passback.is_none()) {
@@ -358,7 +349,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
             };
             let person = person.as_ref().map_or(Value::Null, |person| Value::String(person.clone()));
             let data = Value::object([("person", person), ("forgiven", Value::from(i64::try_from(forgiven).unwrap_or(i64::MAX)))]);
-            context.audit(by.clone(), "area.forgiven", &**area, data);
+            context.audit(by.clone(), AuditAction::AreaForgiven, &**area, data);
             remove_stale_areas(context.state);
             return Ok(Accepted::Forgiven { people: forgiven as u64 });
         }

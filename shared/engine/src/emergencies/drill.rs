@@ -2,13 +2,19 @@
 
 use crate::core::context::ApplyContext;
 use crate::doors::modes::DoorMode;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 
 pub(crate) fn set(context: &mut ApplyContext, is_drill: bool, by: Actor) {
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     context.state.roll_call.drill_since = is_drill.then_some(context.now);
-    context.audit(by, if is_drill { "muster.drill-announced" } else { "muster.drill-withdrawn" }, &site, Value::empty_object());
+    context.audit(
+        by,
+        if is_drill { AuditAction::MusterDrillAnnounced } else { AuditAction::MusterDrillWithdrawn },
+        &site,
+        Value::empty_object(),
+    );
 }
 
 /// A fire release or a lockdown begins. Unless the drill expects it, it is real, and whoever was safe has to be found again.

@@ -11,6 +11,7 @@ use super::orders;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
+use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::doors::modes::DoorMode;
 use crate::doors::modes::wanted::has_modes;
@@ -18,15 +19,12 @@ use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::door_mode::{Evacuation, EvacuationReport, ModeOrder};
 use crate::state::work_item::WorkItemKind;
-use spalla_shared::event::Event;
+use spalla_shared::audit::AuditAction;
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
-
-/// For the flows of the site: its evacuation has begun or ended. `access.modes` shows which.
-const CHANGED_EVENT: &str = "spalla.site.evacuation-changed";
-const ALL_CLEAR_EVENT: &str = "spalla.site.all-clear";
 
 /// What a replica of the mesh group says about the evacuation of `site`.
 pub fn report(mesh: &State, site: &SiteId, is_cut_off: bool) -> EvacuationReport {
@@ -62,7 +60,7 @@ pub(crate) fn handle(context: &mut ApplyContext, report: &EvacuationReport) -> R
     let has_changed = known.in_force.is_some() != evacuation.is_some();
     known.in_force.clone_from(&evacuation);
     if let Some(item) = known.question.take().and_then(|question| work_items::close(context, &question)) {
-        context.audit(Actor::system(), "work-item.withdrawn", item.id.as_str(), Value::empty_object());
+        context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, item.id.as_str(), Value::empty_object());
     }
     context.changed(Topic::WorkItems);
     context.changed(Topic::Devices);
@@ -78,24 +76,21 @@ pub(crate) fn handle(context: &mut ApplyContext, report: &EvacuationReport) -> R
         None => orders::end(context, &Actor::system(), ModeOrder::is_evacuation),
     }
     if has_changed {
-        announce(context, CHANGED_EVENT);
+        announce(context, OwnEvent::EvacuationChanged);
     }
     Ok(Accepted::Applied)
 }
 
 /// The event stays in the group of the site.
-fn announce(context: &mut ApplyContext, kind: &str) {
+fn announce(context: &mut ApplyContext, kind: OwnEvent) {
     let Some(site) = context.state.group.site() else { return };
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{site}").into(),
-        kind: kind.into(),
-        subject: Some(site.as_str().into()),
-        time: context.now,
-        data: Value::object([("buildings", Value::array(vec![Value::from(site.as_str())]))]),
-        extensions: Default::default(),
-    };
-    context.events.push_back(event);
+    let event = context.new_event(
+        kind,
+        format!("/sites/{site}"),
+        Some(site.as_str().into()),
+        Value::object([("buildings", Value::array(vec![Value::from(site.as_str())]))]),
+    );
+    relay::raise(context, event, Receivers::Group);
 }
 
 fn release(context: &mut ApplyContext, site: &SiteId, since: Timestamp) {
@@ -126,7 +121,7 @@ pub(crate) fn ask_again(context: &mut ApplyContext) {
     let answered = known.question.clone().filter(|id| context.state.work_items.get(id).is_some_and(|item| !item.votes.is_empty()));
     let (Some(id), Some(evacuation), Some(site)) = (answered, known.in_force.clone(), context.state.group.site()) else { return };
     work_items::close(context, &id);
-    context.audit(Actor::system(), "work-item.withdrawn", id.as_str(), Value::empty_object());
+    context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, id.as_str(), Value::empty_object());
     ask(context, &site, evacuation);
     context.changed(Topic::WorkItems);
 }
@@ -139,7 +134,7 @@ pub(crate) fn work_item_answered(context: &mut ApplyContext, id: &WorkItemId, by
         known.in_force = None;
         orders::end(context, by, ModeOrder::is_evacuation);
         // One fire needs one all-clear, so this also ends the building's own fire release.
-        announce(context, ALL_CLEAR_EVENT);
-        announce(context, CHANGED_EVENT);
+        announce(context, OwnEvent::AllClear);
+        announce(context, OwnEvent::EvacuationChanged);
     }
 }

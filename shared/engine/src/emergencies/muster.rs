@@ -13,12 +13,14 @@ use crate::Rejection;
 use crate::command::{Accepted, MusterCommand, NewMark, Reply};
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
+use crate::core::relay::Receivers;
 use crate::core::{relay, semantics};
 use crate::doors::presence;
 use crate::state::changes::Topic;
 use crate::state::muster::{EvacuationMessage, Mark, MarkState, NotSeen, RollCall, SentLinks};
 use crate::state::{State, Timer, TimerKind};
-use spalla_shared::event::Event;
+use spalla_shared::audit::AuditAction;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::semantics::ROLL_CALLS;
 use spalla_shared::time::Timestamp;
@@ -37,8 +39,6 @@ pub const TEXT_LEN_MAX: usize = 256;
 /// A roll call that people forget to finish ends after this time without a mark. Otherwise, those who were safe in a drill would count as safe
 /// in the next fire.
 pub const IDLE_MAX_MS: u64 = 12 * 60 * 60 * 1000;
-const FINISHED_EVENT: &str = "spalla.site.roll-call-finished";
-const MARKED_EVENT: &str = "spalla.site.roll-call-marked";
 
 /// Rejected with `invalid` outside of site groups, `unsupported` until all builds know roll calls, `limit`, and `conflict` if another roll call
 /// has started since the one to finish.
@@ -142,7 +142,7 @@ fn announce_finish(context: &mut ApplyContext) {
     let safe = context.state.roll_call.marks.iter().filter(|(_, mark)| mark.state == Some(MarkState::Safe));
     let safe = Value::array(safe.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| Value::String(person.clone())).collect());
     let data = Value::object([("safe", safe), ("atMs", Value::Int(context.now.millis()))]);
-    announce(context, FINISHED_EVENT, data);
+    announce(context, OwnEvent::RollCallFinished, data);
 }
 
 /// Flows learn what counts now for these people.
@@ -157,7 +157,7 @@ fn announce_marks(context: &mut ApplyContext, people: &[Arc<str>], at: Timestamp
         ("sought", people(is_sought)),
         ("atMs", Value::Int(at.millis())),
     ]);
-    announce(context, MARKED_EVENT, data);
+    announce(context, OwnEvent::RollCallMarked, data);
 }
 
 /// An evacuation has reached the building. It learns of the people who were missing or needed help before. It ignores marks from before
@@ -174,7 +174,7 @@ pub(crate) fn announce_sought(context: &mut ApplyContext, since: Timestamp) {
 /// make no one safe get the later of both times.
 pub(crate) fn convert_event(mut event: Event, offset_ms: i64, now: Timestamp) -> Event {
     if offset_ms != 0
-        && matches!(&*event.kind, MARKED_EVENT | FINISHED_EVENT)
+        && matches!(event.own_kind(), Some(OwnEvent::RollCallMarked | OwnEvent::RollCallFinished))
         && let (Some(fields), Some(reported)) = (event.data.as_object(), event.data.get("atMs").and_then(Value::as_i64))
     {
         let converted = reported.saturating_add(offset_ms);
@@ -189,19 +189,10 @@ fn is_sought(state: Option<MarkState>) -> bool {
     matches!(state, Some(MarkState::Missing | MarkState::NeedsHelp))
 }
 
-fn announce(context: &mut ApplyContext, kind: &str, data: Value) {
+fn announce(context: &mut ApplyContext, kind: OwnEvent, data: Value) {
     let Some(site) = context.state.group.site().filter(|_| context.state.rules().announces_roll_calls()) else { return };
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{site}").into(),
-        kind: kind.into(),
-        subject: Some(site.as_str().into()),
-        time: context.now,
-        data,
-        extensions: Default::default(),
-    };
-    relay::enqueue_event(context, &event, None);
-    context.events.push_back(event);
+    let event = context.new_event(kind, format!("/sites/{site}"), Some(site.as_str().into()), data);
+    relay::raise(context, event, Receivers::AllGroups);
 }
 
 /// A newer message replaces the previous one of the site; a part of the same one adds its names.
@@ -220,7 +211,7 @@ fn record_message(context: &mut ApplyContext, site: &SiteId, message: &Evacuatio
             context.state.roll_call.messages.insert(site.clone(), message.clone());
             let counts = [("recipients", message.recipients), ("reached", message.reached)];
             let data = Value::object(counts.map(|(name, count)| (name, Value::Int(count.into()))));
-            context.audit(Actor::system(), "muster.message-sent", site.as_str(), data);
+            context.audit(Actor::system(), AuditAction::MusterMessageSent, site.as_str(), data);
         }
     }
     context.changed(Topic::Muster);
@@ -232,7 +223,7 @@ fn record_links(context: &mut ApplyContext, recipients: u32, reached: u32, by: &
     check_supported(context.state)?;
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     let data = Value::object([("recipients", Value::Int(recipients.into())), ("reached", Value::Int(reached.into()))]);
-    context.audit(by.clone(), "muster.links-sent", &site, data);
+    context.audit(by.clone(), AuditAction::MusterLinksSent, &site, data);
     context.state.roll_call.links = Some(SentLinks { at: context.now, recipients, reached });
     context.changed(Topic::Muster);
     expire_at(context.state, Some(context.now.plus(IDLE_MAX_MS)));
@@ -299,7 +290,7 @@ fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &M
     ];
     let data = data.into_iter().chain(visits.get(person).map(|visit| ("instance", Value::from(visit.as_str()))));
     // The only record of the name of a person who was not on the list.
-    context.audit(by, "muster.marked", mark.name.as_ref().unwrap_or(person), Value::object(data));
+    context.audit(by, AuditAction::MusterMarked, mark.name.as_ref().unwrap_or(person), Value::object(data));
 }
 
 /// An emergency has begun. If it has removed marks *safe* from the roll call `before`, that one gets its report, and the remaining marks
@@ -367,7 +358,7 @@ fn audit_end(context: &mut ApplyContext, roll_call: &RollCall, by: Actor, not_se
     });
     let drill = roll_call.drill_since.map(|_| ("drill", Value::Bool(true)));
     let data = [("started_at", started_at)].into_iter().chain(totals).chain(not_seen).chain(drill);
-    context.audit(by, "muster.finished", &site, Value::object(data));
+    context.audit(by, AuditAction::MusterFinished, &site, Value::object(data));
 }
 
 /// Replaces the timer that ends the roll call.

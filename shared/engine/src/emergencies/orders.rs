@@ -14,7 +14,8 @@ use crate::state::State;
 use crate::state::door_mode::ModeOrder;
 use crate::state::effect::{Effect, EffectClass, Request};
 use crate::state::precedence::{self, Priority};
-use spalla_shared::event::Event;
+use spalla_shared::audit::{AuditAction, ModeData};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::flow::plan::{Call, Scope, Task, TaskKind};
 use spalla_shared::id::{Actor, DeviceId, EffectId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -87,7 +88,7 @@ pub(crate) fn start(context: &mut ApplyContext, request: OrderRequest) {
         (order.extensions, order.extended_at) = (order.extensions.saturating_add(1), Some(context.now));
     }
     let order = ModeOrder { reason: request.reason, ..order.clone() };
-    audit(context, starter(context.state, &request.instance), if is_own { "changed" } else { "extended" }, &order);
+    audit(context, starter(context.state, &request.instance), if is_own { Step::Changed } else { Step::Extended }, &order);
 }
 
 fn new_order(context: &ApplyContext, request: OrderRequest, is_implied: bool) -> ModeOrder {
@@ -113,7 +114,7 @@ pub(crate) fn doors_of(state: &State, order: &ModeOrder) -> Vec<DeviceId> {
 }
 
 pub(super) fn begin(context: &mut ApplyContext, order: ModeOrder) {
-    audit(context, order.by.clone(), "started", &order);
+    audit(context, order.by.clone(), Step::Started, &order);
     let roll_call = context.state.roll_call.clone();
     super::drill::handle_emergency(context);
     safe_marks::order_begins(context, &order);
@@ -145,7 +146,7 @@ fn refuse_overruled(context: &mut ApplyContext) {
 /// Remembers who has started `instance`, if its event asks for the end of a lockdown. The instance that then ends the lockdown was started by
 /// whoever began it.
 pub(crate) fn event_emitted(state: &mut State, instance: &InstanceId, event: &Event) {
-    if !has_modes(state) || !matches!(&*event.kind, "spalla.site.lockdown-ended" | "spalla.site.area-lockdown-ended") {
+    if !has_modes(state) || !matches!(event.own_kind(), Some(OwnEvent::LockdownEnded | OwnEvent::AreaLockdownEnded)) {
         return;
     }
     let text = |key: &str| event.data.get(key).and_then(Value::as_str);
@@ -169,7 +170,7 @@ pub(crate) fn ended_by(state: &State, order: &ModeOrder, instance: &InstanceId) 
 pub(crate) fn end(context: &mut ApplyContext, by: &Actor, matches: impl Fn(&ModeOrder) -> bool) {
     let ended: Vec<ModeOrder> = context.state.door_modes.orders.extract_if(.., |order| matches(order)).collect();
     for order in &ended {
-        audit(context, by.clone(), "ended", order);
+        audit(context, by.clone(), Step::Ended, order);
         let assignees = &mut context.state.door_modes.assignees;
         if let Some(to) = assignees.get(&order.mode).cloned() {
             assignees.insert(DoorMode::Normal, to);
@@ -183,16 +184,25 @@ pub(crate) fn end(context: &mut ApplyContext, by: &Actor, matches: impl Fn(&Mode
     }
 }
 
-fn audit(context: &mut ApplyContext, by: Actor, change: &str, order: &ModeOrder) {
-    let kind = if order.mode == DoorMode::Released { "release" } else { "lockdown" };
-    let fields = [
-        ("area", order.area.clone().map(Value::String)),
-        ("reason", order.reason.clone().map(Value::String)),
-        ("until", order.until.map(|until| Value::from(until.to_rfc3339()))),
-        ("instance", order.instance.as_ref().map(|instance| Value::from(instance.as_str()))),
-    ];
-    let data = Value::object(fields.into_iter().filter_map(|(key, value)| Some((key, value?))));
-    context.audit(by, &format!("{kind}.{change}"), order.site.as_str(), data);
+/// What has happened to an order.
+enum Step {
+    Started,
+    Changed,
+    Extended,
+    Ended,
+}
+
+fn audit(context: &mut ApplyContext, by: Actor, step: Step, order: &ModeOrder) {
+    let (of_release, of_lockdown) = match step {
+        Step::Started => (AuditAction::ReleaseStarted, AuditAction::LockdownStarted),
+        Step::Changed => (AuditAction::ReleaseChanged, AuditAction::LockdownChanged),
+        Step::Extended => (AuditAction::ReleaseExtended, AuditAction::LockdownExtended),
+        Step::Ended => (AuditAction::ReleaseEnded, AuditAction::LockdownEnded),
+    };
+    let action = if order.mode == DoorMode::Released { of_release } else { of_lockdown };
+    let instance = order.instance.as_ref().map(|instance| instance.as_str().into());
+    let data = ModeData { area: order.area.clone(), reason: order.reason.clone(), until: order.until, instance };
+    context.audit(by, action, order.site.as_str(), data.to_value());
 }
 
 /// Gives doors that were declared or changed their mode, and forgets deleted ones. To be called after resources have changed.

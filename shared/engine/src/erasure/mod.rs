@@ -20,9 +20,10 @@ use crate::legacy::v2;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::provenance::{self, Departure, Source};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::erasure::{ERASURE_EVENT, Erasure};
-use spalla_shared::event::Event;
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -30,8 +31,6 @@ use std::sync::Arc;
 
 /// The oldest erasure is forgotten after that many: backups from before it must be deleted by then.
 pub const ERASURES_MAX: usize = 10_000;
-/// Action of the audit record of an erasure. Its subject is the pseudonym.
-pub const ERASED: &str = "person.erased";
 
 /// Rejected with `invalid`.
 pub(crate) fn handle(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) -> Reply {
@@ -57,7 +56,7 @@ pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
         oldest.map(|oldest| context.state.erasures.remove(&oldest));
     }
     context.state.erasures.insert(erasure.pseudonym.clone(), stored);
-    context.audit(by.clone(), ERASED, &erasure.pseudonym, Value::empty_object());
+    context.audit(by.clone(), AuditAction::PersonErased, &erasure.pseudonym, Value::empty_object());
     [Topic::Resources, Topic::Visits, Topic::WorkItems, Topic::Areas].into_iter().for_each(|topic| context.changed(topic));
     // Copies the erasure to the groups of the sites.
     context.configuration_changed();
@@ -84,7 +83,7 @@ pub(crate) fn erase_outside(context: &mut ApplyContext, erasure: &Erasure, until
     let event = Event {
         id: erasure.pseudonym.clone(),
         source: format!("/groups/{}/erasures", context.state.group).into(),
-        kind: ERASURE_EVENT.into(),
+        kind: OwnEvent::Erasure.as_str().into(),
         subject: Some(erasure.pseudonym.clone()),
         time: context.now,
         data: Value::from(&serde_json::json!(erasure)),

@@ -12,13 +12,12 @@ use crate::people::credentials;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::retention::DAY_MS;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::{Erasure, forms_of_id};
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
-/// Action of the audit record of an expiry. Its subject is the pseudonym.
-pub const EXPIRED: &str = "visitors.expired";
 const SWEEP_INTERVAL_MS: u64 = 60 * 60 * 1000;
 /// How long a closed expiry waits for gateways that are away.
 const EXPIRY_KEPT_MS: u64 = 30 * DAY_MS;
@@ -94,7 +93,7 @@ fn close_expiries(context: &mut ApplyContext) {
         spare_others(context.state, &mut expiry.erasure);
         expiry.closed_at = Some(context.now);
         let until = Value::object([("until", Value::from(expiry.erasure.at.to_rfc3339()))]);
-        context.audit(Actor::system(), EXPIRED, &expiry.erasure.pseudonym, until);
+        context.audit(Actor::system(), AuditAction::VisitorsExpired, &expiry.erasure.pseudonym, until);
     }
     context.state.retention.expiries = expiries;
 }

@@ -16,6 +16,7 @@ use crate::provisioning::{ended_access, system};
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::credential::Credential;
 use crate::visits::doors as visit_doors;
+use spalla_shared::audit::{AccessData, AuditAction, Who};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, GroupId};
@@ -49,23 +50,27 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
         record_visitor_passage(context, event, time.reported);
     }
     let action = match &*event.kind {
-        ADMITTED_EVENT => "access.admitted",
-        REFUSED_EVENT => "access.refused",
+        ADMITTED_EVENT => AuditAction::AccessAdmitted,
+        REFUSED_EVENT => AuditAction::AccessRefused,
         _ => return,
     };
     let Some(reader) = event.source_device() else { return };
     let door = context.state.devices.get(&reader).and_then(|known| known.device.opens.clone()).unwrap_or_else(|| reader.clone());
-    let person = presence::person(context, &event.data, credential).map_or(Value::Null, Value::String);
-    let field = |key: &str| event.data.get(key).cloned().unwrap_or_default();
-    let reason = objection.map_or_else(|| field("reason"), Value::from);
-    let reported = [("method", field("method")), ("reason", reason), ("direction", field("direction"))];
-    let fields = [("person", person), ("reader", Value::from(reader.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
-    let number = number_id(context.state, &reader, event).map(|id| ("numberId", Value::String(id)));
-    let origin =
-        (site_offset_ms.is_some() && context.state.rules().mesh_repeats_decisions_of_sites()).then(|| GroupId::of_site(&reader.site()));
-    let fields = fields.into_iter().chain(number).chain(origin.map(|group| ("decidedBy", Value::from(group.as_str()))));
-    let data = Value::object(fields.chain(reported.into_iter().filter(|(_, value)| value.as_str().is_some())));
-    context.audit(Actor::device(&reader), action, door.as_str(), data);
+    let person = Who::of(presence::person(context, &event.data, credential));
+    let reported = |key: &str| event.data.get(key).and_then(Value::as_str);
+    let is_repeated = site_offset_ms.is_some() && context.state.rules().mesh_repeats_decisions_of_sites();
+    let data = AccessData {
+        person,
+        reader: Some(reader.as_str().into()),
+        at: Some(event.time),
+        method: reported("method").map(Into::into),
+        reason: objection.or(reported("reason")).map(Into::into),
+        direction: reported("direction").map(Into::into),
+        number_id: number_id(context.state, &reader, event),
+        decided_by: is_repeated.then(|| GroupId::of_site(&reader.site()).as_str().into()),
+        ..AccessData::default()
+    };
+    context.audit(Actor::device(&reader), action, door.as_str(), data.to_value());
 }
 
 /// Adds to a visit what another access control system has decided about its pass.

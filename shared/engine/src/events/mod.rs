@@ -12,6 +12,7 @@ use crate::flows::reading_changes;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::lineage::Lineage;
 use crate::visits::{doors as visit_doors, flow_start, register};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
@@ -41,7 +42,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, event: &Event, historical: b
         return Ok(Accepted::Duplicate);
     }
     // Recorded before anything that the event causes: once a device receives its acknowledgement, the audit trail has the event.
-    let action = if historical { "event.late" } else { "event.received" };
+    let action = if historical { AuditAction::EventLate } else { AuditAction::EventReceived };
     let attributes =
         [("id", &event.id), ("source", &event.source), ("type", &event.kind)].map(|(name, text)| (name, Value::String(text.clone())));
     interpreter.context.audit(Actor::system(), action, &*event.source, Value::object(attributes));

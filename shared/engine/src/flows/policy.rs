@@ -19,6 +19,7 @@ use crate::state::approval::Via;
 use crate::state::work_item::WorkItem;
 use approvals::{Claim, Offer};
 use history::{requester, root_of};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::{Policy, PolicyAction, PolicyMode};
@@ -137,14 +138,14 @@ fn decide_all(
         if has_questions {
             facts.approvals.clone_from(&offer.votes);
         }
-        let (result, reason) = match offer.explain(decide(&policy, &facts, state, &mut context.policy_budget), &policy, &facts, state) {
+        let (result, objection) = match offer.explain(decide(&policy, &facts, state, &mut context.policy_budget), &policy, &facts, state) {
             Decision::NotApplicable => continue,
             Decision::Allowed => ("allowed", None),
-            Decision::Denied(reason) if is_exempt => ("exempted", Some(reason)),
-            Decision::Denied(reason) if policy.mode == PolicyMode::Enforce => ("denied", Some(reason)),
-            Decision::Denied(reason) => ("would-deny", Some(reason)),
+            Decision::Denied(reason) if is_exempt => ("exempted", Some((AuditAction::PolicyExempted, reason))),
+            Decision::Denied(reason) if policy.mode == PolicyMode::Enforce => ("denied", Some((AuditAction::PolicyDenied, reason))),
+            Decision::Denied(reason) => ("would-deny", Some((AuditAction::PolicyWouldDeny, reason))),
         };
-        let reason_value = reason.as_deref().map_or(Value::Null, Value::from);
+        let reason_value = objection.as_ref().map_or(Value::Null, |(_, reason)| Value::from(&**reason));
         let fields = [("action", Value::from(facts.action.name())), ("reason", reason_value)];
         if let Some(caller) = caller {
             let data = [("policy", Value::String(policy.name.clone())), ("decision", Value::from(result))];
@@ -156,7 +157,7 @@ fn decide_all(
                 data: Value::object(data.into_iter().chain(fields.clone())),
             }));
         }
-        let Some(reason) = reason else {
+        let Some((action, reason)) = objection else {
             used.push((policy, offer));
             continue;
         };
@@ -169,8 +170,8 @@ fn decide_all(
             ("area", facts.subject.area.clone().map_or(Value::Null, Value::String)),
             ("doors", Value::array(doors)),
         ];
-        context.audit(by.clone(), &format!("policy.{result}"), &policy.name, Value::object(fields.into_iter().chain(details)));
-        if result == "denied" && denial.is_none() {
+        context.audit(by.clone(), action, &policy.name, Value::object(fields.into_iter().chain(details)));
+        if action == AuditAction::PolicyDenied && denial.is_none() {
             denial = Some(Denial { policy, action: facts.action, reason });
         }
     }

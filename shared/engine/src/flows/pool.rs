@@ -7,6 +7,7 @@ use crate::core::context::ApplyContext;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::pool::{Lease, Waiter};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
@@ -74,7 +75,7 @@ fn lease_units(context: &mut ApplyContext, pool: &str, waiter: &Waiter, free: &[
             context.state.index.add(&waiter.owner, owned);
         }
         let data = Value::object([("holder", Value::String(waiter.holder.clone())), ("lease", Value::String(id))]);
-        context.audit(actor(&waiter.owner), "resource.allocated", format!("{pool}/{unit}"), data);
+        context.audit(actor(&waiter.owner), AuditAction::ResourceAllocated, format!("{pool}/{unit}"), data);
     }
     let mut output = vec![
         ("pool", Value::from(pool)),
@@ -108,7 +109,7 @@ pub fn release(context: &mut ApplyContext, pool: &str, which: &LeaseSelector) ->
     for (unit, lease) in released {
         context.state.index.remove(&lease.owner, OwnedItem::Lease { pool: pool.into(), unit: unit.clone() });
         let data = Value::object([("holder", Value::String(lease.holder)), ("lease", Value::String(lease.id))]);
-        context.audit(actor(&lease.owner), "resource.released", format!("{pool}/{unit}"), data);
+        context.audit(actor(&lease.owner), AuditAction::ResourceReleased, format!("{pool}/{unit}"), data);
     }
     if count > 0 {
         serve_queue(context, pool);

@@ -8,6 +8,7 @@ use crate::Rejection;
 use crate::command::{Accepted, FlowAction, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::{RemovedFlow, State};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
@@ -25,7 +26,7 @@ pub(crate) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
         FlowAction::Disable if !version.enabled => return Ok(Accepted::Duplicate),
         FlowAction::Enable | FlowAction::Disable => {
             version.enabled = action == FlowAction::Enable;
-            if version.enabled { "flow.enabled" } else { "flow.disabled" }
+            if version.enabled { AuditAction::FlowEnabled } else { AuditAction::FlowDisabled }
         }
         FlowAction::Remove => {
             let running = context.state.instances.values().filter(|instance| instance.flow == *flow).count();
@@ -37,7 +38,7 @@ pub(crate) fn handle(context: &mut ApplyContext, flow: &FlowKey, action: FlowAct
                 remember(context.state, RemovedFlow { key: flow.clone(), hash: removed.hash });
             }
             context.state.plans.remove(flow);
-            "flow.removed"
+            AuditAction::FlowRemoved
         }
     };
     schedule::refresh(context);

@@ -17,6 +17,7 @@ use crate::state::effect::{Owner, Request};
 use crate::state::index::OwnedItem;
 use crate::state::provenance::is_name_of_leaver;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
 use spalla_shared::id::{Actor, CredentialId, DeviceId, GrantId};
 use spalla_shared::problem::Problem;
@@ -118,7 +119,7 @@ pub(super) fn create_credential(
         ("validFrom", Value::from(valid_from.to_rfc3339())),
         ("validUntil", Value::from(valid_until.to_rfc3339())),
     ]);
-    context.audit(Actor::flow(&caller.instance), "credential.issued", id.as_str(), data);
+    context.audit(Actor::flow(&caller.instance), AuditAction::CredentialIssued, id.as_str(), data);
     Ok(credential)
 }
 
@@ -213,7 +214,7 @@ pub(super) fn create_grant(context: &mut ApplyContext, owner: Owner, caller: &Ca
     let grant = Grant { id: id.clone(), owner, credential: credential_id, area, doors, from, until };
     context.state.timers.insert(Timer { due: until, kind: TimerKind::GrantExpiry { grant: id.clone() } });
     context.state.grants.insert(id.clone(), grant);
-    context.audit(Actor::flow(&caller.instance), "access.grant", id.as_str(), data);
+    context.audit(Actor::flow(&caller.instance), AuditAction::AccessGrant, id.as_str(), data);
     Ok(CallOutcome::Done(Ok(Value::object([("grantId", Value::from(id.as_str()))]))))
 }
 
@@ -235,7 +236,7 @@ pub fn revoke_grant(context: &mut ApplyContext, _owner: Owner, caller: &Caller, 
     };
     let removed: Vec<Value> = ids
         .iter()
-        .filter(|id| end_grant(context, id, Actor::flow(&caller.instance), "access.revoked"))
+        .filter(|id| end_grant(context, id, Actor::flow(&caller.instance), AuditAction::AccessRevoked))
         .map(|id| Value::from(id.as_str()))
         .collect();
     let first = removed.first().cloned().unwrap_or_default();

@@ -11,6 +11,7 @@ use crate::people::credentials;
 use crate::state::badge::IssuedNumber;
 use crate::state::changes::Topic;
 use crate::state::effect::Owner;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, CredentialId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState};
@@ -55,7 +56,7 @@ pub fn end(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arg
         if !has_ended && changes::declare(context.state, &Badge { state: Some(ending), ..badge.clone() }) {
             context.audit(
                 by.clone(),
-                "badge.ended",
+                AuditAction::BadgeEnded,
                 id,
                 Value::object([("holder", Value::from(person)), ("state", Value::from(ending.as_str()))]),
             );

@@ -6,6 +6,7 @@ use crate::core::caller::Caller;
 use crate::core::context::ApplyContext;
 use crate::flows::policy::{self, Subject};
 use crate::state::effect::{Owner, Request};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::Actor;
@@ -73,7 +74,7 @@ pub fn note(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
         ("flow", Value::from(caller.flow.to_string())),
         ("task", Value::String(caller.reference.clone())),
     ]);
-    context.audit(Actor::flow(&caller.instance), "note", subject, data);
+    context.audit(Actor::flow(&caller.instance), AuditAction::Note, subject, data);
     Ok(CallOutcome::Done(Ok(Value::empty_object())))
 }
 

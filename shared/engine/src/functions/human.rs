@@ -10,9 +10,9 @@ use crate::emergencies::all_clear;
 use crate::people::lifecycle;
 use crate::state::effect::Owner;
 use crate::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::Actor;
 use spalla_shared::problem::Problem;
-use spalla_shared::value::Value;
 use std::sync::Arc;
 
 const CHOICES_MAX: usize = 32;
@@ -85,13 +85,9 @@ fn create_work_item(
         WorkItemKind::Approval { question, .. } => ("approval", question.clone()),
         WorkItemKind::Task { title, .. } => ("task", title.clone()),
     };
-    let data = Value::object([
-        ("kind", Value::from(action)),
-        ("to", Value::String(to.clone())),
-        ("text", Value::String(text)),
-        ("instance", Value::from(caller.instance.as_str())),
-    ]);
-    context.audit(Actor::flow(&caller.instance), "work-item.created", id.as_str(), data);
+    let instance = Some(caller.instance.as_str().into());
+    let data = WorkItemData { kind: Some(action.into()), to: Some(to.clone()), text: Some(text), instance, ..WorkItemData::default() };
+    context.audit(Actor::flow(&caller.instance), AuditAction::WorkItemCreated, id.as_str(), data.to_value());
     let mut item = WorkItem::new(id, owner, to, kind, with.value("data"), context.now);
     all_clear::fit(context.state, &mut item);
     work_items::open(context, item);

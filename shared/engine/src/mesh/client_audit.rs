@@ -5,6 +5,7 @@ use crate::Rejection;
 use crate::command::{Accepted, ClientAuditAction, ClientAuditEntry, Reply};
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::NodeId;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -27,15 +28,15 @@ pub(crate) fn handle(context: &mut ApplyContext, node: NodeId, entries: &[Client
     }
     for ClientAuditEntry { client, action, first_target, count } in entries {
         let (action, field) = match action {
-            ClientAuditAction::LoginDenied => ("login.denied", "address"),
-            ClientAuditAction::PublishDenied => ("publish.denied", "topic"),
-            ClientAuditAction::SubscribeDenied => ("subscribe.denied", "filter"),
-            ClientAuditAction::RequestDenied => ("permission.denied", "request"),
-            ClientAuditAction::DeviceCommandSent => ("device-command.sent", "topic"),
-            ClientAuditAction::CredentialTokenRead => ("credential.token-read", "credential"),
-            ClientAuditAction::AuditExported => ("audit.exported", "selected"),
-            ClientAuditAction::AuditArchived => ("audit.archived", "through"),
-            ClientAuditAction::HistoryDeleted => ("history.deleted", "selected"),
+            ClientAuditAction::LoginDenied => (AuditAction::LoginDenied, "address"),
+            ClientAuditAction::PublishDenied => (AuditAction::PublishDenied, "topic"),
+            ClientAuditAction::SubscribeDenied => (AuditAction::SubscribeDenied, "filter"),
+            ClientAuditAction::RequestDenied => (AuditAction::PermissionDenied, "request"),
+            ClientAuditAction::DeviceCommandSent => (AuditAction::DeviceCommandSent, "topic"),
+            ClientAuditAction::CredentialTokenRead => (AuditAction::CredentialTokenRead, "credential"),
+            ClientAuditAction::AuditExported => (AuditAction::AuditExported, "selected"),
+            ClientAuditAction::AuditArchived => (AuditAction::AuditArchived, "through"),
+            ClientAuditAction::HistoryDeleted => (AuditAction::HistoryDeleted, "selected"),
         };
         let subject = client.as_str().split_once(':').map_or(client.as_str(), |(_, name)| name);
         let data = Value::object([

@@ -2,13 +2,15 @@
 
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
+use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::connection_alarm::{Cause, ConnectionAlarm};
 use crate::state::feed::feed_key;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{CONNECTION_ALARM_ENDED, Event};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 
@@ -19,15 +21,15 @@ pub(crate) fn handle(context: &mut ApplyContext, alarm: &ConnectionAlarm, is_rai
             let task = work_items::ask_operators(context, &title, Value::empty_object());
             context.state.connection_alarms.push((alarm.clone(), task));
             if !matches!(alarm.cause, Cause::ConfirmationNeeded { .. }) {
-                publish(context, OutboxClass::Alarm, &format!("spalla.{}", alarm.cause.kind()), alarm);
+                publish(context, OutboxClass::Alarm, alarm.cause.event(), alarm);
             }
         }
         Some(index) if !is_raised => {
             let (_, task) = context.state.connection_alarms.remove(index);
             if context.state.work_items.remove(&task).is_some() {
-                context.audit(Actor::system(), "work-item.withdrawn", task.as_str(), Value::empty_object());
+                context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, task.as_str(), Value::empty_object());
             }
-            publish(context, OutboxClass::State, CONNECTION_ALARM_ENDED, alarm);
+            publish(context, OutboxClass::State, OwnEvent::ConnectionAlarmEnded, alarm);
         }
         _ => return Ok(Accepted::Duplicate),
     }
@@ -59,25 +61,21 @@ pub fn text(state: &State, alarm: &ConnectionAlarm) -> String {
     }
 }
 
-fn publish(context: &mut ApplyContext, class: OutboxClass, kind: &str, alarm: &ConnectionAlarm) {
+fn publish(context: &mut ApplyContext, class: OutboxClass, kind: OwnEvent, alarm: &ConnectionAlarm) {
     let ConnectionAlarm { connection, cause } = alarm;
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: format!("{}{connection}", Event::CONNECTION_SOURCE).into(),
-        kind: kind.into(),
-        subject: Some(if let Cause::FeedStopped { feed } | Cause::ConfirmationNeeded { feed } = cause {
+    let event = context.new_event(
+        kind,
+        format!("{}{connection}", Event::CONNECTION_SOURCE),
+        Some(if let Cause::FeedStopped { feed } | Cause::ConfirmationNeeded { feed } = cause {
             feed_key(connection, feed)
         } else {
             connection.clone()
         }),
-        time: context.now,
-        data: Value::object([
+        Value::object([
             ("connection", Value::String(connection.clone())),
             ("alarm", Value::from(cause.kind())),
             ("text", Value::from(text(context.state, alarm))),
         ]),
-        extensions: Default::default(),
-    };
-    context.send_to_cloud(class, event.clone());
-    context.events.push_back(event);
+    );
+    relay::raise(context, event, Receivers::GroupAndCloud(class));
 }

@@ -17,9 +17,10 @@ use crate::state::changes::Topic;
 use crate::state::effect::{EffectClass, Request};
 use crate::state::relay::RelayPayload;
 use crate::state::{Attachment, DeviceState, Node, Outage, State};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::CapabilityKind;
-use spalla_shared::event::{Event, LOST, RESTORED};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, DeviceId, EffectId, GroupId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -161,20 +162,20 @@ pub fn handle_outages(context: &mut ApplyContext, lost: &[DeviceId], restored: &
         let Some(outage) = device.outage.as_mut().filter(|outage| !outage.is_reported) else { continue };
         outage.is_reported = true;
         let since = outage.since;
-        report_connection(context, id, LOST, since);
+        report_connection(context, id, OwnEvent::ConnectionLost, since);
     }
     for id in restored {
         let Some(device) = context.state.devices.get_mut(id) else { continue };
         let Some(since) = device.attached.as_ref().map(|attached| attached.since) else { continue };
         if device.outage.take_if(|outage| outage.is_reported).is_some() {
-            report_connection(context, id, RESTORED, since);
+            report_connection(context, id, OwnEvent::ConnectionRestored, since);
         }
     }
     Ok(Accepted::Applied)
 }
 
 /// Records that a device was lost or restored: in the audit trail, for flows of the site and the mesh, and for an alarm device in the cloud.
-fn report_connection(context: &mut ApplyContext, device: &DeviceId, kind: &str, since: Timestamp) {
+fn report_connection(context: &mut ApplyContext, device: &DeviceId, kind: OwnEvent, since: Timestamp) {
     let Some(known) = context.state.devices.get(device) else { return };
     let data = Value::object([
         ("device", Value::from(device.as_str())),
@@ -188,16 +189,13 @@ fn report_connection(context: &mut ApplyContext, device: &DeviceId, kind: &str, 
         let kinds = profile.into_iter().flat_map(|profile| &profile.capabilities).map(|capability| capability.kind.as_str());
         fields.insert("kinds".into(), Value::array(kinds.collect::<BTreeSet<_>>().into_iter().map(Value::from).collect()));
     }
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{}/devices/{}", device.site(), device.name()).into(),
-        kind: kind.into(),
-        subject: Some(device.as_str().into()),
-        time: context.now,
-        data: Value::Object(Arc::new(fields)),
-        extensions: BTreeMap::new(),
-    };
-    let action = if kind == LOST { "device.lost" } else { "device.restored" };
+    let event = context.new_event(
+        kind,
+        format!("/sites/{}/devices/{}", device.site(), device.name()),
+        Some(device.as_str().into()),
+        Value::Object(Arc::new(fields)),
+    );
+    let action = if kind == OwnEvent::ConnectionLost { AuditAction::DeviceLost } else { AuditAction::DeviceRestored };
     context.audit(Actor::system(), action, device.as_str(), data);
     if is_alarm {
         context.send_to_cloud(OutboxClass::Alarm, event.clone());

@@ -18,6 +18,7 @@ use crate::state::State;
 use crate::state::incarnation::{Incarnation, SwitchPoint};
 use crate::state::presence::LastSeen;
 use crate::visits::lost_visits;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -106,7 +107,7 @@ pub(crate) fn start(context: &mut ApplyContext, site: &SiteId, incarnation: &Inc
     *current = incarnation.clone();
     let number = |number: u64| Value::Int(i64::try_from(number).unwrap_or(i64::MAX));
     let data = Value::object([("incarnation", number(incarnation.number)), ("node", number(incarnation.node.0))]);
-    context.audit(Actor::system(), "site.incarnation-started", GroupId::of_site(site).as_str(), data);
+    context.audit(Actor::system(), AuditAction::SiteIncarnationStarted, GroupId::of_site(site).as_str(), data);
     Ok(Accepted::Applied)
 }
 

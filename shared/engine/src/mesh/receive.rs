@@ -18,6 +18,7 @@ use crate::state::lineage::Reach;
 use crate::state::relay::{FlowRequest, RelayItem, RelayPayload};
 use crate::state::retention::CUT_OFF_MAX_MS;
 use crate::visits::{copies, lost_visits};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::{Erasure, NameFilter, texts_of};
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, GroupId};
@@ -119,7 +120,7 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
         RelayPayload::FlowEvent { event } if is_for_other_site(interpreter.context.state, event) => {}
         RelayPayload::FlowEvent { event } => {
             if let Some(site) = from.site().filter(|_| relay::is_overflow_of_site(interpreter.context.state, event)) {
-                interpreter.context.audit(Actor::system(), relay::OVERFLOW_ACTION, site.as_str(), event.data.clone());
+                interpreter.context.audit(Actor::system(), AuditAction::RelayOverflow, site.as_str(), event.data.clone());
             }
             if relay::is_decision_of_site(interpreter.context.state, event) {
                 control::record_decision_of_site(interpreter.context, from, event, offset_ms);
@@ -199,7 +200,7 @@ fn start_flow(interpreter: &mut Interpreter, from: &GroupId, request: &FlowReque
     let Err(rejection) = started else { return };
     let context = &mut *interpreter.context;
     let data = Value::object([("from", Value::from(from.as_str())), ("code", Value::String(rejection.code.clone()))]);
-    context.audit(Actor::new(format!("group:{from}")), "relay.rejected", format!("{}/{}", flow.namespace, flow.name), data);
+    context.audit(Actor::new(format!("group:{from}")), AuditAction::RelayRejected, format!("{}/{}", flow.namespace, flow.name), data);
     if let Some(owner) = parent {
         relay::enqueue_flow_result(context, owner, Err(start_problem(&flow.name, &rejection)), Reach::default(), None);
     }

@@ -11,6 +11,7 @@ use crate::core::context::ApplyContext;
 use crate::people::identity;
 use crate::state::State;
 use crate::state::roster::{Invitation, Member, Roster, VotingPolicy};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, NodeId, SiteId};
 use spalla_shared::topic::is_level;
 use spalla_shared::value::Value;
@@ -99,7 +100,7 @@ fn invite(context: &mut ApplyContext, token: &Arc<str>, invitation: Invitation) 
     let by = invitation.by.clone();
     roster.invitations.insert(token.clone(), invitation);
     // A prefix of the hash identifies the invitation without revealing its token.
-    context.audit(by, "mesh.invited", token.get(..12).unwrap_or_default(), data);
+    context.audit(by, AuditAction::MeshInvited, token.get(..12).unwrap_or_default(), data);
     Ok(Accepted::Applied)
 }
 
@@ -138,7 +139,7 @@ fn join(context: &mut ApplyContext, token: &Arc<str>, site: &SiteId, address: &A
         ("address", Value::String(address.clone())),
         ("invitation", Value::from(token.get(..12).unwrap_or_default())),
     ]);
-    context.audit(invitation.by, "mesh.joined", format!("node:{node}"), data);
+    context.audit(invitation.by, AuditAction::MeshJoined, format!("node:{node}"), data);
     Ok(Accepted::Member { node })
 }
 
@@ -149,7 +150,7 @@ fn remove(context: &mut ApplyContext, node: NodeId, keep_credentials: bool, by: 
         let has_keys = context.state.identity.signing_keys.values().any(|key| key.node == node);
         if has_keys && !keep_credentials && context.state.rules().revokes_keys_of_removed_gateways() {
             identity::remove_signing_keys(context, node);
-            context.audit(by.clone(), "mesh.removed", format!("node:{node}"), Value::empty_object());
+            context.audit(by.clone(), AuditAction::MeshRemoved, format!("node:{node}"), Value::empty_object());
             return Ok(Accepted::Member { node });
         }
         return Ok(Accepted::Duplicate);
@@ -174,7 +175,7 @@ fn remove(context: &mut ApplyContext, node: NodeId, keep_credentials: bool, by: 
         *lease_holder = None;
     }
     let data = Value::object([("site", Value::from(member.site.as_str())), ("address", Value::String(member.address))]);
-    context.audit(by.clone(), "mesh.removed", format!("node:{node}"), data);
+    context.audit(by.clone(), AuditAction::MeshRemoved, format!("node:{node}"), data);
     Ok(Accepted::Member { node })
 }
 
@@ -201,7 +202,7 @@ fn recover(context: &mut ApplyContext, node: NodeId, member: Member, reason: &Ar
         ("lost", Value::array(lost)),
         ("reason", Value::String(reason.clone())),
     ]);
-    context.audit(by.clone(), "mesh.recovered", format!("node:{node}"), data);
+    context.audit(by.clone(), AuditAction::MeshRecovered, format!("node:{node}"), data);
     Ok(Accepted::Member { node })
 }
 

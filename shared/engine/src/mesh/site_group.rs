@@ -23,6 +23,7 @@ use crate::people::badges::lookup;
 use crate::state::State;
 use crate::state::credential::{Credential, Grant};
 use crate::state::relay::RelayPayload;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;
@@ -116,7 +117,7 @@ fn remove_nodes(context: &mut ApplyContext, nodes: &[NodeId]) -> Reply {
     for node in nodes {
         if context.state.nodes.contains_key(node) || context.state.supported_semantics.contains_key(node) {
             connectivity::remove_node(context, *node);
-            context.audit(Actor::system(), "gateway.removed", format!("node:{node}"), Value::Null);
+            context.audit(Actor::system(), AuditAction::GatewayRemoved, format!("node:{node}"), Value::Null);
             changed = true;
         }
     }

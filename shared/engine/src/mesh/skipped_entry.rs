@@ -9,13 +9,11 @@ use crate::flows::interpreter::{Interpreter, operator_action};
 use crate::flows::versions;
 use crate::state::suspect::{CurrentWork, Suspect, SuspectEvent};
 use crate::state::{State, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::Event;
+use spalla_shared::event::OwnEvent;
 use spalla_shared::value::Value;
-use std::collections::BTreeMap;
 
-/// Type of the alarm that reports a skipped entry.
-pub const ENTRY_SKIPPED: &str = "spalla.log.entry-skipped";
 /// Skipped entries that the state remembers, the newest ones.
 const REMEMBERED_MAX: usize = 256;
 
@@ -58,7 +56,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, skipped: &SkippedEntry) -> R
         ("suspect", Value::from(suspect.to_string().as_str())),
     ]);
     let group = context.state.group.clone();
-    context.audit(by.clone(), "log.entry-skipped", group.as_str(), data.clone());
+    context.audit(by.clone(), AuditAction::LogEntrySkipped, group.as_str(), data.clone());
     raise_alarm(context, data);
     if let Some(event) = &suspect.event {
         // The device sends the event until it is acknowledged.
@@ -83,14 +81,6 @@ pub(crate) fn handle(interpreter: &mut Interpreter, skipped: &SkippedEntry) -> R
 }
 
 fn raise_alarm(context: &mut ApplyContext, data: Value) {
-    let alarm = Event {
-        id: context.new_id("event").into(),
-        source: format!("/groups/{}/log", context.state.group).into(),
-        kind: ENTRY_SKIPPED.into(),
-        subject: None,
-        time: context.now,
-        data,
-        extensions: BTreeMap::new(),
-    };
+    let alarm = context.new_event(OwnEvent::LogEntrySkipped, format!("/groups/{}/log", context.state.group), None, data);
     context.send_to_cloud(OutboxClass::Alarm, alarm);
 }

@@ -8,6 +8,7 @@ use crate::state::credential::Credential;
 use crate::state::index::OwnedItem;
 use crate::state::provenance::names_of;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, CredentialId, GrantId, InstanceId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -27,17 +28,17 @@ pub(crate) fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, b
     }
     credential.revoked_at = Some(now);
     context.state.index.remove(&credential.owner, OwnedItem::Credential(id.clone()));
-    context.audit(by.clone(), "credential.revoked", id.as_str(), Value::empty_object());
+    context.audit(by.clone(), AuditAction::CredentialRevoked, id.as_str(), Value::empty_object());
     if context.state.visit_of_pass(id).is_some_and(|(_, visit)| visit.journey.is_some()) {
         context.revoked_passes.push_back((id.clone(), by.clone()));
     }
     let grants: Vec<GrantId> = context.state.index.grants_for(id).cloned().collect();
     for grant in grants {
-        end_grant(context, &grant, by.clone(), "access.revoked");
+        end_grant(context, &grant, by.clone(), AuditAction::AccessRevoked);
     }
 }
 
-pub(crate) fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, action: &str) -> bool {
+pub(crate) fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, action: AuditAction) -> bool {
     let Some(grant) = context.state.grants.remove(id) else { return false };
     context.state.index.remove_grant(&grant.owner, &grant.credential, id);
     context.state.timers.remove(&Timer { due: grant.until, kind: TimerKind::GrantExpiry { grant: id.clone() } });
@@ -49,7 +50,7 @@ pub(crate) fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, act
 /// Handles the timer of a grant's end. The credential stays valid.
 pub fn handle_grant_end(context: &mut ApplyContext, id: &GrantId) {
     if context.state.grants.get(id).is_some_and(|grant| grant.until <= context.now) {
-        end_grant(context, id, Actor::system(), "access.ended");
+        end_grant(context, id, Actor::system(), AuditAction::AccessEnded);
     }
 }
 
@@ -60,7 +61,7 @@ pub fn revoke_of_instance(context: &mut ApplyContext, instance: &InstanceId) {
         revoke_credential(context, id, &Actor::flow(instance));
     }
     for id in owned.iter().filter_map(|owned| if let OwnedItem::Grant(id) = owned { Some(id) } else { None }) {
-        end_grant(context, id, Actor::flow(instance), "access.revoked");
+        end_grant(context, id, Actor::flow(instance), AuditAction::AccessRevoked);
     }
 }
 

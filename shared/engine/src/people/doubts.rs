@@ -8,6 +8,7 @@ use crate::state::person_names::is_same;
 use crate::state::provenance::digest;
 use crate::state::provenance::planning::Doubt;
 use crate::state::work_item::WorkItemKind;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
@@ -89,13 +90,13 @@ pub(super) fn note_deletion(context: &mut ApplyContext, id: &str) {
 fn withdraw(context: &mut ApplyContext, start: &str) {
     for task in open_tasks(context.state, |title| title.starts_with(start)) {
         context.state.work_items.remove(&task);
-        context.audit(Actor::system(), "work-item.withdrawn", task.as_str(), Value::empty_object());
+        context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, task.as_str(), Value::empty_object());
         context.changed(Topic::WorkItems);
     }
 }
 
 fn ask(context: &mut ApplyContext, id: &str, text: &str) {
-    context.audit(Actor::system(), "person.check-needed", format!("user:{id}"), Value::object([("text", Value::from(text))]));
+    context.audit(Actor::system(), AuditAction::PersonCheckNeeded, format!("user:{id}"), Value::object([("text", Value::from(text))]));
     let state = &mut *context.state;
     state.provenance.tasks.retain(|task| state.work_items.contains_key(task));
     let open = state.provenance.tasks.len();

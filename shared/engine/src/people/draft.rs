@@ -18,6 +18,7 @@ use crate::state::person_change::Field;
 use crate::state::provenance::planning::Fact;
 use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::value::Value;
@@ -307,7 +308,7 @@ impl Draft {
         let before = self.before.as_ref().unwrap_or(&blank);
         let (groups, others): (Vec<_>, Vec<_>) =
             Field::differences(before, &self.person).into_iter().partition(|(field, _)| matches!(field, Field::AccessGroup(_)));
-        for (action, has_joined) in [("access-group.joined", true), ("access-group.left", false)] {
+        for (action, has_joined) in [(AuditAction::AccessGroupJoined, true), (AuditAction::AccessGroupLeft, false)] {
             for group in groups.iter().filter(|(_, value)| value.is_some() == has_joined).filter_map(|(field, _)| field.key()) {
                 context.audit(by.clone(), action, group, Value::object([("person", Value::String(self.person.id.clone()))]));
             }
@@ -320,13 +321,18 @@ impl Draft {
             let kinds: BTreeSet<&str> = others.iter().map(|(field, _)| field.kind()).collect();
             let fields = Value::array(kinds.into_iter().map(Value::from).collect());
             let data = Value::object([source.clone(), ("fields", fields), ("rolesAdded", roles(true)), ("rolesRemoved", roles(false))]);
-            context.audit(by.clone(), if self.before.is_some() { "person.updated" } else { "person.added" }, subject.as_str(), data);
+            context.audit(
+                by.clone(),
+                if self.before.is_some() { AuditAction::PersonUpdated } else { AuditAction::PersonAdded },
+                subject.as_str(),
+                data,
+            );
         }
         // Somebody who is taken for a leaver loses their access without a new deactivation.
         if is_new_departure || self.before.as_ref().is_some_and(Person::is_active) && !self.person.is_active() {
-            context.audit(by.clone(), "person.deactivated", subject.as_str(), Value::object([source]));
+            context.audit(by.clone(), AuditAction::PersonDeactivated, subject.as_str(), Value::object([source]));
         } else if !before.is_active() && self.person.is_active() {
-            context.audit(by.clone(), "person.reactivated", subject.as_str(), Value::object([source]));
+            context.audit(by.clone(), AuditAction::PersonReactivated, subject.as_str(), Value::object([source]));
         }
     }
 }

@@ -11,6 +11,7 @@ use crate::Rejection;
 use crate::command::{Accepted, IdentityCommand, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::identity::{LoginCode, MachineLoginAnswer, SigningKey};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
@@ -58,7 +59,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> R
         IdentityCommand::EndSessions { person, by } => {
             let Some(account) = context.state.identity.accounts.get_mut(person) else { return Ok(Accepted::Duplicate) };
             account.epoch += 1;
-            context.audit(by.clone(), "sessions.ended", format!("user:{person}"), Value::empty_object());
+            context.audit(by.clone(), AuditAction::SessionsEnded, format!("user:{person}"), Value::empty_object());
             Ok(Accepted::Applied)
         }
         IdentityCommand::EndSession { session, person, until } => end_session(context, session, person, *until),
@@ -164,7 +165,7 @@ fn add_signing_key(context: &mut ApplyContext, node: NodeId, key: &Arc<str>) -> 
     }
     keys.insert(key.clone(), SigningKey { node, since: context.now });
     let data = Value::object([("key", Value::from(key.get(..16).unwrap_or_default()))]);
-    context.audit(Actor::node(node), "signing-key.added", format!("node:{node}"), data);
+    context.audit(Actor::node(node), AuditAction::SigningKeyAdded, format!("node:{node}"), data);
     Ok(Accepted::Applied)
 }
 
@@ -174,7 +175,7 @@ fn revoke_signing_keys(context: &mut ApplyContext, node: NodeId, keep: &Arc<str>
         return Err(Rejection::new("not-found", format!("the signing key to keep is not registered for gateway {node}")));
     }
     keys.retain(|key, own| own.node != node || key == keep);
-    context.audit(by.clone(), "signing-key.revoked", format!("node:{node}"), Value::empty_object());
+    context.audit(by.clone(), AuditAction::SigningKeyRevoked, format!("node:{node}"), Value::empty_object());
     Ok(Accepted::Applied)
 }
 
@@ -194,7 +195,7 @@ fn add_login_code(context: &mut ApplyContext, code: &Arc<str>, login_code: Login
     let (by, subject) = (login_code.by.clone(), format!("user:{}", login_code.person));
     let data = Value::object([("until", Value::from(login_code.expires_at.to_rfc3339()))]);
     codes.insert(code.clone(), login_code);
-    context.audit(by, "login-code.created", subject, data);
+    context.audit(by, AuditAction::LoginCodeCreated, subject, data);
     Ok(Accepted::Applied)
 }
 
@@ -212,7 +213,7 @@ fn use_login_code(context: &mut ApplyContext, code: &Arc<str>, password_hash: Op
             let account = context.state.identity.account_mut(&used.person);
             account.is_blocked = false;
             let epoch = account.epoch;
-            context.audit(actor.clone(), "login-code.used", actor.as_str(), Value::empty_object());
+            context.audit(actor.clone(), AuditAction::LoginCodeUsed, actor.as_str(), Value::empty_object());
             Ok(Accepted::Account { person: used.person, epoch })
         }
     }
@@ -255,7 +256,7 @@ fn set_password(context: &mut ApplyContext, person: &Arc<str>, password_hash: Op
     if password_hash.is_none() {
         context.state.identity.login_codes.retain(|_, code| code.person != *person);
     }
-    let action = if password_hash.is_some() { "password.set" } else { "password.removed" };
+    let action = if password_hash.is_some() { AuditAction::PasswordSet } else { AuditAction::PasswordRemoved };
     context.audit(by.clone(), action, format!("user:{person}"), Value::empty_object());
     Ok(Accepted::Account { person: person.clone(), epoch })
 }
@@ -264,7 +265,7 @@ fn remove_login(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) -> Ac
     // Also creates the account, whose block stops a first login with the identity provider.
     context.state.identity.account_mut(person).provider = None;
     end_logins(context, person, by);
-    context.audit(by.clone(), "password.removed", format!("user:{person}"), Value::empty_object());
+    context.audit(by.clone(), AuditAction::PasswordRemoved, format!("user:{person}"), Value::empty_object());
     Accepted::Account { person: person.clone(), epoch: context.state.identity.account_mut(person).epoch }
 }
 

@@ -1,18 +1,18 @@
 //! Gives people a task for each concern about an access control system, whichever flows are deployed, and withdraws it afterwards.
 
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::state::State;
 use crate::state::ledger::{Concern, Ledger};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{CONNECTION_ALARM_ENDED, Event};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-const OVERDUE_ALARM: &str = "access-system.overdue";
 const OVERDUE_TEXT: &str = "has not confirmed that access has ended. Its doors may still open for these people";
 
 pub(super) fn update(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger) {
@@ -22,17 +22,17 @@ pub(super) fn update(context: &mut ApplyContext, connection: &Arc<str>, ledger: 
             continue;
         }
         if concern == Concern::Overdue {
-            publish(context, connection, OutboxClass::State, CONNECTION_ALARM_ENDED);
+            publish(context, connection, OutboxClass::State, OwnEvent::ConnectionAlarmEnded);
         }
         if work_items::close(context, &task).is_some() {
-            context.audit(Actor::system(), "work-item.withdrawn", task.as_str(), Value::empty_object());
+            context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, task.as_str(), Value::empty_object());
         }
     }
     for concern in &ledger.health.concerns {
         ledger.tasks.entry(*concern).or_insert_with(|| {
             let text = match concern {
                 Concern::Overdue => {
-                    publish(context, connection, OutboxClass::Alarm, &format!("spalla.{OVERDUE_ALARM}"));
+                    publish(context, connection, OutboxClass::Alarm, OwnEvent::AccessSystemOverdue);
                     OVERDUE_TEXT
                 }
                 Concern::Failed => "has not received the access of some people. Its doors may stay closed for them",
@@ -57,23 +57,18 @@ fn title<'a>(state: &'a State, connection: &'a str) -> &'a str {
 }
 
 /// The start or the end of the alarm about an overdue removal.
-fn publish(context: &mut ApplyContext, connection: &Arc<str>, class: OutboxClass, kind: &str) {
+fn publish(context: &mut ApplyContext, connection: &Arc<str>, class: OutboxClass, kind: OwnEvent) {
     let Some(site) = context.state.group.site() else { return };
-    let alarm = Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{site}/connections/{connection}").into(),
-        kind: kind.into(),
-        subject: Some(connection.clone()),
-        time: context.now,
-        data: Value::object([
+    let alarm = context.new_event(
+        kind,
+        format!("/sites/{site}/connections/{connection}"),
+        Some(connection.clone()),
+        Value::object([
             ("connection", Value::String(connection.clone())),
             ("site", Value::from(site.as_str())),
-            ("alarm", Value::from(OVERDUE_ALARM)),
+            ("alarm", Value::from(OwnEvent::AccessSystemOverdue.name())),
             ("text", Value::from(format!("{} {OVERDUE_TEXT}", title(context.state, connection)))),
         ]),
-        extensions: Default::default(),
-    };
-    context.send_to_cloud(class, alarm.clone());
-    relay::enqueue_event(context, &alarm, None);
-    context.events.push_back(alarm);
+    );
+    relay::raise(context, alarm, Receivers::All(class));
 }

@@ -2,7 +2,7 @@
 
 use super::system;
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::doors::door_control::openings::new_event;
 use crate::doors::modes::{self, DoorMode};
 use crate::doors::{blocks, presence};
@@ -10,7 +10,7 @@ use crate::people::badges::lookup::{self, Standing};
 use crate::people::last_day;
 use crate::state::State;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{DEVICE_EVENTS, Event};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{CredentialId, DeviceId};
 use spalla_shared::resource::BadgeState;
 use spalla_shared::time::Timestamp;
@@ -22,19 +22,17 @@ pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'stati
     if presence::is_entry(context.state, event) == Some(false) {
         return None;
     }
-    let reason = if system::has_door(context.state, &door) && has_ended(context, &door, event) {
-        "ended-access"
+    let (reason, kind) = if system::has_door(context.state, &door) && has_ended(context, &door, event) {
+        ("ended-access", OwnEvent::EndedAccessUsed)
     } else {
-        is_locked_down(context.state, &door, event.time).then_some("during-lockdown")?
+        is_locked_down(context.state, &door, event.time).then_some(("during-lockdown", OwnEvent::AdmittedDuringLockdown))?
     };
     if context.state.group.site().is_some() {
         let fields = [("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
         let data = Value::object(fields.into_iter().chain(entrant(context, &door, event)));
-        let alarm = new_event(context, &format!("{DEVICE_EVENTS}{reason}"), &door, &door, data);
+        let alarm = new_event(context, kind, &door, &door, data);
         let alarm = Event { time: event.time.min(context.now), ..alarm };
-        context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
-        relay::enqueue_event(context, &alarm, None);
-        context.events.push_back(alarm);
+        relay::raise(context, alarm, Receivers::All(OutboxClass::Alarm));
     }
     Some(reason)
 }

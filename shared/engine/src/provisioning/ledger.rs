@@ -6,6 +6,7 @@ use crate::command::{Accepted, LedgerCommand, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::ledger::{Content, Holder, Ledger, OwnRecord, Status};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -64,9 +65,9 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             let is_premature = *status == Status::Confirmed && *read_at < record.in_doubt_until;
             set_status(context, record, if is_premature { Status::Unverified } else { status.clone() });
             let action = match record.status {
-                Status::Confirmed if std::mem::take(&mut record.is_withdrawing) => "access-system.withdrawn",
-                Status::Changed(_) => "access-system.changed",
-                Status::Missing => "access-system.missing",
+                Status::Confirmed if std::mem::take(&mut record.is_withdrawing) => AuditAction::AccessSystemWithdrawn,
+                Status::Changed(_) => AuditAction::AccessSystemChanged,
+                Status::Missing => AuditAction::AccessSystemMissing,
                 _ => return Ok(()),
             };
             let holder = match &record.holder {
@@ -125,12 +126,17 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
                 let record =
                     missing.ok_or_else(|| Rejection::new("conflict", format!("record {id} is not missing; check its state again")))?;
                 set_status(context, Arc::make_mut(record), Status::Unverified);
-                context.audit(by.clone(), "access-system.deleted", connection, Value::object([("record", Value::from(id.to_string()))]));
+                context.audit(
+                    by.clone(),
+                    AuditAction::AccessSystemDeleted,
+                    connection,
+                    Value::object([("record", Value::from(id.to_string()))]),
+                );
             }
             (ledger.request, ledger.review_index) = (Some(context.index), context.index);
             if *repair {
                 ledger.records.values_mut().for_each(|record| mark_for_repair(context, record));
-                context.audit(by.clone(), "access-system.repair", connection, Value::empty_object());
+                context.audit(by.clone(), AuditAction::AccessSystemRepair, connection, Value::empty_object());
             }
             context.changed(Topic::Devices);
         }

@@ -1,6 +1,8 @@
 //! What changed, for clients that show it: the newest log entry that changed each topic. Not stored. After a snapshot was read, everything
 //! counts as changed.
 
+use spalla_shared::audit::{AuditAction, AuditCategory};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     Visits,
@@ -34,18 +36,18 @@ impl Topic {
     }
 
     /// The topics to which an action in the audit trail belongs.
-    pub(crate) fn of_action(action: &str) -> &'static [Self] {
-        match action {
-            "resource.deployed" | "resource.deleted" => &[Self::Resources, Self::Devices, Self::Areas, Self::Instances],
-            _ => match action.split_once('.').map_or(action, |(subject, _)| subject) {
-                "resource" => &[Self::Resources],
-                "work-item" => &[Self::WorkItems],
-                "change" => &[Self::WorkItems, Self::Resources],
-                "device" | "gateway" | "lockdown" | "release" => &[Self::Devices],
-                "area" | "site" | "access" => &[Self::Areas],
-                "muster" => &[Self::Muster],
-                _ => &[],
-            },
+    pub(crate) fn of_action(action: AuditAction) -> &'static [Self] {
+        match action.category() {
+            AuditCategory::Resource if matches!(action, AuditAction::ResourceDeployed | AuditAction::ResourceDeleted) => {
+                &[Self::Resources, Self::Devices, Self::Areas, Self::Instances]
+            }
+            AuditCategory::Resource => &[Self::Resources],
+            AuditCategory::WorkItem => &[Self::WorkItems],
+            AuditCategory::Change => &[Self::WorkItems, Self::Resources],
+            AuditCategory::Device | AuditCategory::Gateway | AuditCategory::Lockdown | AuditCategory::Release => &[Self::Devices],
+            AuditCategory::Area | AuditCategory::Site | AuditCategory::Access => &[Self::Areas],
+            AuditCategory::Muster => &[Self::Muster],
+            _ => &[],
         }
     }
 }

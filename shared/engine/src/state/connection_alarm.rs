@@ -1,6 +1,7 @@
 //! What is wrong with a connection, and needs a person.
 
 use serde::{Deserialize, Serialize};
+use spalla_shared::event::OwnEvent;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -29,11 +30,15 @@ pub enum Cause {
 impl Cause {
     /// The type of its event, without `spalla.`.
     pub fn kind(&self) -> &'static str {
+        self.event().name()
+    }
+
+    pub(crate) fn event(&self) -> OwnEvent {
         match self {
-            Self::LoginRefused => "connection.login-refused",
-            Self::FeedStopped { .. } => "feed.stopped",
-            Self::ConfirmationNeeded { .. } => "feed.confirmation-needed",
-            Self::SecretExpiring { .. } => "connection.secret-expiring",
+            Self::LoginRefused => OwnEvent::ConnectionLoginRefused,
+            Self::FeedStopped { .. } => OwnEvent::FeedStopped,
+            Self::ConfirmationNeeded { .. } => OwnEvent::FeedConfirmationNeeded,
+            Self::SecretExpiring { .. } => OwnEvent::ConnectionSecretExpiring,
         }
     }
 }

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 
 mod overflow;
 
-pub use overflow::{DROPPED, OUTBOX_LEN_MAX, OUTBOX_LEN_MAX_WITHOUT_CLOUD, OUTBOX_SIZE_MAX};
+pub use overflow::{OUTBOX_LEN_MAX, OUTBOX_LEN_MAX_WITHOUT_CLOUD, OUTBOX_SIZE_MAX};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Outbox {

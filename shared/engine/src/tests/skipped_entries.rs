@@ -2,11 +2,12 @@
 
 use super::harness::Harness;
 use crate::command::{Command, OperatorAction, SkippedEntry};
-use crate::mesh::skipped_entry::{ENTRY_SKIPPED, find_suspect};
+use crate::mesh::skipped_entry::find_suspect;
 use crate::record::InstanceStatus;
 use crate::state::suspect::{Suspect, SuspectEvent};
 use crate::{Accepted, State};
 use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::OwnEvent;
 
 fn skip_next(harness: &mut Harness, suspect: Suspect) {
     let index = harness.state.applied + 1;
@@ -17,7 +18,8 @@ fn skip_next(harness: &mut Harness, suspect: Suspect) {
     // The command's own position in the log.
     assert_eq!(harness.apply(Command::SkipEntry(skipped)).reply, Ok(Accepted::Applied));
     assert_eq!(harness.state.audit.seq, audited, "it has an effect only once");
-    let alarms = harness.state.outbox.items.iter().filter(|item| item.class == OutboxClass::Alarm && &*item.event.kind == ENTRY_SKIPPED);
+    let alarms =
+        harness.state.outbox.items.iter().filter(|item| item.class == OutboxClass::Alarm && item.event.is(OwnEvent::LogEntrySkipped));
     assert_eq!(alarms.count(), 1);
 }
 

@@ -10,6 +10,7 @@ use crate::state::credential::PassRule;
 use crate::state::journey::{Proof, Step, StepKind, VisitAction};
 use crate::state::visit::name_key;
 use crate::state::visit::{Visit, VisitState};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId};
 use spalla_shared::time::Timestamp;
@@ -98,7 +99,7 @@ pub(crate) fn record_document(context: &mut ApplyContext, event: &Event) {
     let Some(scanner) = event.source_device().filter(|_| needs_event(context.state, event)) else { return };
     let by = Actor::device(&scanner);
     let Some(id) = visit_of_document(context.state, context.now, &event.data) else {
-        return context.audit(by, "visit.document-unmatched", scanner.as_str(), Value::empty_object());
+        return context.audit(by, AuditAction::VisitDocumentUnmatched, scanner.as_str(), Value::empty_object());
     };
     let is_valid = event.data.get("valid").and_then(Value::as_bool) == Some(true);
     for action in [VisitAction::CheckId { is_valid }, VisitAction::CheckIn { proof: Proof::Scanner, is_id_checked: false }] {

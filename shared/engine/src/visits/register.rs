@@ -6,7 +6,7 @@ use super::view;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::doors::{blocks, presence};
 use crate::people::credentials;
 use crate::state::changes::Topic;
@@ -16,7 +16,8 @@ use crate::state::relay::RelayPayload;
 use crate::state::visit::{Visit, VisitState};
 use crate::state::{State, Timer, TimerKind};
 use sha2::{Digest, Sha256};
-use spalla_shared::event::Event;
+use spalla_shared::audit::{AuditAction, VisitStepData};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
@@ -34,8 +35,6 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const KEPT_MS: u64 = 7 * DAY_MS;
 /// Steps of one visit. Past the limit the oldest passage or message makes room; the audit trail keeps it.
 const STEPS_MAX: usize = 60;
-/// A step of a visit. Data: `{visit, reference, site, step, state, ended, arrived, kind}`.
-pub const CHANGED_EVENT: &str = "spalla.visit.changed";
 /// A later visit of a series gets its flow this long before it begins.
 const SERIES_LEAD_MS: i64 = 24 * 60 * 60 * 1000;
 
@@ -143,20 +142,19 @@ fn announce(context: &mut ApplyContext, id: &InstanceId, visit: &Visit, step: &S
     }
     let text = |text: &Option<Arc<str>>| text.clone().map_or(Value::Null, Value::String);
     let site = visit.site.as_ref().map_or(Value::Null, |site| Value::from(site.as_str()));
-    let mut record = vec![
-        ("site", site.clone()),
-        ("visitor", Value::String(visit.visitor.name.clone())),
-        ("holder", Value::String(journey.visitor_id.clone())),
-        ("at", Value::from(step.at.to_rfc3339())),
-        ("about", text(&step.subject)),
-        ("text", text(&step.text)),
-    ];
-    if let Some(signature) = journey.signature.as_ref().filter(|_| step.kind == StepKind::Signed) {
-        record.extend([("version", Value::String(signature.version.clone())), ("hash", Value::String(signature.hash.clone()))]);
-        record.extend(signature.is_on_paper.then_some(("paper", Value::Bool(true))));
-    }
-    record.retain(|(_, value)| !value.is_null());
-    context.audit(step.by.clone(), &format!("visit.{}", step.kind.as_str()), id.as_str(), Value::object(record));
+    let signature = if step.kind == StepKind::Signed { journey.signature.as_ref() } else { None };
+    let record = VisitStepData {
+        site: visit.site.as_ref().map(|site| site.as_str().into()),
+        visitor: Some(visit.visitor.name.clone()),
+        holder: Some(journey.visitor_id.clone()),
+        at: Some(step.at),
+        about: step.subject.clone(),
+        text: step.text.clone(),
+        version: signature.map(|signature| signature.version.clone()),
+        hash: signature.map(|signature| signature.hash.clone()),
+        is_on_paper: signature.is_some_and(|signature| signature.is_on_paper),
+    };
+    context.audit(step.by.clone(), AuditAction::VisitStep(step.kind), id.as_str(), record.to_value());
     if step.is_quiet {
         return;
     }
@@ -170,16 +168,8 @@ fn announce(context: &mut ApplyContext, id: &InstanceId, visit: &Visit, step: &S
         ("arrived", Value::Bool(visit.arrived_at.is_some())),
         ("ended", Value::Bool(visit.state.has_ended())),
     ];
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: "/visits".into(),
-        kind: CHANGED_EVENT.into(),
-        subject: Some(id.as_str().into()),
-        time: context.now,
-        data: Value::object(data),
-        extensions: Default::default(),
-    };
-    context.events.push_back(event);
+    let event = context.new_event(OwnEvent::VisitChanged, "/visits", Some(id.as_str().into()), Value::object(data));
+    relay::raise(context, event, Receivers::Group);
 }
 
 /// Doors may not have seen the visitor leave, and would refuse the next entry or keep the visitor on the roll call.
@@ -302,7 +292,7 @@ pub(crate) fn handle_left(context: &mut ApplyContext, instance: &InstanceId, by:
     }
     // Cannot fail, because the visit exists.
     let _ = update(context, instance, |visit| visit.state = VisitState::Gone);
-    context.audit(by.clone(), "visit.ended", instance.as_str(), Value::empty_object());
+    context.audit(by.clone(), AuditAction::VisitEnded, instance.as_str(), Value::empty_object());
     Ok(Accepted::Applied)
 }
 
@@ -402,6 +392,6 @@ fn evict(context: &mut ApplyContext) {
         }
     }
     if context.state.rules().has_large_visit_register() && !ended.is_empty() {
-        context.audit(Actor::system(), "visit.evicted", "visits", Value::object([("count", Value::Int(ended.len() as i64))]));
+        context.audit(Actor::system(), AuditAction::VisitEvicted, "visits", Value::object([("count", Value::Int(ended.len() as i64))]));
     }
 }

@@ -5,6 +5,7 @@ use crate::command::{Accepted, Reply, WatchListCommand};
 use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::watch_list::WatchEntry;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::value::Value;
 
 /// Each visitor is compared with every entry.
@@ -24,11 +25,11 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &WatchListCommand) -> 
         }
         WatchListCommand::Add { id, entry } => {
             list.insert(id.clone(), WatchEntry { added_at: context.now, ..entry.clone() });
-            context.audit(entry.by.clone(), "watch-list.added", id, Value::empty_object());
+            context.audit(entry.by.clone(), AuditAction::WatchListAdded, id, Value::empty_object());
         }
         WatchListCommand::Remove { id, by } => {
             list.remove(id).ok_or_else(|| Rejection::new("not-found", format!("the watch list has no entry `{id}`")))?;
-            context.audit(by.clone(), "watch-list.removed", id, Value::empty_object());
+            context.audit(by.clone(), AuditAction::WatchListRemoved, id, Value::empty_object());
         }
     }
     context.changed(Topic::Visits);

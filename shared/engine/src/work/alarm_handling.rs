@@ -8,6 +8,7 @@ use crate::core::context::ApplyContext;
 use crate::core::semantics;
 use crate::state::changes::Topic;
 use crate::state::index::OwnedItem;
+use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, InstanceId, WorkItemId};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::value::Value;
@@ -19,6 +20,7 @@ const RECORDED_REPEATS_MAX: u32 = 20;
 
 /// The caller has checked that `by`, and whoever the alarm is forwarded to, may act on the work item.
 pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &AlarmAction, by: &Actor) -> Reply {
+    // `Command::check_in_force` cannot do this: releases have refused a wrong work item or person first.
     semantics::require(context.state, DOORS)?;
     let now = context.now;
     let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
@@ -29,12 +31,15 @@ pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &Alarm
         AlarmAction::Take | AlarmAction::TakeOver => {
             let previous = item.claimed_by.replace(by.clone()).filter(|previous| previous != by);
             (item.handling.forwarded_to, item.handling.snoozed_until) = (None, None);
-            ("work-item.claimed", previous.map(|previous| ("previous", Value::from(previous.as_str()))))
+            (
+                AuditAction::WorkItemClaimed,
+                WorkItemData { previous: previous.map(|previous| previous.as_str().into()), ..WorkItemData::default() },
+            )
         }
         AlarmAction::Forward { person } => {
             let to = Actor::user(person);
             (item.claimed_by, item.handling.forwarded_to, item.handling.snoozed_until) = (None, Some(to.clone()), None);
-            ("work-item.forwarded", Some(("person", Value::from(to.as_str()))))
+            (AuditAction::WorkItemForwarded, WorkItemData { person: Some(to.as_str().into()), ..WorkItemData::default() })
         }
         AlarmAction::Snooze { minutes } if !(1..=SNOOZE_MINUTES_MAX).contains(minutes) => {
             return Err(Rejection::new("invalid", format!("an alarm can be snoozed for 1 to {SNOOZE_MINUTES_MAX} minutes")));
@@ -43,10 +48,10 @@ pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &Alarm
             let until = now.plus(u64::from(*minutes) * 60_000);
             // Otherwise it would not interrupt again.
             (item.claimed_by, item.handling.snoozed_until) = (None, Some(until));
-            ("work-item.snoozed", Some(("until", Value::from(until.to_rfc3339()))))
+            (AuditAction::WorkItemSnoozed, WorkItemData { until: Some(until), ..WorkItemData::default() })
         }
     };
-    context.audit(by.clone(), record, id.as_str(), Value::object(data));
+    context.audit(by.clone(), record, id.as_str(), data.to_value());
     Ok(Accepted::Applied)
 }
 
@@ -65,7 +70,7 @@ pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
         (handling.repeats, handling.repeated_at, handling.snoozed_until) = (handling.repeats.saturating_add(1), Some(context.now), None);
         if handling.repeats <= RECORDED_REPEATS_MAX {
             let data = Value::object(["alarm", "device"].into_iter().filter_map(|key| Some((key, item.data.get(key)?.clone()))));
-            context.audit(Actor::system(), "work-item.repeated", id.as_str(), data);
+            context.audit(Actor::system(), AuditAction::WorkItemRepeated, id.as_str(), data);
         }
         context.changed(Topic::WorkItems);
     }

@@ -11,6 +11,7 @@ use crate::emergencies::all_clear;
 use crate::flows::policy;
 use crate::state::approval::Via;
 use crate::state::work_item::{Vote, WorkItemKind};
+use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::value::Value;
@@ -120,8 +121,9 @@ fn record_links(context: &mut ApplyContext, id: &WorkItemId, people: &[Arc<str>]
         if let Some(item) = context.state.work_items.get_mut(id).filter(|item| is_handed && item.holder_of_link(person).is_none()) {
             item.handed_links.push((person.clone(), by.clone()));
         }
-        let data = Value::object([("person", Value::from(Actor::user(person).as_str())), ("handed", Value::Bool(is_handed))]);
-        context.audit(by.clone(), "work-item.link-created", id.as_str(), data);
+        let data =
+            WorkItemData { person: Some(Actor::user(person).as_str().into()), is_handed: Some(is_handed), ..WorkItemData::default() };
+        context.audit(by.clone(), AuditAction::WorkItemLinkCreated, id.as_str(), data.to_value());
     }
     Ok(Accepted::Applied)
 }
@@ -133,7 +135,7 @@ fn claim(context: &mut ApplyContext, id: &WorkItemId, by: &Actor) -> Reply {
         Some(claimed) => return Err(Rejection::new("conflict", format!("{claimed} has already claimed this work item"))),
         None => item.claimed_by = Some(by.clone()),
     }
-    context.audit(by.clone(), "work-item.claimed", id.as_str(), Value::empty_object());
+    context.audit(by.clone(), AuditAction::WorkItemClaimed, id.as_str(), Value::empty_object());
     Ok(Accepted::Applied)
 }
 
@@ -159,15 +161,15 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
     let decided = item.votes.iter().filter(|other| other.choice == vote.choice).count() >= quorum;
     let votes: Vec<Value> = item.votes.iter().map(Vote::to_value).collect();
     let owner = item.owner.clone();
-    context.audit(vote.by.clone(), "work-item.voted", id.as_str(), vote.to_value());
+    context.audit(vote.by.clone(), AuditAction::WorkItemVoted, id.as_str(), vote.to_value());
     trace::record_answer(context, &owner, &vote.by, &vote.choice, vote.via.field());
     if !decided {
         return Ok(Accepted::Applied);
     }
     policy::record_decision(context, &item, &vote.choice);
     close(context, id);
-    let decision = [("choice", Value::String(vote.choice.clone()))].into_iter().chain(vote.via.field());
-    context.audit(vote.by.clone(), "work-item.completed", id.as_str(), Value::object(decision));
+    let decision = WorkItemData { choice: Some(vote.choice.clone()), via: vote.via.field().map(|(_, via)| via), ..WorkItemData::default() };
+    context.audit(vote.by.clone(), AuditAction::WorkItemCompleted, id.as_str(), decision.to_value());
     let mut output = vote.to_value();
     if quorum > 1
         && let Value::Object(fields) = &mut output
@@ -188,8 +190,9 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
         ("at", Value::from(context.now.to_rfc3339())),
         ("comment", comment.clone()),
     ]);
-    let record = [("answers", answers), ("comment", comment)].into_iter().chain(via.field());
-    context.audit(by.clone(), "work-item.completed", id.as_str(), Value::object(record));
+    let record =
+        WorkItemData { answers: Some(answers), comment: Some(comment), via: via.field().map(|(_, via)| via), ..WorkItemData::default() };
+    context.audit(by.clone(), AuditAction::WorkItemCompleted, id.as_str(), record.to_value());
     trace::record_answer(context, &item.owner, by, "done", via.field());
     context.wake(item.owner, Ok(output));
     Ok(Accepted::Applied)

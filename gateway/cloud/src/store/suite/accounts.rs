@@ -1,6 +1,7 @@
 //! Accounts belong to an organisation, also those of release 0.1.0.
 
 use super::*;
+use spalla_shared::event::OwnEvent;
 
 async fn logins(store: &Store, name: &str) -> Vec<String> {
     store.accounts_named(name).await.expect("reads").into_iter().map(|(login, _)| login).collect()
@@ -60,13 +61,12 @@ async fn accounts_sessions_and_waiting_rollouts_of_the_release_are_migrated() {
 
 #[tokio::test]
 async fn the_alarm_about_a_token_ends_when_it_is_renewed() {
-    use spalla_shared::event::{TOKEN_EXPIRING, TOKEN_EXPIRY_ENDED};
     for store in stores().await {
         let about = |name: &str, seq, class, kind| ReceivedEvent { site: None, subject: name.into(), ..event(seq, class, kind) };
         let events = vec![
-            about("cloud", 1, EventClass::Alarm, TOKEN_EXPIRING),
-            about("entra", 2, EventClass::Alarm, TOKEN_EXPIRING),
-            about("cloud", 3, EventClass::State, TOKEN_EXPIRY_ENDED),
+            about("cloud", 1, EventClass::Alarm, OwnEvent::TokenExpiring.as_str()),
+            about("entra", 2, EventClass::Alarm, OwnEvent::TokenExpiring.as_str()),
+            about("cloud", 3, EventClass::State, OwnEvent::TokenExpiryEnded.as_str()),
         ];
         write(&store, [batch(1, 0, events)]).await;
         let open = store.events(OLGA, EventFilter { alarms_only: true, limit: 9, ..EventFilter::default() }).await.expect("reads").events;

@@ -3,7 +3,8 @@
 use super::lockdowns::connect;
 use super::*;
 use serde_json::json;
-use spalla_shared::erasure::{ERASURE_EVENT, Erasure};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::event::OwnEvent;
 
 fn received(seq: u64, at: i64, kind: &str, data: serde_json::Value) -> ReceivedEvent {
     let body = json!({ "id": seq.to_string(), "source": "/groups/mesh", "type": kind, "time": at, "data": data }).to_string();
@@ -25,7 +26,11 @@ async fn an_erasure_reaches_the_earlier_events_and_the_rollouts_of_its_mesh_only
         let of_other = Report { group: GroupName { mesh: "other".into(), ..group(None) }, ..batch(1, 0, vec![note(1, 5)]) };
         let erasure = json!(Erasure::new("erased-1", "salt", Timestamp(50), "vera@example.com", ["Vera Vogel"]));
         let in_building = ReceivedEvent { site: Some("hq".into()), ..note(2, 6) };
-        write(&store, [of_other, batch(1, 0, vec![note(1, 5), in_building, received(3, 50, ERASURE_EVENT, erasure), note(4, 60)])]).await;
+        write(
+            &store,
+            [of_other, batch(1, 0, vec![note(1, 5), in_building, received(3, 50, OwnEvent::Erasure.as_str(), erasure), note(4, 60)])],
+        )
+        .await;
         assert_eq!((store.erase_people().await.expect("writes"), store.erase_people().await.expect("writes")), (1, 0));
 
         let count = async |text: &str| {
@@ -51,7 +56,7 @@ async fn erasures_that_share_a_search_keep_their_own_times_and_do_not_undo_each_
         connect(&store, &["campus"]).await;
         let note = |seq, at, text: &str| received(seq, at, "spalla.audit.note", json!({ "seq": seq, "data": { "text": text } }));
         let erasure = |seq, at, name: &str| {
-            received(seq, at, ERASURE_EVENT, json!(Erasure::new(format!("erased-{at}"), name, Timestamp(at), name, [])))
+            received(seq, at, OwnEvent::Erasure.as_str(), json!(Erasure::new(format!("erased-{at}"), name, Timestamp(at), name, [])))
         };
         let both = "Vera Vogel meets Otto Adler";
         let mut events: Vec<ReceivedEvent> = (1..=600).map(|seq| note(seq, 5, if seq % 100 == 0 { both } else { "nobody" })).collect();

@@ -7,6 +7,7 @@ use spalla_api::access::muster_reports::{ListRollCallReports, ReportedPerson, Ro
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page};
 use spalla_history::{AuditFilter, AuditRow, HistoryError, PAGE_LEN_MAX};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -42,7 +43,7 @@ async fn show(app: App, ShowRollCallReport { site, number }: ShowRollCallReport)
     let mut after_seq = Some(first.saturating_sub(1).max(newest.get(1).map_or(0, |previous| previous.seq)));
     let mut marks: BTreeMap<String, Option<AuditRow>> = BTreeMap::new();
     for _ in 0..PAGES_MAX {
-        let (group, action) = (Some(group.clone()), Some("muster.marked".into()));
+        let (group, action) = (Some(group.clone()), Some(AuditAction::MusterMarked.as_str().into()));
         let filter = AuditFilter { group, action, after_seq, before_seq: Some(number), limit: PAGE_LEN_MAX, ..AuditFilter::default() };
         let page = app.history.audit(filter).await.map_err(internal)?;
         for row in page.rows.into_iter().filter(|row| row.fields().get("counts") == Some(&Value::Bool(true))) {
@@ -69,7 +70,12 @@ async fn show(app: App, ShowRollCallReport { site, number }: ShowRollCallReport)
 
 fn ends(app: &App, site: &str) -> Result<AuditFilter, ApiError> {
     let group = app.local_group(&GroupId::of_site(&SiteId::new(site)))?.id().clone();
-    Ok(AuditFilter { group: Some(group), action: Some("muster.finished".into()), subject: Some(site.into()), ..AuditFilter::default() })
+    Ok(AuditFilter {
+        group: Some(group),
+        action: Some(AuditAction::MusterFinished.as_str().into()),
+        subject: Some(site.into()),
+        ..AuditFilter::default()
+    })
 }
 
 fn summary(app: &App, end: &AuditRow) -> RollCallSummary {

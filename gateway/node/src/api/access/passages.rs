@@ -14,6 +14,7 @@ use spalla_engine::State;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::people::badges::lookup;
 use spalla_history::{AuditFilter, AuditRow, DecisionFilter, HistoryError};
+use spalla_shared::audit::{AccessData, AuditAction, AuditCategory, EffectData};
 use spalla_shared::id::{DeviceId, GroupId, InstanceId, SiteId};
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::time::Timestamp;
@@ -73,7 +74,7 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
             .collect()
     };
     for (passage, record) in rows.iter_mut().zip(&records) {
-        if record.action == "note" {
+        if record.known_action() == Some(AuditAction::Note) {
             describe_opening_by_hand(&app, record, passage).await?;
         }
     }
@@ -151,29 +152,30 @@ fn merge(mut trails: [Trail; 2], limit: usize) -> (Vec<AuditRow>, Option<String>
 
 /// A repetition is written when it arrives, which can be days later. As in [`DecisionFilter`].
 fn decided_at(record: &AuditRow) -> Timestamp {
-    let happened = record.fields().get("at").or_else(|| record.fields().get("decidedBy").and(record.fields().get("presentedAt")));
-    happened.and_then(Value::as_str).and_then(Timestamp::parse_rfc3339).unwrap_or(record.at)
+    AccessData::read(record.fields()).happened_at().unwrap_or(record.at)
 }
 
 fn row(mesh: &State, record: &AuditRow) -> PassageRow {
-    let text = |key: &str| record.fields().get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
+    let data = AccessData::read(record.fields());
+    let action = record.known_action();
+    let text = |text: Option<&str>| text.filter(|text| !text.is_empty()).map(str::to_owned);
     let door = DeviceId::new(&record.subject);
     PassageRow {
         at: decided_at(record).into(),
-        granted: matches!(&*record.action, "access.granted" | "access.admitted"),
-        is_exit: text("direction").is_some_and(|direction| direction.eq_ignore_ascii_case("out")),
-        by_controller: matches!(&*record.action, "access.admitted" | "access.refused"),
+        granted: matches!(action, Some(AuditAction::AccessGranted | AuditAction::AccessAdmitted)),
+        is_exit: data.direction.is_some_and(|direction| direction.eq_ignore_ascii_case("out")),
+        by_controller: matches!(action, Some(AuditAction::AccessAdmitted | AuditAction::AccessRefused)),
         site: titles::site(mesh, &door.site()),
         door: titles::door(mesh, &door),
-        person: text("holder")
-            .or_else(|| text("person"))
-            .map(|holder| titles::person(mesh, holder.strip_prefix("user:").unwrap_or(holder))),
-        badge: ["badge", "credentialId", "numberId"].into_iter().find_map(text).map(str::to_owned),
+        person: text(data.holder.id())
+            .or_else(|| text(data.person.id()))
+            .map(|holder| titles::person(mesh, holder.strip_prefix("user:").unwrap_or(&holder))),
+        badge: [data.badge, data.credential_id, data.number_id].iter().find_map(|id| text(id.as_deref())),
         number: None,
         opened_for: None,
         opening_problem: None,
-        reason: text("reason").or_else(|| text("warning")).map(str::to_owned),
-        rule: text("rule").map(|name| titles::rule(mesh, name)),
+        reason: text(data.reason.as_deref()).or_else(|| text(data.warning.as_deref())),
+        rule: text(data.rule.as_deref()).map(|name| titles::rule(mesh, &name)),
     }
 }
 
@@ -193,13 +195,13 @@ async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut Pass
 
 /// The trail of the mesh repeats the decisions of buildings, but not the results of their commands.
 fn results_of_opening(decision: &AuditRow) -> Option<AuditFilter> {
-    if decision.action != "access.granted" || decision.fields().get("decidedBy").is_some() {
+    if decision.known_action() != Some(AuditAction::AccessGranted) || AccessData::read(decision.fields()).decided_by.is_some() {
         return None;
     }
     Some(AuditFilter {
         group: Some(decision.group.clone()),
         subject: Some(decision.subject.clone()),
-        action: Some("effect".to_owned()),
+        action: Some(AuditCategory::Effect.as_str().to_owned()),
         after_seq: Some(decision.seq),
         limit: RESULTS_MAX,
         ..AuditFilter::default()
@@ -208,13 +210,14 @@ fn results_of_opening(decision: &AuditRow) -> Option<AuditFilter> {
 
 /// The key of a command names the log entry that issued it. A flow can issue commands in the entry of a decision, too.
 fn problem_of_entry(result: &Value, group: &GroupId, index: u64) -> Option<String> {
-    let text = |key: &str| result.get(key).and_then(Value::as_str);
-    let is_of_entry = text("key")?.starts_with(&format!("{group}.{index}-")) && text("instance").is_none();
-    text("problem").filter(|_| is_of_entry).map(str::to_owned)
+    let result = EffectData::read(result);
+    let is_of_entry = result.key?.starts_with(&format!("{group}.{index}-")) && result.instance.is_none();
+    if is_of_entry { result.problem.as_deref().map(str::to_owned) } else { None }
 }
 
 fn number(app: &App, mesh: &State, record: &AuditRow) -> Option<String> {
-    let id = ["numberId", "badge"].into_iter().find_map(|key| record.fields().get(key).and_then(Value::as_str))?;
+    let data = AccessData::read(record.fields());
+    let id = data.number_id.as_deref().or(data.badge.as_deref())?;
     let listed = lookup::listing(mesh, id).flat_map(|person| &person.cards).find(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id));
     let known = listed.or_else(|| mesh.declared_badge(id)?.number());
     known.map(ToString::to_string).or_else(|| app.devices.cards.number_of(id))

@@ -4,8 +4,8 @@ use super::declared::require_device;
 use crate::api::{App, Routes};
 use spalla_api::devices::activity::{DeviceCurves, DeviceEvent, ListDeviceEvents, ShowDeviceCurves};
 use spalla_api::{ApiError, Read};
-use spalla_engine::doors::device_test::TESTED;
 use spalla_history::{AuditFilter, AuditRow};
+use spalla_shared::audit::{AuditAction, AuditCategory};
 use spalla_shared::id::GroupId;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,20 +59,23 @@ fn summarise(records: &[AuditRow]) -> Vec<DeviceEvent> {
     let with_key = |is_wanted: fn(&str) -> bool| -> BTreeMap<&str, &AuditRow> {
         records.iter().filter(|record| is_wanted(&record.action)).filter_map(|record| Some((text(record, "key")?, record))).collect()
     };
-    let (tests, ends) = (with_key(|action| action == TESTED), with_key(|action| action.starts_with("effect.")));
+    let (tests, ends) =
+        (with_key(|action| action == AuditAction::DeviceTested.as_str()), with_key(|action| AuditCategory::Effect.contains(action)));
     let mut seen = BTreeSet::new();
     let mut events = Vec::new();
     for record in records {
         let (command, key) = (text(record, "command"), text(record, "key").unwrap_or_default());
-        let (kind, name, end) = match record.action.as_str() {
-            "event.received" | "event.late" if seen.insert(text(record, "id")) => {
+        let (kind, name, end) = match record.known_action() {
+            Some(AuditAction::EventReceived | AuditAction::EventLate) if seen.insert(text(record, "id")) => {
                 ("event", text(record, "type").map(|kind| kind.trim_start_matches("spalla.").trim_start_matches("device.")), None)
             }
-            "device.lost" => ("lost", None, None),
-            "device.restored" => ("restored", None, None),
-            "device.refused" => ("command", command, Some(record)),
-            TESTED => ("test", command, ends.get(key).copied()),
-            action if action.starts_with("effect.") && command.is_some() && !tests.contains_key(key) => ("command", command, Some(record)),
+            Some(AuditAction::DeviceLost) => ("lost", None, None),
+            Some(AuditAction::DeviceRestored) => ("restored", None, None),
+            Some(AuditAction::DeviceRefused) => ("command", command, Some(record)),
+            Some(AuditAction::DeviceTested) => ("test", command, ends.get(key).copied()),
+            _ if AuditCategory::Effect.contains(&record.action) && command.is_some() && !tests.contains_key(key) => {
+                ("command", command, Some(record))
+            }
             _ => continue,
         };
         events.push(DeviceEvent {
@@ -89,9 +92,9 @@ fn summarise(records: &[AuditRow]) -> Vec<DeviceEvent> {
 }
 
 fn result(end: &AuditRow) -> &str {
-    match end.action.rsplit('.').next().unwrap_or_default() {
-        "done" if end.data.get("confirmed").and_then(Value::as_bool) == Some(false) => "unconfirmed",
-        "done" => text(end, "status").unwrap_or("ended"),
-        other => other,
+    match end.known_action() {
+        Some(AuditAction::EffectDone) if end.data.get("confirmed").and_then(Value::as_bool) == Some(false) => "unconfirmed",
+        Some(AuditAction::EffectDone) => text(end, "status").unwrap_or("ended"),
+        _ => end.action.rsplit('.').next().unwrap_or_default(),
     }
 }

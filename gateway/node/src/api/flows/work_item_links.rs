@@ -25,10 +25,10 @@ use spalla_engine::Command;
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::people::{identity, lifecycle};
+use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
 pub fn routes() -> Routes {
@@ -129,9 +129,9 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
         }
         None => {
             let (state, answer) = match last_record(&app, &link.work_item).await? {
-                Some(record) if record.action == "work-item.completed" => {
-                    let choice = record.fields().get("choice").and_then(Value::as_str);
-                    ("answered", Some(named(&record.actor, choice, record.at)))
+                Some(record) if record.known_action() == Some(AuditAction::WorkItemCompleted) => {
+                    let choice = WorkItemData::read(record.fields()).choice;
+                    ("answered", Some(named(&record.actor, choice.as_deref(), record.at)))
                 }
                 Some(_) => ("withdrawn", None),
                 None => {
@@ -186,7 +186,8 @@ async fn may_repeat(app: &App, link: &WorkItemLink) -> Result<bool, ApiError> {
         return Ok(true);
     }
     let record = last_record(app, &link.work_item).await?;
-    Ok(record.is_some_and(|record| record.action == "work-item.completed" && record.actor == Actor::user(&link.person)))
+    Ok(record
+        .is_some_and(|record| record.known_action() == Some(AuditAction::WorkItemCompleted) && record.actor == Actor::user(&link.person)))
 }
 
 /// The link, and its question if that is open. Checks the rights that its person, and a program that has received it, have now.

@@ -11,10 +11,13 @@ use spalla_api::{ApiError, Data};
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
 use spalla_history::{AuditRow, PeriodMark};
+use spalla_shared::audit::{AuditAction, AuditCategory};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
+use spalla_shared::visit_step::StepKind;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{BuildHasher, RandomState};
 use tokio::sync::Semaphore;
@@ -29,15 +32,15 @@ const RANKED_MAX: usize = 10;
 const LATE_MS: u64 = 24 * 3_600_000;
 /// The actions that count, and the types of the events that are alarms.
 const COUNTED: &[&str] = &[
-    "visit.arrived",
-    "access.granted",
-    "access.admitted",
-    "access.denied",
-    "access.refused",
-    "door.forced",
-    "door.held",
-    "event.received",
-    "event.late",
+    AuditAction::VisitStep(StepKind::Arrived).as_str(),
+    AuditAction::AccessGranted.as_str(),
+    AuditAction::AccessAdmitted.as_str(),
+    AuditAction::AccessDenied.as_str(),
+    AuditAction::AccessRefused.as_str(),
+    AuditAction::DoorForced.as_str(),
+    AuditAction::DoorHeld.as_str(),
+    AuditAction::EventReceived.as_str(),
+    AuditAction::EventLate.as_str(),
     "spalla.device.forced",
     "spalla.device.held",
     "spalla.device.tampered",
@@ -196,13 +199,13 @@ impl Tally {
     fn add(&mut self, row: AuditRow) {
         let text = |name: &str| row.fields().get(name).and_then(Value::as_str);
         let (subject, happened) = (id_in(&row.subject), text("presentedAt").or(text("at")));
-        let is_event = row.action.starts_with("event.");
+        let is_event = AuditCategory::Event.contains(&row.action);
         // Other groups record an alarm as an event that its building has recorded as `door.forced` or `door.held`.
         let is_elsewhere = row.group.site().is_none_or(|site| !subject.starts_with(&format!("{site}/")));
-        let is_of_door = matches!(text("type"), Some("spalla.device.forced" | "spalla.device.held"));
+        let is_of_door = matches!(text("type").and_then(OwnEvent::parse), Some(OwnEvent::DoorForced | OwnEvent::DoorHeld));
         let lacks_trail = subject.split_once('/').is_some_and(|(site, _)| self.without_trail.iter().any(|own| own.as_str() == site));
         let is_repeated = match lacks_trail {
-            true => !is_elsewhere && row.action.starts_with("door."),
+            true => !is_elsewhere && AuditCategory::Door.contains(&row.action),
             false => is_event && is_elsewhere && is_of_door && text("id").is_some_and(is_made_by_gateway),
         };
         if is_repeated {
@@ -223,18 +226,18 @@ impl Tally {
             return;
         }
         let count = |counts: &mut BTreeMap<String, u64>, label: &str| *counts.entry(label.to_owned()).or_default() += 1;
-        let add: fn(&mut ActivityLine) = match action {
-            "visit.arrived" => |line| line.visitors += 1,
-            "access.granted" | "access.admitted" => {
+        let add: fn(&mut ActivityLine) = match AuditAction::parse(action) {
+            Some(AuditAction::VisitStep(StepKind::Arrived)) => |line| line.visitors += 1,
+            Some(AuditAction::AccessGranted | AuditAction::AccessAdmitted) => {
                 count(&mut self.doors, &subject);
                 |line| line.passages += 1
             }
-            "access.denied" | "access.refused" => {
+            Some(AuditAction::AccessDenied | AuditAction::AccessRefused) => {
                 count(&mut self.reasons, text("reason").unwrap_or("controller"));
                 |line| line.refusals += 1
             }
-            alarm => {
-                count(&mut self.alarms, alarm.rsplit('.').next().unwrap_or(alarm));
+            _ => {
+                count(&mut self.alarms, action.rsplit('.').next().unwrap_or(action));
                 |line| line.alarms += 1
             }
         };

@@ -7,6 +7,7 @@ use spalla_api::records::audit::{AuditCase, AuditContext, AuditRecord};
 use spalla_api::records::names::id_in;
 use spalla_engine::state::visit::Visit;
 use spalla_history::{HistoryError, RecordRelations};
+use spalla_shared::audit::AuditCategory;
 use spalla_shared::id::{CredentialId, DeviceId, InstanceId, SiteId};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -21,8 +22,9 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
     let viewed = principal.sites(&app.group.state().read(), Verb::View);
     for (record, relations) in records.iter_mut().zip(relations) {
         let RecordRelations { instance, flow, business_key, site, question } = relations;
-        let own = record.action.starts_with("visit.").then(|| InstanceId::new(&*record.subject));
-        let pass = record.fields()["credentialId"].as_str().or(record.action.starts_with("credential.").then_some(&*record.subject));
+        let own = AuditCategory::Visit.contains(&record.action).then(|| InstanceId::new(&*record.subject));
+        let pass =
+            record.fields()["credentialId"].as_str().or(AuditCategory::Credential.contains(&record.action).then_some(&*record.subject));
         let visit: Option<(InstanceId, Visit)> = own
             .or_else(|| instance.clone())
             .and_then(|id| visits.find_by(|state| Some(state.visit_of_instance(&id)?.0)))

@@ -11,6 +11,7 @@ use spalla_api::{ApiError, Page, Read};
 use spalla_engine::core::permission::Place;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::policy_replay::{DeniedAction, ReplayResult};
+use spalla_shared::audit::AuditCategory;
 use spalla_shared::resource::{self, Policy, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -60,7 +61,7 @@ async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -
         for group in app.local_groups() {
             let filter = spalla_history::AuditFilter {
                 group: Some(group.id().clone()),
-                action: Some("policy".into()),
+                action: Some(AuditCategory::Policy.as_str().into()),
                 subject: Some(name.clone()),
                 limit: DECISIONS_MAX,
                 ..Default::default()

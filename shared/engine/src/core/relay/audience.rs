@@ -6,13 +6,11 @@
 
 use crate::state::State;
 use crate::state::lineage::Lineage;
-use spalla_shared::event::Event;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::value::Value;
 
 const OWN_EVENTS: &str = "spalla.";
-/// Deployed versions of the ready flows end a lockdown or a fire release on any event of these types.
-const ENDS_OF_MODES: [&str; 3] = ["spalla.site.lockdown-ended", "spalla.site.area-lockdown-ended", "spalla.site.all-clear"];
 
 /// Whether the flows of `site` get an event from outside their group. `from`: the group that has relayed it to the group of `state`.
 pub(crate) fn includes(state: &State, site: &SiteId, event: &Event, from: Option<&GroupId>) -> bool {
@@ -32,7 +30,8 @@ pub(crate) fn includes(state: &State, site: &SiteId, event: &Event, from: Option
 
 /// Whether the event ends a lockdown or a fire release, and names only buildings other than `site`.
 pub(crate) fn is_for_other_sites(state: &State, site: &SiteId, event: &Event) -> bool {
-    if !state.rules().keeps_events_at_their_site() || !ENDS_OF_MODES.contains(&&*event.kind) {
+    let ends_mode = matches!(event.own_kind(), Some(OwnEvent::LockdownEnded | OwnEvent::AreaLockdownEnded | OwnEvent::AllClear));
+    if !state.rules().keeps_events_at_their_site() || !ends_mode {
         return false;
     }
     if let Some(buildings) = event.data.get("buildings").and_then(Value::as_array) {

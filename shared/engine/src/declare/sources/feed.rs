@@ -14,24 +14,22 @@ mod records;
 use crate::Rejection;
 use crate::command::{Accepted, FeedChange, FeedCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::flows::restore;
 use crate::legacy::v2;
 use crate::state::State;
 use crate::state::feed::{FeedState, KnownRecord, feed_key};
 use crate::state::provenance::Source;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::connector::{Connection, Feed, FeedRecord, Missing, RECORDS_MAX, RecordKind};
-use spalla_shared::event::Event;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::flow::plan::{FlowKey, Schedule};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// Type of the alarm if a feed would remove too many records.
-const DELETIONS_HELD: &str = "spalla.feed.confirmation-needed";
 
 /// Rejected with `not-found`, `invalid` or `limit`.
 pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply {
@@ -81,7 +79,12 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
             }
             let since = state.problem.as_ref().map_or(now, |(since, _)| *since);
             state.problem = Some((since, problem.clone()));
-            context.audit(Actor::system(), "feed.failed", &feed.key, Value::object([("problem", Value::String(problem.clone()))]));
+            context.audit(
+                Actor::system(),
+                AuditAction::FeedFailed,
+                &feed.key,
+                Value::object([("problem", Value::String(problem.clone()))]),
+            );
             Ok(Accepted::Applied)
         }
         FeedCommand::Run { is_full, by, .. } => {
@@ -93,7 +96,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
                 state.full_at = None;
                 state.cursor = Value::Null;
             }
-            context.audit(by.clone(), "feed.requested", &feed.key, Value::object([("full", Value::Bool(*is_full))]));
+            context.audit(by.clone(), AuditAction::FeedRequested, &feed.key, Value::object([("full", Value::Bool(*is_full))]));
             Ok(Accepted::Applied)
         }
         FeedCommand::ConfirmDeletions { by, .. } => {
@@ -105,7 +108,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &FeedCommand) -> Reply
                     "nothing waits for a confirmation: the missing records were found again, or removed",
                 ));
             }
-            context.audit(by.clone(), "feed.deletions-confirmed", &feed.key, Value::empty_object());
+            context.audit(by.clone(), AuditAction::FeedDeletionsConfirmed, &feed.key, Value::empty_object());
             losses::confirm(&feed, context);
             if are_missing {
                 feed.delete_missing(context);
@@ -308,8 +311,7 @@ impl Declared {
             extensions: BTreeMap::new(),
         };
         restore::stamp_feed_event(context.state, &self.key, &mut event);
-        relay::enqueue_event(context, &event, None);
-        context.events.push_back(event);
+        relay::raise(context, event, Receivers::AllGroups);
     }
 
     /// Whether the feed reports what exists, as a calendar does, and no flow starts on that.
@@ -388,18 +390,17 @@ impl Declared {
 
     /// `suffix` distinguishes two alarms of one entry.
     fn raise_alarm(&self, context: &mut ApplyContext, suffix: &str, data: Value) {
-        context.audit(Actor::system(), "feed.confirmation-needed", &self.key, data.clone());
+        context.audit(Actor::system(), AuditAction::FeedConfirmationNeeded, &self.key, data.clone());
         let alarm = Event {
             id: format!("{}:{}{suffix}", self.key, context.index).into(),
             source: format!("{}{}", Event::CONNECTION_SOURCE, self.connection.name).into(),
-            kind: DELETIONS_HELD.into(),
+            kind: OwnEvent::FeedConfirmationNeeded.as_str().into(),
             subject: Some(self.key.clone()),
             time: context.now,
             data,
             extensions: BTreeMap::new(),
         };
-        context.send_to_cloud(OutboxClass::Alarm, alarm.clone());
-        context.events.push_back(alarm);
+        relay::raise(context, alarm, Receivers::GroupAndCloud(OutboxClass::Alarm));
     }
 
     fn delete_missing(&self, context: &mut ApplyContext) {

@@ -9,6 +9,7 @@ use crate::state::changed_people::ChangedPeople;
 use crate::state::changes::Topic;
 use crate::state::pending_change::Change;
 use crate::state::person_change::Field;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
@@ -52,7 +53,7 @@ pub(crate) fn update(context: &mut ApplyContext) {
         if is_obsolete {
             close(context, &id);
             let data = Value::object([("change", Value::String(id)), ("reason", Value::from("superseded"))]);
-            context.audit(Actor::system(), "change.withdrawn", subject, data);
+            context.audit(Actor::system(), AuditAction::ChangeWithdrawn, subject, data);
         }
         context.changed(Topic::Resources);
     }

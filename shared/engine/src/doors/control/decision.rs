@@ -15,6 +15,7 @@ use crate::doors::{blocks, door_control, interlock};
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{AreaAnswer, Denial, Permit, Presentation, WaitingAdmission};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, DeviceId, GroupId};
 use spalla_shared::resource::BadgeKind;
@@ -173,7 +174,7 @@ fn admit_for_site(
     if mode == Some(DoorMode::LockedDown) && permit.is_emergency {
         let (door, (command, _)) = (&presentation.door, opening::command_of(context.state, &presentation.door)?);
         let data = Value::object([("command", Value::String(command))]);
-        context.audit(Actor::device(door), "device.lockdown-overridden", door.as_str(), data);
+        context.audit(Actor::device(door), AuditAction::DeviceLockdownOverridden, door.as_str(), data);
     }
     Ok(permit)
 }

@@ -10,6 +10,7 @@ use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Presentation};
 use crate::state::effect::Owner;
 use crate::state::precedence::{self, CommandRequest, Mode, Priority};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::{Bound, CommandClass, Profile};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::time::Timestamp;
@@ -61,7 +62,7 @@ pub(crate) fn open(
         return Err("refused".into());
     }
     if let Some(reason) = interlock::conflict(context.state, context.now, door, snapshot.map(|snapshot| &*snapshot.interlocked)) {
-        let action = if is_emergency { "device.interlock-overridden" } else { "device.refused" };
+        let action = if is_emergency { AuditAction::DeviceInterlockOverridden } else { AuditAction::DeviceRefused };
         context.audit(Actor::device(door), action, door.as_str(), Value::object([("interlock", Value::from(reason))]));
         if !is_emergency {
             return Err("interlock".into());

@@ -1,10 +1,11 @@
 //! Records an access decision: in the register of visits, in the audit trail, as an event for flows, and later in the mesh group.
 
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::doors::presence;
 use crate::state::admission::{Denial, Permit, Presentation};
-use spalla_shared::event::{DENIED_EVENT, Event, GRANTED_EVENT};
+use spalla_shared::audit::{AccessData, AuditAction, Who};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, DeviceId, GroupId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -25,50 +26,35 @@ pub(crate) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, 
 /// `source`: that of the reader's events.
 pub(crate) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, source: Arc<str>, decision: Result<Permit, Denial>) {
     let Presentation { reader, door, .. } = presentation;
-    let mut fields = vec![
-        ("credentialId", Value::from(presentation.credential.as_str())),
-        ("holder", presentation.holder.clone().map_or(Value::Null, Value::String)),
-        ("reader", Value::from(reader.as_str())),
-        ("door", Value::from(door.as_str())),
-        ("presentedAt", Value::from(presentation.at.to_rfc3339())),
-    ];
-    let mut add = |name: &'static str, text: Option<Arc<str>>| fields.extend(text.map(|text| (name, Value::String(text))));
-    let mut is_holder_in_doubt = false;
-    let (action, kind) = match decision {
-        Ok(permit) => {
-            add("grantId", permit.grant.map(|grant| grant.as_str().into()));
-            add("warning", permit.warning);
-            add("area", permit.area);
-            add("rule", permit.rule);
-            is_holder_in_doubt = permit.is_holder_in_doubt;
-            ("access.granted", GRANTED_EVENT)
+    let is_entry = if context.state.rules().audits_direction() { presentation.is_entry } else { None };
+    let presented = AccessData {
+        credential_id: Some(presentation.credential.as_str().into()),
+        holder: Who::of(presentation.holder.clone()),
+        reader: Some(reader.as_str().into()),
+        door: Some(door.as_str().into()),
+        presented_at: Some(presentation.at),
+        badge: presentation.badge.clone(),
+        number_id: presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)),
+        direction: is_entry.map(|enters| presence::direction_name(enters).into()),
+        ..AccessData::default()
+    };
+    let (action, kind, data) = match decision {
+        Ok(Permit { grant, warning, area, rule, is_holder_in_doubt, .. }) => {
+            let grant_id = grant.map(|grant| grant.as_str().into());
+            (
+                AuditAction::AccessGranted,
+                OwnEvent::AccessGranted,
+                AccessData { grant_id, warning, area, rule, is_holder_in_doubt, ..presented },
+            )
         }
-        Err(denial) => {
-            add("reason", Some(denial.reason));
-            add("area", denial.area);
-            add("rule", denial.rule);
-            ("access.denied", DENIED_EVENT)
+        Err(Denial { reason, area, rule, .. }) => {
+            (AuditAction::AccessDenied, OwnEvent::AccessDenied, AccessData { reason: Some(reason), area, rule, ..presented })
         }
     };
-    add("badge", presentation.badge.clone());
-    add("numberId", presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)));
-    if context.state.rules().audits_direction() {
-        add("direction", presentation.is_entry.map(|enters| Arc::from(presence::direction_name(enters))));
-    }
-    fields.extend(is_holder_in_doubt.then_some(("holderInDoubt", Value::Bool(true))));
-    let data = Value::object(fields);
+    let data = data.to_value();
     context.audit(Actor::device(reader), action, door.as_str(), data.clone());
-    let event = Event {
-        id: context.new_id("event").into(),
-        source,
-        kind: kind.into(),
-        subject: Some(door.as_str().into()),
-        time: context.now,
-        data,
-        extensions: Default::default(),
-    };
-    relay::enqueue_event(context, &event, None);
-    context.events.push_back(event);
+    let event = context.new_event(kind, source, Some(door.as_str().into()), data);
+    relay::raise(context, event, Receivers::AllGroups);
 }
 
 /// Repeats a decision of a site group in the mesh group: in its audit trail, and in where people are. Flows can emit events of the same type,
@@ -78,8 +64,8 @@ pub(crate) fn record_decision_of_site(context: &mut ApplyContext, site: &GroupId
     let (Some(reader), Some(door), Some(fields)) = (reader, &event.subject, event.data.as_object()) else { return };
     let mut fields = fields.clone();
     fields.insert("decidedBy".into(), Value::from(site.as_str()));
-    let is_granted = &*event.kind == GRANTED_EVENT;
-    let action = if is_granted { "access.granted" } else { "access.denied" };
+    let is_granted = event.is(OwnEvent::AccessGranted);
+    let action = if is_granted { AuditAction::AccessGranted } else { AuditAction::AccessDenied };
     context.audit(Actor::device(&reader), action, door, Value::Object(Arc::new(fields)));
 
     let (door, text) = (DeviceId::new(door), |name: &str| event.data.get(name).and_then(Value::as_str));

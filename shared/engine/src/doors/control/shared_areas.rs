@@ -15,6 +15,7 @@ use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{AreaAnswer, AreaQuestion, Denial, Presentation, WaitingAdmission};
 use crate::state::relay::RelayPayload;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -68,7 +69,7 @@ fn reserve(context: &mut ApplyContext, presentation: &Presentation) -> Result<Ar
         EntryCheck::Denied(reason, area) => return Err(Denial { area: Some(area), ..reason.into() }),
     };
     if let Some(reason) = interlock::conflict(context.state, context.now, door, None) {
-        context.audit(Actor::device(door), "device.refused", door.as_str(), Value::object([("interlock", Value::from(reason))]));
+        context.audit(Actor::device(door), AuditAction::DeviceRefused, door.as_str(), Value::object([("interlock", Value::from(reason))]));
         return Err("interlock".into());
     }
     // The site may open the door as long as it waits for this answer.

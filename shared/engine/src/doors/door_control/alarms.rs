@@ -9,16 +9,17 @@
 
 use super::openings::{FORCED_DELAY_MS, PASSAGE_MS, alarms_of, expect_passage, new_event, update};
 use crate::core::context::ApplyContext;
-use crate::core::relay;
+use crate::core::relay::{self, Receivers};
 use crate::doors::interlock::CONTACT_PROPERTY;
 use crate::doors::modes::observation::{REPORTS_MAX, Readings};
 use crate::doors::modes::{self, DoorMode};
 use crate::state::State;
 use crate::state::door_control::DoorWatch;
 use crate::state::precedence::Mode;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::{ADMITTED, EXIT_REQUESTED, Profile};
-use spalla_shared::event::{DEVICE_EVENTS, Event, TELEMETRY};
+use spalla_shared::event::{DEVICE_EVENTS, Event, OwnEvent, TELEMETRY};
 use spalla_shared::id::{Actor, DeviceId, NodeId};
 use spalla_shared::resource::{Device, Direction, DoorAlarms};
 use spalla_shared::time::Timestamp;
@@ -149,20 +150,18 @@ pub(crate) fn handle_due(context: &mut ApplyContext, door: &DeviceId) {
     let Some(watch) = context.state.door_control.watches.get(door).copied() else { return };
     let (now, alarms) = (context.now, alarms_of(context.state, door));
     let is_due = |at: Option<Timestamp>| at.is_some_and(|at| at <= now);
-    let alarm = match () {
-        () if is_due(watch.forced_at) => FORCED,
+    let (action, kind) = match () {
+        () if is_due(watch.forced_at) => (AuditAction::DoorForced, OwnEvent::DoorForced),
         () if !is_due(watch.held_at) => return,
         () if is_kept_open(context.state, door, now) => return update(context, door, |watch| watch.held_at = held_at(alarms, now)),
-        () => HELD,
+        () => (AuditAction::DoorHeld, OwnEvent::DoorHeld),
     };
     update(context, door, |watch| (watch.forced_at, watch.held_at, watch.has_alarm) = (None, None, true));
     let contact = context.state.devices.get(door).and_then(|declared| declared.device.contact.clone()).unwrap_or_else(|| door.clone());
     let data = Value::object([("door", Value::from(door.as_str())), ("at", Value::from(watch.reported_at.to_rfc3339()))]);
-    context.audit(Actor::device(&contact), &format!("door.{alarm}"), door.as_str(), data.clone());
-    let event = new_event(context, &format!("{DEVICE_EVENTS}{alarm}"), &contact, door, data);
-    context.send_to_cloud(OutboxClass::Alarm, event.clone());
-    relay::enqueue_event(context, &event, None);
-    context.events.push_back(event);
+    context.audit(Actor::device(&contact), action, door.as_str(), data.clone());
+    let event = new_event(context, kind, &contact, door, data);
+    relay::raise(context, event, Receivers::All(OutboxClass::Alarm));
 }
 
 /// Starts and ends the watches as the devices declare them.

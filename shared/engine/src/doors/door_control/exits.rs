@@ -10,6 +10,7 @@ use crate::doors::modes::enforcement;
 use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::precedence::Priority;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::EXIT_REQUESTED;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{Actor, DeviceId};
@@ -36,7 +37,7 @@ pub(super) fn handle(context: &mut ApplyContext, event: &Event, historical: bool
     };
     openings::expect_passage(context, &door, if is_late { event.time.min(context.now) } else { context.now });
     let data = Value::object([("at", Value::from(event.time.to_rfc3339())), ("opening", Value::String(outcome))]);
-    context.audit(Actor::device(&button), "door.exit-requested", door.as_str(), data);
+    context.audit(Actor::device(&button), AuditAction::DoorExitRequested, door.as_str(), data);
 }
 
 /// The device has opened the door by itself, or the door is held open: an opening for one passage would end that.

@@ -7,12 +7,11 @@ use crate::state::effect::{Effect, EffectClass, Request};
 use crate::state::relay::RelayPayload;
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::device::CommandSpec;
-use spalla_shared::event::{DOOR_OPENING_EVENT, Event};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::resource::DoorAlarms;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::collections::BTreeMap;
 
 /// How much later than the contact's report its explanation may arrive: they come from different devices.
 pub const FORCED_DELAY_MS: u64 = 2_000;
@@ -55,7 +54,7 @@ fn set_unlocked(context: &mut ApplyContext, door: &DeviceId, until: Option<Times
     let now = context.now;
     if context.state.group.site().is_none() {
         let data = Value::object([("until", until.map_or(Value::Null, |until| Value::Int(until.millis())))]);
-        let event = new_event(context, DOOR_OPENING_EVENT, door, door, data);
+        let event = new_event(context, OwnEvent::DoorOpening, door, door, data);
         relay::enqueue(context, &GroupId::of_site(&door.site()), RelayPayload::FlowEvent { event });
         return;
     }
@@ -87,14 +86,6 @@ pub(super) fn update(context: &mut ApplyContext, door: &DeviceId, change: impl F
     context.state.timers.extend(after.map(timer));
 }
 
-pub(crate) fn new_event(context: &mut ApplyContext, kind: &str, source: &DeviceId, door: &DeviceId, data: Value) -> Event {
-    Event {
-        id: context.new_id("event").into(),
-        source: format!("/sites/{}/devices/{}", source.site(), source.name()).into(),
-        kind: kind.into(),
-        subject: Some(door.as_str().into()),
-        time: context.now,
-        data,
-        extensions: BTreeMap::new(),
-    }
+pub(crate) fn new_event(context: &mut ApplyContext, kind: OwnEvent, source: &DeviceId, door: &DeviceId, data: Value) -> Event {
+    context.new_event(kind, format!("/sites/{}/devices/{}", source.site(), source.name()), Some(door.as_str().into()), data)
 }

@@ -12,6 +12,7 @@ use crate::doors::rules::policies::selects;
 use crate::doors::{rules, schedules};
 use crate::state::door_control::Unlocking;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::{Cover, DoorModeName, Profile};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode};
@@ -107,12 +108,12 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &HoldCommand) -> Reply
         HoldCommand::Start { until, reason, by, .. } => {
             check_hold(context, door, *until)?;
             let data = Value::object([("until", Value::from(until.to_rfc3339())), ("reason", Value::String(reason.clone()))]);
-            context.audit(by.clone(), "door.hold-started", door.as_str(), data);
+            context.audit(by.clone(), AuditAction::DoorHoldStarted, door.as_str(), data);
             Some(*until)
         }
         HoldCommand::End { .. } if held_until.is_none() => return Ok(Accepted::Duplicate),
         HoldCommand::End { by, .. } => {
-            context.audit(by.clone(), "door.hold-ended", door.as_str(), Value::empty_object());
+            context.audit(by.clone(), AuditAction::DoorHoldEnded, door.as_str(), Value::empty_object());
             None
         }
     };
@@ -172,7 +173,7 @@ fn settle(context: &mut ApplyContext, door: &DeviceId, first_person: Option<&str
     let before = known(context.state, door);
     let after = next_state(context.state, door, before, first_person.is_some(), context.now);
     if before.held_until.is_some() && after.held_until.is_none() {
-        context.audit(Actor::system(), "door.hold-ended", door.as_str(), Value::empty_object());
+        context.audit(Actor::system(), AuditAction::DoorHoldEnded, door.as_str(), Value::empty_object());
     }
     store(context, door, before, after, first_person);
 }
@@ -191,9 +192,9 @@ fn store(context: &mut ApplyContext, door: &DeviceId, before: Unlocking, after: 
         (None, Some(until)) => {
             let person = first_person.map(|person| ("person", Value::from(person)));
             let data = Value::object([("until", Value::from(until.to_rfc3339()))].into_iter().chain(person));
-            context.audit(Actor::system(), "door.schedule-started", door.as_str(), data);
+            context.audit(Actor::system(), AuditAction::DoorScheduleStarted, door.as_str(), data);
         }
-        (Some(_), None) => context.audit(Actor::system(), "door.schedule-ended", door.as_str(), Value::empty_object()),
+        (Some(_), None) => context.audit(Actor::system(), AuditAction::DoorScheduleEnded, door.as_str(), Value::empty_object()),
         _ => {}
     }
     if before.until().is_some() && after.until().is_none() {

@@ -12,6 +12,7 @@ use crate::state::changes::Topic;
 use crate::state::door_mode::{Alert, DoorStatus, DoorTask};
 use crate::state::work_item::WorkItemKind;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, DeviceId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -80,7 +81,7 @@ pub(crate) fn review(context: &mut ApplyContext) {
             }
             task => {
                 if let Some(item) = task.and_then(|task| work_items::close(context, &task.item)) {
-                    context.audit(Actor::system(), "work-item.withdrawn", item.id.as_str(), Value::empty_object());
+                    context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, item.id.as_str(), Value::empty_object());
                 }
                 has_new.then(|| create(context, mode, &doors))
             }

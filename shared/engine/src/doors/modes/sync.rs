@@ -13,6 +13,7 @@ use crate::state::door_mode::{Answer, DoorStatus, HeldCommand, Observation, Send
 use crate::state::effect::{AckStage, Effect, Owner, Request};
 use crate::state::precedence::{self, Mode, Priority};
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::device::{CommandClass, CommandSpec, ModeCommand, OPENING_EXPIRY_MAX_MS};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::problem::Problem;
@@ -83,7 +84,7 @@ fn end_hold_in_lockdown(context: &mut ApplyContext, id: &DeviceId) {
     let is_locked_down = context.state.door_modes.orders_for(id, DoorMode::LockedDown).next().is_some();
     let unlocking = context.state.door_control.unlocking.get_mut(id).filter(|_| is_locked_down);
     if unlocking.and_then(|unlocking| unlocking.held_until.take()).is_some() {
-        context.audit(Actor::system(), "door.hold-ended", id.as_str(), Value::object([("reason", Value::from("lockdown"))]));
+        context.audit(Actor::system(), AuditAction::DoorHoldEnded, id.as_str(), Value::object([("reason", Value::from("lockdown"))]));
     }
 }
 
@@ -145,7 +146,7 @@ fn withdraw(context: &mut ApplyContext, id: &DeviceId, status: &mut DoorStatus) 
     let Some(effect) = context.close_effect(sending.effect) else { return };
     let Request::DeviceCommand { command, .. } = effect.request else { return };
     let data = Value::object([("key", Value::String(effect.key)), ("command", Value::String(command))]);
-    context.audit(Actor::system(), "effect.withdrawn", id.as_str(), data);
+    context.audit(Actor::system(), AuditAction::EffectWithdrawn, id.as_str(), data);
 }
 
 /// Forgets what the door has answered, because it may have lost its mode since.

@@ -9,6 +9,7 @@ use crate::record::RecordBody;
 use crate::state::effect::Owner;
 use crate::state::relay::{RelayItem, RelayPayload};
 use crate::{ApplyOutput, RelayCommand, apply};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::resource::{Device, Resource};
 use spalla_shared::semantics::DOORS;
@@ -500,7 +501,7 @@ fn alarm_is_raised_when_the_list_of_people_is_full() {
     report(&mut log, PASSED_EVENT, "door-1", r#"{"holder":"first"}"#);
     let first = log.state.presence["first"].clone();
     log.state.presence = (0..PEOPLE_MAX).map(|n| (Arc::from(format!("p{n}")), first.clone())).collect();
-    let alarms = |log: &Log| log.state.outbox.items.iter().filter(|item| &*item.event.kind == LIST_FULL).count();
+    let alarms = |log: &Log| log.state.outbox.items.iter().filter(|item| item.event.is(OwnEvent::PresenceListFull)).count();
     report(&mut log, PASSED_EVENT, "door-1", r#"{"holder":"missing"}"#);
     assert_eq!(alarms(&log), 1);
     report(&mut log, PASSED_EVENT, "door-1", r#"{"holder":"another"}"#);

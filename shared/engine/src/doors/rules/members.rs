@@ -9,6 +9,7 @@ use crate::state::access_rules::MembersChange;
 use crate::state::pending_change::Change;
 use crate::state::person_change::Field;
 use crate::state::provenance::Source;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{AccessRule, Resource};
 use spalla_shared::value::Value;
@@ -71,7 +72,7 @@ pub(crate) fn remove_person(context: &mut ApplyContext, id: &Arc<str>, by: &Acto
         let Some(mut rule) = context.state.access_rules.rules.get(&name).map(|rule| AccessRule::clone(rule)) else { continue };
         rule.people.remove(id);
         let rule = Some(rule).filter(|rule| rule.everybody || rule.names_somebody());
-        let action = if rule.is_some() { "resource.deployed" } else { "resource.deleted" };
+        let action = if rule.is_some() { AuditAction::ResourceDeployed } else { AuditAction::ResourceDeleted };
         context.state.set_access_rule(&name, rule);
         context.audit_resource(by.clone(), action, ("access-rule", &name), Value::object([("reason", Value::from("person-deleted"))]));
     }

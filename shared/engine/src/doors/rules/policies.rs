@@ -8,6 +8,7 @@ use crate::entry_budget::EntryBudget;
 use crate::flows::policy::{self, Facts, Subject, matches_pattern};
 use crate::state::State;
 use crate::state::credential::Grant;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, InstanceId};
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode, PolicyScope, Requirements};
@@ -23,7 +24,7 @@ pub fn record(context: &mut ApplyContext, person: &str, door: &DeviceId, decisio
     let (Some(declared), Some(holder)) = (state.access_rules.rules.get(rule), state.people.get(person)) else { return };
     let mut budget = EntryBudget::new();
     let mut found = Vec::new();
-    for (mode, action) in [(PolicyMode::Enforce, "policy.denied"), (PolicyMode::Monitor, "policy.would-deny")] {
+    for (mode, action) in [(PolicyMode::Enforce, AuditAction::PolicyDenied), (PolicyMode::Monitor, AuditAction::PolicyWouldDeny)] {
         for policy in at_door(state, mode, door) {
             let reason = objection(state, policy, (declared, holder, door), context.now, &mut budget);
             found.extend(reason.map(|reason| (action, policy.name.clone(), reason)));

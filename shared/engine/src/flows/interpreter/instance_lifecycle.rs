@@ -12,6 +12,7 @@ use crate::state::effect::Owner;
 use crate::state::instance::{Frame, Instance, NextStep, PolicyHistory, StepBudget, TaskList, Timeout, TimeoutKind, Token, Wait};
 use crate::state::lineage::Lineage;
 use crate::state::{State, Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{FlowKey, Plan, Template};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
@@ -136,7 +137,7 @@ impl Interpreter<'_, '_> {
             input,
             by: new.by.clone(),
         });
-        self.context.audit(new.by, "instance.started", id.as_str(), Value::object([("flow", Value::from(new.flow.to_string()))]));
+        self.context.audit(new.by, AuditAction::InstanceStarted, id.as_str(), Value::object([("flow", Value::from(new.flow.to_string()))]));
         self.host.instance_started(self.context, &id);
         self.emit_instance_event(&id, "started", Value::Null);
         self.queue.push_back((id.clone(), number));
@@ -256,16 +257,18 @@ impl Interpreter<'_, '_> {
             self.cancel_timeout(id, timeout);
         }
         let counters = &mut self.context.state.counters;
-        let (transition, count) = match status {
-            InstanceStatus::Faulted => ("faulted", &mut counters.faulted),
-            InstanceStatus::Cancelled => ("cancelled", &mut counters.cancelled),
-            InstanceStatus::Completed | InstanceStatus::Running | InstanceStatus::Suspended => ("completed", &mut counters.completed),
+        let (transition, action, count) = match status {
+            InstanceStatus::Faulted => ("faulted", AuditAction::InstanceFaulted, &mut counters.faulted),
+            InstanceStatus::Cancelled => ("cancelled", AuditAction::InstanceCancelled, &mut counters.cancelled),
+            InstanceStatus::Completed | InstanceStatus::Running | InstanceStatus::Suspended => {
+                ("completed", AuditAction::InstanceCompleted, &mut counters.completed)
+            }
         };
         *count += 1;
         let error = problem.as_ref().map(Problem::to_value);
         let ended = RecordBody::InstanceEnded { instance: id.clone(), status, output: output.clone(), problem: error.clone(), site };
         self.context.record(ended);
-        self.context.audit(Actor::flow(id), &format!("instance.{transition}"), id.as_str(), error.clone().unwrap_or_default());
+        self.context.audit(Actor::flow(id), action, id.as_str(), error.clone().unwrap_or_default());
         self.emit_instance_end(&instance, transition, &output, error);
         if let Some(parent) = instance.parent.clone() {
             let result = match (status, problem) {

@@ -7,6 +7,7 @@ use crate::core::trace;
 use crate::flows::{policy, restore};
 use crate::record::InstanceStatus;
 use crate::state::instance::{Frame, NextStep, Wait};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::Then;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
@@ -23,30 +24,31 @@ pub fn handle(interpreter: &mut Interpreter, id: &InstanceId, action: &OperatorA
         OperatorAction::Skip { output } => !output.is_null() && *output != Value::empty_object(),
         _ => false,
     };
-    let (name, data) = match action {
-        OperatorAction::Cancel { reason } => ("cancel", Value::String(reason.clone())),
+    let (audit_action, data) = match action {
+        OperatorAction::Cancel { reason } => (AuditAction::OperatorCancel, Value::String(reason.clone())),
         OperatorAction::Suspend if status == InstanceStatus::Suspended => return Ok(Accepted::Duplicate),
-        OperatorAction::Suspend => ("suspend", Value::Null),
+        OperatorAction::Suspend => (AuditAction::OperatorSuspend, Value::Null),
         OperatorAction::Resume if status != InstanceStatus::Suspended => {
             return Err(Rejection::new("conflict", format!("instance {id} is not suspended")));
         }
-        OperatorAction::Resume => ("resume", Value::Null),
+        OperatorAction::Resume => (AuditAction::OperatorResume, Value::Null),
         OperatorAction::Retry | OperatorAction::Skip { .. } if instance.incident.is_none() => {
             return Err(Rejection::new("conflict", format!("instance {id} has no incident")));
         }
-        OperatorAction::Retry => ("retry", Value::Null),
+        OperatorAction::Retry => (AuditAction::OperatorRetry, Value::Null),
         OperatorAction::Trust if instance.lineage.doubt.is_none() => return Ok(Accepted::Duplicate),
-        OperatorAction::Trust => ("trust", Value::Null),
+        OperatorAction::Trust => (AuditAction::OperatorTrust, Value::Null),
         OperatorAction::Skip { output } => {
             check_value_size(output, VALUE_SIZE_MAX, "output")?;
-            ("skip", output.clone())
+            (AuditAction::OperatorSkip, output.clone())
         }
         OperatorAction::SetContext { context } => {
             check_value_size(context, CONTEXT_SIZE_MAX, "$context")?;
-            ("set-context", context.clone())
+            (AuditAction::OperatorSetContext, context.clone())
         }
     };
-    interpreter.context.audit(by.clone(), &format!("operator.{name}"), id.as_str(), data);
+    interpreter.context.audit(by.clone(), audit_action, id.as_str(), data);
+    let name = audit_action.as_str().trim_start_matches("operator.");
     trace::record_operator_action(interpreter.context, id, name, by);
     if changes_data {
         policy::record_changed_data(interpreter.context, id);

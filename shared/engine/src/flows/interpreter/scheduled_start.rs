@@ -6,6 +6,7 @@ use crate::flows::{restore, schedule};
 use crate::state::PartialMatch;
 use crate::state::interests::{matches_statically, may_match_without_type};
 use crate::state::lineage::Lineage;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{EventFilter, EventSelection, FlowKey, Plan, Schedule};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
@@ -78,7 +79,7 @@ impl Interpreter<'_, '_> {
                 let context = &mut *self.context;
                 context.state.counters.rejected += 1;
                 let data = Value::object([("code", Value::String(rejection.code)), ("message", Value::String(rejection.message))]);
-                context.audit(Actor::system(), "instance.start-rejected", flow.to_string(), data);
+                context.audit(Actor::system(), AuditAction::InstanceStartRejected, flow.to_string(), data);
                 None
             }
         }

@@ -5,6 +5,7 @@ use crate::record::InstanceStatus;
 use crate::state::effect::Owner;
 use crate::state::instance::{Frame, NextStep, TaskFrame, TaskProgress, Timeout, TimeoutKind, Wait};
 use crate::state::{Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::TaskKind;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
@@ -64,7 +65,7 @@ impl Interpreter<'_, '_> {
     fn open_incident(&mut self, cursor: Cursor, problem: Problem) {
         self.trace(&cursor, "incident", problem.to_value());
         let (id, subject) = (cursor.id.clone(), format!("{}{}", cursor.id, problem.instance.as_deref().unwrap_or_default()));
-        self.context.audit(Actor::flow(&id), "instance.incident", subject, problem.to_value());
+        self.context.audit(Actor::flow(&id), AuditAction::InstanceIncident, subject, problem.to_value());
         self.report_incident(&cursor, &problem);
         let at = self.context.now;
         self.park(cursor, Wait::Incident { at, problem: Box::new(problem) });

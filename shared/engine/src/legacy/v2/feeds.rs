@@ -4,6 +4,7 @@ use crate::core::context::ApplyContext;
 use crate::people::badges::lookup;
 use crate::people::lifecycle::declare;
 use crate::state::changes::Topic;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::connector::Connection;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Person;
@@ -50,17 +51,17 @@ pub(crate) fn update(
     if returns && known.as_ref().is_some_and(|known| !known.is_active()) {
         person.active = Some(true);
     }
-    write(context, connection, &person, if known.is_some() { "person.updated" } else { "person.added" });
+    write(context, connection, &person, if known.is_some() { AuditAction::PersonUpdated } else { AuditAction::PersonAdded });
     given.into_iter().cloned().collect()
 }
 
 pub(crate) fn deactivate(context: &mut ApplyContext, connection: &Connection, id: &Arc<str>) {
     if let Some(person) = context.state.people.get(id).cloned() {
-        write(context, connection, &Person { active: Some(false), ..person }, "person.deactivated");
+        write(context, connection, &Person { active: Some(false), ..person }, AuditAction::PersonDeactivated);
     }
 }
 
-fn write(context: &mut ApplyContext, connection: &Connection, person: &Person, action: &str) {
+fn write(context: &mut ApplyContext, connection: &Connection, person: &Person, action: AuditAction) {
     let by = Actor::connection(&connection.name);
     if declare(context, person, &by) {
         context.audit(by, action, Actor::user(&person.id).as_str(), Value::empty_object());

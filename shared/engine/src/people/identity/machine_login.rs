@@ -8,6 +8,7 @@ use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::identity::{MachineLogin, MachineLoginAnswer};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -46,7 +47,7 @@ pub(super) fn answer(context: &mut ApplyContext, code: &Arc<str>, person: &Arc<s
     }
     login.answer = answer;
     let data = Value::object([("address", Value::String(login.address.clone())), ("machine", Value::String(login.name.clone()))]);
-    let action = if allow { "machine-login.allowed" } else { "machine-login.refused" };
+    let action = if allow { AuditAction::MachineLoginAllowed } else { AuditAction::MachineLoginRefused };
     context.audit(Actor::user(person), action, format!("user:{person}"), data);
     Ok(Accepted::Applied)
 }

@@ -5,6 +5,7 @@ use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::identity::Passkey;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -30,7 +31,7 @@ pub(super) fn add(context: &mut ApplyContext, person: &Arc<str>, passkey: &Passk
         return Err(Rejection::new("limit", format!("there are {PASSKEYS_PER_PERSON_MAX} passkeys, the maximum: remove one first")));
     }
     passkeys.push(passkey.clone());
-    audit(context, person, "passkey.added", &passkey.name);
+    audit(context, person, AuditAction::PasskeyAdded, &passkey.name);
     Ok(Accepted::Applied)
 }
 
@@ -38,10 +39,10 @@ pub(super) fn remove(context: &mut ApplyContext, person: &Arc<str>, id: &Arc<str
     let passkeys = context.state.identity.accounts.get_mut(person).map(|account| &mut account.passkeys);
     let removed = passkeys.and_then(|passkeys| Some(passkeys.remove(passkeys.iter().position(|passkey| passkey.id == *id)?)));
     let Some(removed) = removed else { return Err(Rejection::new("not-found", "there is no such passkey: it was removed already")) };
-    audit(context, person, "passkey.removed", &removed.name);
+    audit(context, person, AuditAction::PasskeyRemoved, &removed.name);
     Ok(Accepted::Applied)
 }
 
-fn audit(context: &mut ApplyContext, person: &Arc<str>, action: &str, name: &Arc<str>) {
+fn audit(context: &mut ApplyContext, person: &Arc<str>, action: AuditAction, name: &Arc<str>) {
     context.audit(Actor::user(person), action, format!("user:{person}"), Value::object([("name", Value::String(name.clone()))]));
 }

@@ -5,6 +5,7 @@ use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::provenance::ProvidedGroup;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -32,6 +33,6 @@ pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&P
         context.changed(Topic::Resources);
     }
     let name = group.map_or(Value::Null, |group| Value::String(group.name.clone()));
-    context.audit(by.clone(), "role.group-named", format!("role:{role}"), Value::object([("group", name)]));
+    context.audit(by.clone(), AuditAction::RoleGroupNamed, format!("role:{role}"), Value::object([("group", name)]));
     Ok(Accepted::Applied)
 }

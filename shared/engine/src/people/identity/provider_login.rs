@@ -9,6 +9,7 @@ use crate::state::State;
 use crate::state::identity::ProviderLink;
 use crate::state::person_change::Field;
 use crate::state::provenance::{self, Source};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -65,7 +66,7 @@ fn set_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earlier
     if let Some(person) = context.state.people.get(id).filter(|_| is_changed) {
         let names = Value::array(person.roles.iter().cloned().map(Value::String).collect());
         context.state.declared_index = context.index;
-        context.audit(Actor::user(id), "person.roles-provided", format!("user:{id}"), Value::object([("roles", names)]));
+        context.audit(Actor::user(id), AuditAction::PersonRolesProvided, format!("user:{id}"), Value::object([("roles", names)]));
     }
 }
 

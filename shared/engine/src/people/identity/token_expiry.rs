@@ -2,11 +2,13 @@
 //! the token is renewed or removed.
 
 use crate::core::context::ApplyContext;
+use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::state::identity::{ApiToken, TOKEN_NOTICE_MS, TOKEN_REMINDER_MS, TokenNotice};
 use crate::state::{Timer, TimerKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{Event, TOKEN_EXPIRING, TOKEN_EXPIRY_ENDED};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -65,26 +67,17 @@ fn announce(context: &mut ApplyContext, token: &ApiToken) {
         .identity
         .token_notices
         .insert(name.clone(), TokenNotice { task, expires_at: token.expires_at, announced_at: context.now });
-    publish(context, OutboxClass::Alarm, TOKEN_EXPIRING, name, data);
+    publish(context, OutboxClass::Alarm, OwnEvent::TokenExpiring, name, data);
 }
 
 fn withdraw(context: &mut ApplyContext, name: &Arc<str>, notice: &TokenNotice) {
     if context.state.work_items.remove(&notice.task).is_some() {
-        context.audit(Actor::system(), "work-item.withdrawn", notice.task.as_str(), Value::empty_object());
+        context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, notice.task.as_str(), Value::empty_object());
     }
-    publish(context, OutboxClass::State, TOKEN_EXPIRY_ENDED, name, Value::object([("token", Value::String(name.clone()))]));
+    publish(context, OutboxClass::State, OwnEvent::TokenExpiryEnded, name, Value::object([("token", Value::String(name.clone()))]));
 }
 
-fn publish(context: &mut ApplyContext, class: OutboxClass, kind: &str, name: &Arc<str>, data: Value) {
-    let event = Event {
-        id: context.new_id("event").into(),
-        source: format!("/tokens/{name}").into(),
-        kind: kind.into(),
-        subject: Some(name.clone()),
-        time: context.now,
-        data,
-        extensions: Default::default(),
-    };
-    context.send_to_cloud(class, event.clone());
-    context.events.push_back(event);
+fn publish(context: &mut ApplyContext, class: OutboxClass, kind: OwnEvent, name: &Arc<str>, data: Value) {
+    let event = context.new_event(kind, format!("/tokens/{name}"), Some(name.clone()), data);
+    relay::raise(context, event, Receivers::GroupAndCloud(class));
 }

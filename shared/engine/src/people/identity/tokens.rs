@@ -7,6 +7,7 @@ use crate::core::context::ApplyContext;
 use crate::core::standing::{has_standing, humans_behind};
 use crate::state::State;
 use crate::state::identity::{ApiToken, CLOUD_TOKEN, TokenChange, TokenKind};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -76,7 +77,7 @@ pub(crate) fn change(context: &mut ApplyContext, change: &TokenChange, by: &Acto
     if new_hash.is_some() {
         void_codes_of(context.state, name);
     }
-    context.audit(by.clone(), "token.renewed", name, data);
+    context.audit(by.clone(), AuditAction::TokenRenewed, name, data);
     token_expiry::review(context);
     Ok(Accepted::Applied)
 }
@@ -96,7 +97,7 @@ pub(super) fn add(context: &mut ApplyContext, hash: &Arc<str>, token: &ApiToken)
         forget(context.state, &token.name);
     }
     context.state.identity.api_tokens.insert(hash.clone(), ApiToken { kind, ..token.clone() });
-    context.audit(token.by.clone(), "token.created", &token.name, Value::object(data));
+    context.audit(token.by.clone(), AuditAction::TokenCreated, &token.name, Value::object(data));
     token_expiry::review(context);
     Ok(Accepted::Applied)
 }
@@ -120,7 +121,7 @@ pub(super) fn remove(context: &mut ApplyContext, name: &Arc<str>, by: &Actor) ->
         return Err(Rejection::new("not-found", format!("there is no API token `{name}`: it was removed or has expired")));
     }
     forget(context.state, name);
-    context.audit(by.clone(), "token.removed", name, Value::empty_object());
+    context.audit(by.clone(), AuditAction::TokenRemoved, name, Value::empty_object());
     token_expiry::review(context);
     Ok(Accepted::Applied)
 }

@@ -3,7 +3,7 @@
 
 use super::{DroppedAudit, Outbox};
 use spalla_shared::cloud_messages::{OutboxClass, OutboxItem};
-use spalla_shared::event::Event;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -16,10 +16,6 @@ pub const OUTBOX_SIZE_MAX: usize = 64 * 1024 * 1024;
 pub const OUTBOX_LEN_MAX_WITHOUT_CLOUD: usize = 1_000;
 /// The share of the outbox that is dropped at once, as a divisor: a drop can scan the whole outbox.
 const DROP_DIVISOR: usize = 100;
-/// Type of the event that names dropped items. Data: `{from, to, count, ranges: [[from, to], …]}` with sequence numbers of the outbox, and
-/// `audit: {from, to}` with the sequence numbers of dropped audit records, which any gateway can still provide. Alarms that were kept can
-/// have a number within a range: they are sent.
-pub const DROPPED: &str = "spalla.uplink.dropped";
 
 impl Outbox {
     /// The epoch survives a recovery, after which the first lease is still to come.
@@ -102,7 +98,7 @@ impl Outbox {
         let event = Event {
             id: format!("dropped-{from}-{to}").into(),
             source: format!("/groups/{group}/outbox").into(),
-            kind: DROPPED.into(),
+            kind: OwnEvent::UplinkDropped.as_str().into(),
             subject: None,
             time: now,
             data: Value::object(data),
@@ -167,7 +163,10 @@ mod tests {
         }
         let outbox = &context.state.outbox;
         let last = outbox.items.back().unwrap();
-        assert_eq!((last.seq, last.class, &*last.event.kind), (OUTBOX_LEN_MAX as u64 + 2, OutboxClass::Audit, DROPPED));
+        assert_eq!(
+            (last.seq, last.class, &*last.event.kind),
+            (OUTBOX_LEN_MAX as u64 + 2, OutboxClass::Audit, OwnEvent::UplinkDropped.as_str())
+        );
         assert_eq!(last.event.data.to_json(), r#"{"count":1000,"from":2,"ranges":[[2,2],[4,1002]],"to":1002}"#);
         assert_eq!(outbox.items.iter().take(3).map(|item| item.seq).collect::<Vec<_>>(), [1, 3, 1003]);
         assert!(outbox.items.len() <= OUTBOX_LEN_MAX);
@@ -215,12 +214,12 @@ mod tests {
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(5));
         context.send_to_cloud(OutboxClass::State, event(Value::Null));
         for _ in 0..20 * OUTBOX_LEN_MAX_WITHOUT_CLOUD {
-            context.audit(Actor::system(), "test", "x", Value::Null);
+            context.audit(Actor::system(), spalla_shared::audit::AuditAction::Note, "x", Value::Null);
             assert!(context.state.outbox.items.len() <= OUTBOX_LEN_MAX_WITHOUT_CLOUD);
             context.records.clear();
         }
         let outbox = &mut context.state.outbox;
-        let notice = outbox.items.iter().rfind(|item| &*item.event.kind == DROPPED).unwrap().clone();
+        let notice = outbox.items.iter().rfind(|item| item.event.is(OwnEvent::UplinkDropped)).unwrap().clone();
         let oldest = outbox.items.front().unwrap().clone();
         let range = notice.event.data.get("ranges").unwrap().to_json();
         assert_eq!(range, format!("[[1,{}]]", oldest.seq - 1), "the notice covers everything before the oldest item");

@@ -29,10 +29,9 @@ impl Interpreter<'_, '_> {
         self.host.event_emitted(self.context, &cursor.id, &event);
         self.events_total += 1;
         let life_safety = cursor.plan.life_safety;
-        self.context.send_to_cloud(if life_safety { OutboxClass::Alarm } else { OutboxClass::State }, event.clone());
-        relay::enqueue_event(self.context, &event, None);
+        let class = if life_safety { OutboxClass::Alarm } else { OutboxClass::State };
         let value = event.to_value();
-        self.context.events.push_back(event);
+        relay::raise(self.context, event, relay::Receivers::All(class));
         Step::Continue(cursor, NextStep::Done { value })
     }
 

@@ -7,7 +7,7 @@ use crate::state::identity::{ApiToken, TokenChange, TokenKind};
 use crate::state::{Node, State};
 use crate::{Command, Entry, apply};
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::{TOKEN_EXPIRING, TOKEN_EXPIRY_ENDED};
+use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::semantics::{GOVERNANCE, RELEASED};
 use spalla_shared::time::Timestamp;
@@ -79,7 +79,7 @@ fn tokens_of_the_release_get_their_owners_and_notices_with_the_upgrade() {
     state.nodes.insert(NodeId(1), Node { site: "hq".into(), boot: 1, version: "1".into(), api: None, up_at: Timestamp(0) });
     run(&mut state, 20, Command::ReportSemantics { node: NodeId(1), semantics: GOVERNANCE });
     run(&mut state, 20, Command::EnableSemantics { version: GOVERNANCE });
-    assert_eq!(count(&state, OutboxClass::Alarm, TOKEN_EXPIRING), 1);
+    assert_eq!(count(&state, OutboxClass::Alarm, OwnEvent::TokenExpiring.as_str()), 1);
     remove(&mut state, "own");
     send(&mut state, 0, IdentityCommand::SetPassword { person: "max".into(), password_hash: None, by: Actor::system() }).unwrap();
     let names: Vec<&str> = state.identity.api_tokens.values().map(|token| &*token.name).collect();
@@ -106,7 +106,7 @@ fn a_token_that_is_renewed_every_day_for_a_short_time_raises_no_alarm() {
         let change = TokenChange::Renew { name: "erp".into(), hash: "erp".into(), until, new_hash: None, to_service: false };
         run(&mut state, day, Command::Identity(IdentityCommand::ChangeApiToken { change, by: "token:erp".into() }));
     }
-    assert_eq!(count(&state, OutboxClass::Alarm, TOKEN_EXPIRING), 0);
+    assert_eq!(count(&state, OutboxClass::Alarm, OwnEvent::TokenExpiring.as_str()), 0);
 }
 
 #[test]
@@ -127,7 +127,11 @@ fn people_are_warned_a_week_before_the_end_of_a_token_for_a_month() {
     add(&mut state, "entra", "local:1", 30);
     for (day, alarms, tasks) in [(22, 0, 0), (23, 1, 1), (29, 1, 1), (30, 2, 1), (60, 2, 0)] {
         run(&mut state, day, Command::TimersDue);
-        assert_eq!((count(&state, OutboxClass::Alarm, TOKEN_EXPIRING), state.work_items.len()), (alarms, tasks), "day {day}");
+        assert_eq!(
+            (count(&state, OutboxClass::Alarm, OwnEvent::TokenExpiring.as_str()), state.work_items.len()),
+            (alarms, tasks),
+            "day {day}"
+        );
     }
 }
 
@@ -138,12 +142,16 @@ fn people_are_warned_a_month_before_a_token_ends_until_it_is_renewed() {
     add(&mut state, "short", "local:1", 7);
     for (day, alarms) in [(334, 0), (335, 1), (357, 1), (358, 2), (365, 3), (380, 3)] {
         run(&mut state, day, Command::TimersDue);
-        assert_eq!((count(&state, OutboxClass::Alarm, TOKEN_EXPIRING), state.work_items.len()), (alarms, alarms.min(1)), "day {day}");
+        assert_eq!(
+            (count(&state, OutboxClass::Alarm, OwnEvent::TokenExpiring.as_str()), state.work_items.len()),
+            (alarms, alarms.min(1)),
+            "day {day}"
+        );
     }
     renew(&mut state, "entra", "user:anna", None, false).unwrap();
-    assert_eq!((count(&state, OutboxClass::State, TOKEN_EXPIRY_ENDED), state.work_items.len()), (1, 0));
+    assert_eq!((count(&state, OutboxClass::State, OwnEvent::TokenExpiryEnded.as_str()), state.work_items.len()), (1, 0));
     run(&mut state, 380 + 335, Command::TimersDue);
-    assert_eq!(count(&state, OutboxClass::Alarm, TOKEN_EXPIRING), 4);
+    assert_eq!(count(&state, OutboxClass::Alarm, OwnEvent::TokenExpiring.as_str()), 4);
     remove(&mut state, "entra");
     assert!(state.work_items.is_empty() && state.identity.token_notices.is_empty() && state.identity.token_review_at.is_none());
 }
