@@ -17,6 +17,9 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
+/// The semantics version of release 0.1.0, for tests of `legacy::v2`.
+pub(crate) const SECOND_VERSION: u32 = 2;
+
 /// Node 1 at site `hq`, boot 1. Doors `hq/door-1` and `hq/door-2` (group `doors`) are connected to it, `hq/door-3` (group `doors`) is
 /// offline. Reader `hq/reader` opens `hq/door-1`. Area `main` has door-1. Anna and Ben are guards, Cem is not.
 pub fn test_state() -> State {

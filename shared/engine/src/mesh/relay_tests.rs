@@ -2,6 +2,7 @@ use crate::State;
 use crate::command::{Accepted, Command, Entry, FlowSelector, RelayCommand, SiteCommand, WorkItemAction};
 use crate::core::context::ApplyContext;
 use crate::core::relay::*;
+use crate::fixture::SECOND_VERSION;
 use crate::record::RecordBody;
 use crate::state::effect::Owner;
 use crate::state::relay::{ITEMS_LEN_MAX, RelayItem};
@@ -13,7 +14,6 @@ use spalla_shared::event::Event;
 use spalla_shared::id::GroupId;
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::semantics::DOORS;
-use spalla_shared::semantics::RELEASED;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
@@ -356,7 +356,7 @@ fn costly_filters_keep_no_event_from_the_group_of_another_flow() {
         let costly = (0..30).map(|number| starts_on(&format!("costly-{number}"), scope, "[range(200000)] == ."));
         let mut pair = GroupPair::new(&costly.chain([starts_on("usual", scope, ". != 7")]).collect::<Vec<_>>());
         let event = Event { kind: "first".into(), ..webhook_event("1") };
-        for (semantics, is_needed) in [(RELEASED, false), (DOORS, true)] {
+        for (semantics, is_needed) in [(SECOND_VERSION, false), (DOORS, true)] {
             let state = &mut pair.mesh.state;
             state.semantics = semantics;
             assert_eq!(needs_relayed_event(state, &event), is_needed, "{scope}");

@@ -3,11 +3,12 @@
 use super::harness::{Harness, named};
 use crate::Command;
 use crate::declare::validation;
+use crate::fixture::SECOND_VERSION;
 use crate::mesh::connectivity::OUTAGES_MAX;
 use spalla_shared::flow::plan::{AttributeMatch, TaskKind};
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::read;
-use spalla_shared::semantics::{RELEASED, VERSION};
+use spalla_shared::semantics::VERSION;
 use std::fs::{read_dir, read_to_string};
 
 const CONFIG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../config");
@@ -43,7 +44,7 @@ fn a_flow_that_exhausts_the_budget_of_an_entry_hides_its_event_from_no_other() {
     let correlated = listen("{ with: { type: back }, correlate: { door: { from: .data.door, expect: .door } } }");
     let scheduled = "schedule: { on: { one: { with: { type: back, data: '${ .door == 7 }' } } } }\ndo: [ { one: { set: { a: 1 } } } ]";
     for (flow, waiting) in [(&*in_with, 20), (&correlated, 20), (scheduled, 0)] {
-        for (semantics, is_complete) in [(RELEASED, false), (VERSION, true)] {
+        for (semantics, is_complete) in [(SECOND_VERSION, false), (VERSION, true)] {
             let mut group = Harness { check_replica: false, ..Harness::new(&[&greedy, &named("flow", flow)]) };
             group.state.semantics = semantics;
             (0..30).for_each(|_| drop(group.start_named("greedy", "{}")));

@@ -3,6 +3,7 @@ use crate::command::{Accepted, ChangeCommand, Checked, Command, FlowAction, Iden
 use crate::declare::change_control::required_approvals;
 use crate::declare::proposal::{CHANGES_MAX, DIRECTORY_CHANGES_MAX};
 use crate::declare::validation;
+use crate::fixture::SECOND_VERSION;
 use crate::fixture::test_state;
 use crate::state::identity::{ApiToken, TokenChange, TokenKind};
 use crate::state::pending_change::Change;
@@ -12,7 +13,7 @@ use crate::tests::harness::{Harness, named};
 use spalla_shared::id::Actor;
 use spalla_shared::resource;
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::semantics::{BASELINE, GOVERNANCE, RELEASED};
+use spalla_shared::semantics::{BASELINE, GOVERNANCE};
 use spalla_shared::verb::Verb;
 
 const FOUR_EYES: &str = "
@@ -292,7 +293,7 @@ fn a_service_token_waits_and_a_personal_one_does_not() {
 #[test]
 fn a_change_that_waited_under_the_release_can_be_approved_afterwards_but_not_by_its_proposer() {
     let mut harness = with_control(1);
-    harness.state.semantics = RELEASED;
+    harness.state.semantics = SECOND_VERSION;
     propose(&mut harness, "{ kind: person, id: cem, roles: [ guard ] }", "cloud:anna").reply.unwrap();
     harness.apply(Command::ReportSemantics { node: spalla_shared::id::NodeId(1), semantics: GOVERNANCE }).reply.unwrap();
     harness.apply(Command::EnableSemantics { version: GOVERNANCE }).reply.unwrap();

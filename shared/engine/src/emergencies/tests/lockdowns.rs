@@ -4,9 +4,10 @@ use super::building::{Building, DOOR, file};
 use crate::command::{Command, OperatorAction};
 use crate::doors::modes::DoorMode::{LockedDown, Normal};
 use crate::doors::modes::summary::locked_since;
+use crate::fixture::SECOND_VERSION;
 use crate::record::RecordBody;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::{DOORS, RELEASED};
+use spalla_shared::semantics::DOORS;
 
 const POLICY: &str = "{ kind: policy, name: end, mode: enforce, applies_to: { actions: [ end-lockdown ] },
   require: { approval: { by: [ 'role:guard' ], people: 2 } } }";
@@ -282,7 +283,7 @@ do:
 #[test]
 fn a_lockdown_from_before_an_upgrade_covers_every_door_after_it() {
     let mut building = with_released_flows("shelly-strike");
-    building.group.state.semantics = RELEASED;
+    building.group.state.semantics = SECOND_VERSION;
     building.lock_down();
     let since = locked_since(&building.group.state);
     assert!(since.is_some() && building.group.state.door_modes.is_empty());

@@ -2,6 +2,7 @@
 
 use crate::command::{Command, VisitCommand, WorkItemAction};
 use crate::declare::validation;
+use crate::fixture::SECOND_VERSION;
 use crate::fixture::test_state;
 use crate::mesh::relay_tests::GroupPair;
 use crate::record::RecordBody;
@@ -11,7 +12,7 @@ use crate::state::visit::{Booking, Visitor};
 use crate::tests::harness::{Harness, named};
 use spalla_shared::id::{Actor, NodeId};
 use spalla_shared::resource;
-use spalla_shared::semantics::{GOVERNANCE, RELEASED};
+use spalla_shared::semantics::GOVERNANCE;
 
 const HOUR: u64 = 60 * 60 * 1000;
 const PEOPLE: &str = "
@@ -158,7 +159,7 @@ fn votes_from_before_the_upgrade_count_only_if_their_question_was_granted() {
         (&[("sid", approve)], &[("sue", reject), ("sam", reject)], Some("needs an approval")),
     ] {
         let mut group = with_policy(&format!("{ASK}{WAIT}{GRANT}"), &policy("grant", "approval: {}"));
-        group.state.semantics = RELEASED;
+        group.state.semantics = SECOND_VERSION;
         group.start(r#"{"quorum": 2}"#);
         before.iter().for_each(|(person, choice)| vote(&mut group, person, choice));
         let nodes: Vec<NodeId> = group.state.nodes.keys().copied().chain([NodeId(1)]).collect();

@@ -8,6 +8,7 @@ use crate::declare::placement::deleted_resources;
 use crate::erasure::erase_before_restore;
 use crate::erasure::plan::{Plan, plan};
 use crate::erasure::subject::{Groups, Subject};
+use crate::fixture::SECOND_VERSION;
 use crate::fixture::event;
 use crate::mesh::relay_tests::relay;
 use crate::state::State;
@@ -24,7 +25,7 @@ use rand::rngs::StdRng;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId, InstanceId, NodeId};
 use spalla_shared::resource::{Resource, ResourceKind};
-use spalla_shared::semantics::{GOVERNANCE, RELEASED, VERSION};
+use spalla_shared::semantics::{GOVERNANCE, VERSION};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
@@ -94,7 +95,7 @@ fn the_release_left_names_behind() {
 /// The plan of the release took every text of a visit, and its `apply` deleted whoever matched one.
 #[test]
 fn the_address_of_the_host_in_a_visit_deleted_the_host_in_the_release() {
-    for semantics in [RELEASED, GOVERNANCE] {
+    for semantics in [SECOND_VERSION, GOVERNANCE] {
         let mut mesh = company(semantics, &[]);
         let mut erasure = Erasure::new("erased-1", "salt", mesh.at, "hana", ["Wanda Weiss"]);
         erasure.add_id("visitor-1");
@@ -158,7 +159,7 @@ fn a_visitor_takes_nothing_from_the_records_of_staff_whatever_they_have_typed() 
 #[test]
 fn the_records_from_before_an_upgrade_keep_their_names_until_an_operator_sets_the_period() {
     for is_chosen in [false, true] {
-        let mut world = World::new(RELEASED);
+        let mut world = World::new(SECOND_VERSION);
         world.visit(VISITORS[0], "hana", "pass-1");
         for node in [NodeId(1), NodeId(2)] {
             world.mesh.apply(Command::ReportSemantics { node, semantics: GOVERNANCE }).reply.unwrap();

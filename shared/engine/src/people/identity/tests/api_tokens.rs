@@ -2,6 +2,7 @@
 
 use super::{mesh, send};
 use crate::command::IdentityCommand;
+use crate::fixture::SECOND_VERSION;
 use crate::people::identity::humans_behind;
 use crate::state::identity::{ApiToken, TokenChange, TokenKind};
 use crate::state::{Node, State};
@@ -9,7 +10,7 @@ use crate::{Command, Entry, apply};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, NodeId};
-use spalla_shared::semantics::{GOVERNANCE, RELEASED};
+use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 
@@ -71,7 +72,7 @@ fn one_human_stands_behind_each_name_and_chain_of_tokens() {
 
 #[test]
 fn tokens_of_the_release_get_their_owners_and_notices_with_the_upgrade() {
-    let mut state = mesh_under(RELEASED);
+    let mut state = mesh_under(SECOND_VERSION);
     for (name, by, days) in [("own", "user:max", 365), ("child", "token:own", 365), ("cloud", "user:max", 40), ("erp", "local:1", 365)] {
         add(&mut state, name, by, days);
     }
