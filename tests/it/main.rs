@@ -63,6 +63,7 @@ mod safety;
 mod scim;
 mod screening;
 mod secrets;
+mod semantics_versions;
 mod shutdown;
 mod site_groups;
 mod snapshots;

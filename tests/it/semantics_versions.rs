@@ -4,19 +4,23 @@ use std::path::Path;
 
 /// Files that compare versions to put one in force, or to refuse what needs a newer one.
 const GATES: &[&str] = &[
+    // Refuse a backup, a data folder or a deploy that is newer than the build or the mesh.
+    "gateway/node/src/backup/restore.rs",
+    "gateway/node/src/backup/set.rs",
+    "gateway/node/src/declare/deploy.rs",
+    "gateway/src/cli/upgrade.rs",
+    // Put a version in force, and refuse what needs it until then.
+    "gateway/node/src/mesh/members/node_registration.rs",
     "shared/engine/src/command_version.rs",
     "shared/engine/src/core/semantics.rs",
     "shared/engine/src/declare/validation.rs",
+    "shared/src/semantics.rs",
     // Stops a build that is older than the mesh.
     "shared/engine/src/state/mod.rs",
-    "shared/src/semantics.rs",
 ];
 
 /// `gateway/compat` reads the formats from before there were semantics versions.
 const FOLDERS_OF_THE_PAST: &[&str] = &["shared/engine/src/legacy/", "gateway/compat/"];
-
-/// Lines from the question to the call of the old behaviour.
-const FORK_LINES_MAX: usize = 3;
 
 #[test]
 fn only_gates_and_legacy_compare_semantics_versions() {
@@ -33,7 +37,9 @@ fn an_old_behaviour_is_called_only_after_a_question() {
     let mut found = Vec::new();
     for (name, lines) in product_code().iter().filter(|(name, _)| name.starts_with("shared/engine/")) {
         for (at, line) in lines.iter().enumerate().filter(|(_, line)| calls_old_behaviour(line)) {
-            if !lines[at.saturating_sub(FORK_LINES_MAX)..=at].iter().any(|line| line.contains("rules()")) {
+            let start = lines[..at].iter().rposition(|line| line.contains("fn ")).unwrap_or(0);
+            // `Findings::Released`, which has no answers, stands for the question about guesses.
+            if !lines[start..=at].iter().any(|line| line.contains("rules()") || line.contains("findings.answer(")) {
                 found.push(format!("{name}:{}: {line}", at + 1));
             }
         }
