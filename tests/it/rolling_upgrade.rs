@@ -164,6 +164,16 @@ async fn a_newer_build_at_a_new_site_uses_the_semantics_of_the_older_gateways() 
     .await;
 }
 
+#[tokio::test]
+async fn a_gateway_that_is_older_than_the_previous_release_counts_as_missing() {
+    let mut mesh = Mesh::init(PROGRAM, &SITES);
+    let version = (VERSION - 2).to_string();
+    mesh.nodes.iter_mut().for_each(|node| node.set_env(&[("TEST_SUPPORTS_SEMANTICS", Path::new(&version))]));
+    mesh.start_all();
+    mesh.wait_ready().await;
+    spalla_tests::tools::upgrade::upgrade_mesh(&mut mesh, Path::new(PROGRAM)).await.expect("all gateways stop for the upgrade");
+}
+
 /// A gate that counts and acknowledges each command, and reconnects by itself.
 async fn run_gate(login: Login, commands: Arc<AtomicU64>) {
     let mut device = Device::start_connecting(&login, Version::V5);

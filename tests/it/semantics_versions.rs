@@ -15,6 +15,8 @@ const GATES: &[&str] = &[
     "shared/engine/src/core/semantics.rs",
     "shared/engine/src/declare/validation.rs",
     "shared/src/semantics.rs",
+    // Refuses a gateway that is older than the previous release.
+    "gateway/node/src/legacy.rs",
     // Stops a build that is older than the mesh.
     "shared/engine/src/state/mod.rs",
 ];

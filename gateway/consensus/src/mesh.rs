@@ -154,6 +154,17 @@ impl Mesh {
         self.host.peers.call(node, |connections| &connections.calls, method, body, timeout).await
     }
 
+    /// While a `reason` is set, `node` counts as missing: its calls are rejected with the reason, and only [`Self::probe`] reaches it.
+    /// Returns whether that is a change.
+    pub fn set_refusal(&self, node: NodeId, reason: Option<String>) -> bool {
+        self.host.peers.set_refusal(node, reason)
+    }
+
+    /// As [`Self::call`], for another gateway that may be refused.
+    pub async fn probe(&self, node: NodeId, method: &str, body: Bytes, timeout: Duration) -> Result<Bytes, RpcError> {
+        self.host.peers.connections_even_if_refused(node)?.calls.call(method, body, timeout).await
+    }
+
     /// The digest of a group's state at `node`, and the index of the newest entry applied there.
     pub async fn digest(&self, node: NodeId, group: &GroupId, timeout: Duration) -> Result<StateDigest, RpcError> {
         wire::decode_response(&self.call(node, wire::DIGEST, wire::encode_request(group, node, ()), timeout).await?)

@@ -42,6 +42,8 @@ pub struct Peers {
     /// Gateways that the configuration file names.
     configured: BTreeSet<NodeId>,
     roster: RwLock<Roster>,
+    /// Members that count as missing although they respond, each with the reason.
+    refused: RwLock<BTreeMap<NodeId, String>>,
     /// The message of another gateway that rejected this one as removed.
     evicted: watch::Sender<Option<String>>,
 }
@@ -57,6 +59,7 @@ impl Peers {
             clock: LogClock::new(),
             configured: gateways.iter().map(|gateway| gateway.node).collect(),
             roster: RwLock::default(),
+            refused: RwLock::default(),
             evicted: watch::Sender::new(None),
         };
         gateways.iter().try_for_each(|gateway| peers.connect(gateway.clone()))?;
@@ -75,7 +78,28 @@ impl Peers {
         Ok(())
     }
 
+    /// With `None`, the gateway is accepted again. Returns whether that is a change.
+    pub fn set_refusal(&self, node: NodeId, reason: Option<String>) -> bool {
+        let mut refused = self.refused.write();
+        match reason {
+            Some(reason) => refused.insert(node, reason).is_none(),
+            None => refused.remove(&node).is_some(),
+        }
+    }
+
+    /// Why this gateway exchanges nothing with `node`.
+    pub fn refusal(&self, node: NodeId) -> Option<String> {
+        self.refused.read().get(&node).cloned()
+    }
+
     pub fn connections_to(&self, node: NodeId) -> Result<Arc<PeerConnections>, RpcError> {
+        if self.refused.read().contains_key(&node) {
+            return Err(RpcError::Unreachable);
+        }
+        self.connections_even_if_refused(node)
+    }
+
+    pub fn connections_even_if_refused(&self, node: NodeId) -> Result<Arc<PeerConnections>, RpcError> {
         let peers = self.peers.read();
         let connections = peers.get(&node).map(|(_, connections)| connections.clone());
         connections.ok_or_else(|| RpcError::Rejected(format!("node {node} is not a member of this mesh")))

@@ -203,6 +203,9 @@ impl Service for ReplicaHost {
             let reason = format!("{} gateway {} reports that gateway {peer} was removed from this mesh", wire::REMOVED, self.node);
             return Err(RpcError::Rejected(reason));
         }
+        if let Some(reason) = self.peers.refusal(peer) {
+            return Err(RpcError::Rejected(reason));
+        }
         // This gateway may have been off when the peer joined, and learns of it through the log. The mesh authority has signed its certificate.
         let is_raft = matches!(method, wire::APPEND | wire::SNAPSHOT | wire::VOTE | wire::PRE_VOTE | wire::TRANSFER_LEADER);
         if peer != self.node && !is_raft && !self.peers.contains(peer) {

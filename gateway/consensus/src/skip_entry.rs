@@ -11,8 +11,9 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use spalla_engine::Command;
 use spalla_engine::command::SkippedEntry;
+use spalla_engine::core::semantics;
 use spalla_shared::id::{Actor, GroupId, NodeId};
-use spalla_shared::semantics;
+use spalla_shared::semantics::SKIPPED_ENTRIES;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,12 +44,9 @@ impl Mesh {
             Some(halt) => return refuse(format!("group `{group}` is halted at log entry {}, not at {index}", halt.index)),
             None => return refuse(format!("group `{group}` is not halted")),
         };
-        let version = replica.view.state.read().semantics;
-        if version < semantics::SKIPPED_ENTRIES {
-            return refuse(format!(
-                "an entry can be skipped from semantics version {} on, and group `{group}` uses {version}: install this version of Spalla on all gateways",
-                semantics::SKIPPED_ENTRIES
-            ));
+        let supported = semantics::require(&replica.view.state.read(), SKIPPED_ENTRIES);
+        if let Err(rejection) = supported {
+            return refuse(format!("cannot skip an entry of group `{group}`: {}", rejection.message));
         }
         for (node, progress) in replica.progress_of_others().await {
             match progress {

@@ -1,11 +1,9 @@
 //! What a gateway deploys from the library without being asked for it by name.
 
-use crate::item::{Item, Kind, profile, sub_flows};
-use spalla_engine::core::semantics::is_switching_on;
+use crate::item::{Item, Kind, sub_flows};
 use spalla_engine::{Rejection, State};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{FlowSettings, Resource};
-use spalla_shared::semantics::DOORS;
 use std::collections::BTreeSet;
 
 /// The flows that the pages depend on. Every mesh gets them once.
@@ -52,27 +50,11 @@ pub fn missing(state: &State, resources: &[Resource]) -> Result<Vec<Resource>, R
     Ok(added)
 }
 
-/// Puts what is [`missing`] in front of `resources`, and [fits](fit_to_mesh) them to the mesh.
+/// Puts what is [`missing`] in front of `resources`.
 pub fn add_missing(state: &State, resources: &mut Vec<Resource>) -> Result<(), Rejection> {
     let added = missing(state, resources)?;
     resources.splice(0..0, added);
-    fit_to_mesh(state, resources);
     Ok(())
-}
-
-/// While a gateway runs a build without door modes, the profiles of the library are deployed without `modes`. They are offered again after
-/// its upgrade. Other profiles are never changed.
-pub fn fit_to_mesh(state: &State, resources: &mut [Resource]) {
-    if state.semantics >= DOORS || is_switching_on(state, DOORS) {
-        return;
-    }
-    for resource in resources {
-        if let Resource::Profile(own) = resource
-            && profile(&own.name) == Some(&*own)
-        {
-            own.modes = None;
-        }
-    }
 }
 
 /// Whoever switches a flow on for one building does not start it in all others.

@@ -6,7 +6,6 @@ use spalla_shared::connector::Connector;
 use spalla_shared::device::Profile;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{self, FlowDocument, Resource, ResourceKey, ResourceKind};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use std::sync::{LazyLock, OnceLock};
@@ -191,10 +190,10 @@ impl Item {
         }
     }
 
-    /// Whether this profile was deployed without its `modes`, which the mesh supports by now.
+    /// Whether this profile was deployed without its `modes`, as release 0.2.0 did during its upgrade.
     fn lacks_modes(&self, state: &State) -> bool {
         let (Some(deployed), Some(own)) = (state.profile(&self.name), profile(&self.name)) else { return false };
-        state.semantics >= DOORS && own.modes.is_some() && **deployed == Profile { modes: None, ..own.clone() }
+        own.modes.is_some() && **deployed == Profile { modes: None, ..own.clone() }
     }
 }
 

@@ -9,7 +9,7 @@
 mod additions;
 mod item;
 
-pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, fit_to_mesh, missing};
+pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, missing};
 pub use item::{Item, Kind, connector, connectors, find, items, profile};
 
 #[cfg(test)]

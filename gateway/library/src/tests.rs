@@ -4,11 +4,10 @@ use spalla_engine::declare::validation;
 use spalla_engine::flow_test::World;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::{CompiledConnector, run_examples};
-use spalla_shared::device::{Cover, DoorModeName};
+use spalla_shared::device::{Cover, DoorModeName, Profile};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::id::Actor;
 use spalla_shared::resource::{self, Resource};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
@@ -140,21 +139,12 @@ fn every_door_declares_its_cover_in_a_fire_and_in_a_lockdown() {
 }
 
 #[test]
-fn a_mesh_with_an_older_gateway_gets_profiles_without_modes_and_is_offered_them_after_the_upgrade() {
+fn a_profile_that_was_deployed_without_its_modes_is_offered_again() {
     let mut world = World::new(Timestamp(0));
-    world.state.semantics = DOORS - 1;
-    world.state.supported_semantics.insert(NodeId(1), DOORS - 1);
-    apply(&mut world, "{ kind: device, id: soho/front, profile: shelly-strike }");
-    for item in Kind::Profile.items().filter(|item| profile(&item.name).unwrap().driver.is_none()) {
-        apply(&mut world, &item.text());
-        assert!(world.state.profiles[&*item.name].modes.is_none() && !item.is_newer(&world.state), "{}", item.name);
-    }
     let strike = find("shelly-strike").unwrap();
-    let mut own = resource::read(&strike.text().replace("title: Door strike", "title: Our strike")).unwrap();
-    fit_to_mesh(&world.state, &mut own);
-    assert!(matches!(&own[0], Resource::Profile(own) if own.modes.is_some()), "a changed copy keeps its modes");
-
-    world.state.semantics = DOORS;
+    let without_modes = Profile { modes: None, ..profile("shelly-strike").unwrap().clone() };
+    world.state.profiles.insert("shelly-strike".into(), without_modes.into());
+    apply(&mut world, &find("qr-reader").unwrap().text());
     assert!(strike.is_newer(&world.state) && !find("qr-reader").unwrap().is_newer(&world.state));
     apply(&mut world, &strike.text());
     assert!(world.state.profiles["shelly-strike"].modes.is_some() && !strike.is_newer(&world.state));

@@ -19,6 +19,7 @@ pub mod effects;
 pub mod files;
 pub mod ingress;
 pub mod init;
+pub mod legacy;
 pub mod lists;
 pub mod mesh;
 mod mode_report;

@@ -5,7 +5,6 @@ use spalla_engine::doors::modes::summary::{DoorSummary, summary};
 use spalla_engine::state::door_mode::ModeOrder;
 use spalla_shared::cloud_messages::{ModeReport, ReportedMode, UnconfirmedDoor};
 use spalla_shared::outside_text::unmark;
-use spalla_shared::semantics::DOORS;
 
 /// Lockdowns, and fire releases, in one report. The doors of further ones are still counted.
 const MODES_MAX: usize = 20;
@@ -17,7 +16,10 @@ pub fn of(group: &GroupRef) -> Option<ModeReport> {
     }
     let is_stale = group.state_freshness().stale;
     let state = group.state().read();
-    let summary = summary(&state, &state.group_id().site().filter(|_| state.semantics >= DOORS)?);
+    if !state.rules().has_door_modes() {
+        return None;
+    }
+    let summary = summary(&state, &group.id().site()?);
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     Some(ModeReport {
         lockdowns: modes(summary.lockdowns),

@@ -8,6 +8,7 @@ use serde::de::IgnoredAny;
 use serde_json::json;
 use spalla_api::Data;
 use spalla_api::mesh::members::ShowMeshStatus;
+use spalla_node::legacy;
 use spalla_node::mesh::members::CAUGHT_UP_LAG_MAX;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -80,6 +81,13 @@ fn problems(mesh: &MeshStatus, supported: u32) -> Vec<String> {
                 .into(),
         );
     }
+    if legacy::is_too_old(mesh.semantics, supported) {
+        problems.push(
+            "the mesh is older than the previous release, so its gateways cannot be upgraded one after the other. When nothing else is \
+             listed here, stop all gateways, install this version everywhere, and start them again"
+                .into(),
+        );
+    }
     let mut versions = BTreeSet::new();
     for member in &mesh.members {
         let name = format!("gateway {} at {}", member.node, cell(&member.site));
@@ -129,6 +137,7 @@ mod tests {
         let mut mesh = json!({ "semantics": 2, "groups": [{ "group": "mesh", "leader": 1 }], "members": [member(1, "1.0.0", 0, 500)] });
         assert_eq!(problems(&mesh, 2), [""; 0]);
         assert!(problems(&mesh, 1)[0].contains("newer version"));
+        assert!(problems(&mesh, 3).is_empty() && problems(&mesh, 4)[0].contains("stop all gateways"));
         mesh["groups"][0]["leader"] = Value::Null;
         mesh["members"] =
             json!([member(1, "1.0.0", 500, 50), member(2, "1.1.0", 0, 500), { "node": 3, "site": "depot", "node_status": null }]);

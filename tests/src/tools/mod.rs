@@ -21,7 +21,7 @@ mod report;
 mod restart;
 mod sites;
 mod speed;
-mod upgrade;
+pub mod upgrade;
 mod years;
 
 use clap::{CommandFactory, Parser};

@@ -18,7 +18,6 @@ use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_gr
 use spalla_service::private_files;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
-use spalla_shared::semantics::GOVERNANCE;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -197,8 +196,8 @@ async fn recover_mesh(
     let erased = erasures.len();
     let repeated = erasures.iter().map(|erasure| Command::Erase { erasure: erasure.clone(), by: request.by.clone() });
     // First, because the recovery ends effects, and their flows go on at once.
-    let doubt = (crate::declare::supported_semantics::supported() >= GOVERNANCE).then_some(Command::Calls(CallsCommand::Restored));
-    let commands = doubt.into_iter().chain([command]).chain(repeated).chain(secrets).collect();
+    let doubt = Command::Calls(CallsCommand::Restored);
+    let commands = [doubt, command].into_iter().chain(repeated).chain(secrets).collect();
     let group = GroupId::mesh();
     let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), extra_gap, sink).await?;
     // Before the gateway answers its first request.

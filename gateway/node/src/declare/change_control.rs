@@ -138,8 +138,8 @@ fn hold(state: &State, change: &Change, checked: Checked, by: &Actor, reason: &R
     if reason.is_emergency {
         return Ok(Some(Command::Change(ChangeCommand::Override { change, checked, by, reason: text, approvals })));
     }
-    // From then on `apply` checks this, after it has applied what ends access.
-    if state.semantics < GOVERNANCE {
+    // Otherwise `apply` checks this, after it has applied what ends access.
+    if !state.rules().ends_access_without_approval() {
         check_proposer(&by)?;
     }
     Ok(Some(Command::Change(ChangeCommand::Propose { change, checked, by, reason: text, approvals })))

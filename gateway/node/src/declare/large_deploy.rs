@@ -12,7 +12,6 @@ use super::deploy::{DeployError, Deployed, RETRY_TIME_MAX, copy_of_state, give_w
 use super::staging::{Staging, split};
 use spalla_api::ApiError;
 use spalla_consensus::{COMMAND_LEN_MAX, GroupRef};
-use spalla_engine::core::semantics;
 use spalla_engine::declare::deploy::{ENTRY_RESOURCES_MAX, STALE};
 use spalla_engine::declare::staged;
 use spalla_engine::declare::validation::Deployment;
@@ -20,7 +19,6 @@ use spalla_engine::{Command, Rejection, State};
 use spalla_shared::envelope;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::Resource;
-use spalla_shared::semantics::STAGED_DEPLOYS;
 use std::sync::Arc;
 
 /// Feeds and logins also declare people, and give way to no deploy.
@@ -53,10 +51,6 @@ pub fn is_large(resources: &[Resource]) -> bool {
 /// Fails if the mesh would refuse `deployment`, for its content or its size.
 pub fn check(state: &State, deployment: &Deployment, by: &Actor) -> Result<(), Rejection> {
     let mut command = changes(state, deployment, by)?;
-    // Not for a mesh that has just started: a deploy would wait for it.
-    if !semantics::is_switching_on(state, STAGED_DEPLOYS) {
-        check_semantics(state, &mut command)?;
-    }
     take_parts(&mut command).map(drop)
 }
 
@@ -77,7 +71,7 @@ impl LargeDeploy {
         let mut staged: Vec<Vec<Resource>> = Vec::new();
         give_way(group).await;
         for attempt in 1..=ATTEMPTS_MAX {
-            let has_priority = attempt > 1 && group.state().read().semantics >= STAGED_DEPLOYS;
+            let has_priority = attempt > 1;
             if has_priority {
                 staging.prioritise().await?;
             }
@@ -122,7 +116,6 @@ impl LargeDeploy {
         let mut command = deploy_or_hold(state, changes(state, &self.deployment, &self.by)?, &self.reason)?;
         let title = |(kind, name): (&str, String)| Arc::from(format!("{kind} {name}"));
         let changed = command.resources_mut().into_iter().flatten().map(|resource| title(resource.kind_and_name())).collect();
-        check_semantics(state, &mut command)?;
         Ok(Proposal { parts: take_parts(&mut command)?, command, changed })
     }
 }
@@ -138,16 +131,6 @@ fn changes(state: &State, deployment: &Deployment, by: &Actor) -> Result<Command
 
 fn fits_one_entry(command: &mut Command) -> bool {
     command.resources_mut().is_none_or(|resources| resources.len() <= ENTRY_RESOURCES_MAX) && command.to_bytes().len() <= COMMAND_LEN_MAX
-}
-
-fn check_semantics(state: &State, command: &mut Command) -> Result<(), Rejection> {
-    match semantics::require(state, STAGED_DEPLOYS) {
-        Err(Rejection { code, message, .. }) if !fits_one_entry(command) => {
-            let limit = format!("more than {ENTRY_RESOURCES_MAX} resources or {} KiB", COMMAND_LEN_MAX / 1024);
-            Err(Rejection::new(&code, format!("nothing was applied, because the deploy changes {limit}; {message}")))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Empty if `command` fits into one entry as it is.

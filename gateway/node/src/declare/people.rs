@@ -17,7 +17,8 @@ pub async fn change(group: &GroupRef, change: PeopleChange, by: &Actor, reason: 
         let receipt = group.propose(Command::People { change: Box::new(change), reason: reason.into(), by: by.clone() }).await?;
         return Ok(Deployed::new(receipt.index, receipt.reply?));
     }
-    // An older build knows only whole people. They are derived again whenever something else was declared first.
+    // Old semantics have no blocks, so a deactivation must work. They know only whole people, which are derived again whenever something
+    // else was declared first.
     let reason = Reason { text: reason.into(), ..Reason::default() };
     propose(group, |state: &State| -> Result<Command, DeployError> {
         edits::check(state, &change)?;

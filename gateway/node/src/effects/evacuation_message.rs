@@ -8,7 +8,6 @@ use spalla_engine::emergencies::muster::MARKS_PER_COMMAND_MAX;
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, DeviceId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +72,7 @@ impl<'a> Evacuation<'a> {
 
     /// Commits the outcome for the roll call of each building. `reasons`: why people were not reached.
     pub async fn record(&self, context: &ExecutorContext, audience: &Audience, reasons: &BTreeMap<Arc<str>, NotReached>, at: Timestamp) {
-        if context.group.state().read().semantics < DOORS {
+        if !crate::legacy::roll_calls_have_reports(&context.group.state().read()) {
             return;
         }
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);

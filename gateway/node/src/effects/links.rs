@@ -8,7 +8,6 @@ use spalla_engine::command::WorkItemAction;
 use spalla_engine::{Command, Effect, State};
 use spalla_shared::id::Actor;
 use spalla_shared::problem::Problem;
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_systems::mail::address_of;
 use std::sync::Arc;
 
@@ -37,7 +36,7 @@ pub fn path(context: &ExecutorContext, mesh: &State, question: &Question, person
 
 /// Commits that `effect` sends links to these people. `group`: the one that has the question.
 pub async fn record(group: &GroupRef, effect: &Effect, question: &Question, people: &[Arc<str>]) -> Result<(), Problem> {
-    if group.state().read().semantics < GOVERNANCE {
+    if !crate::legacy::records_links(&group.state().read()) {
         return Ok(());
     }
     let (id, by) = (&question.item.id, effect.owner.instance().map_or_else(Actor::system, Actor::flow));

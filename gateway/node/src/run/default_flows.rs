@@ -6,7 +6,6 @@ use spalla_engine::declare::validation;
 use spalla_engine::{Command, Rejection, State};
 use spalla_library as library;
 use spalla_shared::id::Actor;
-use spalla_shared::semantics::SETTINGS;
 use std::time::Duration;
 
 /// Pause after a proposal that found no quorum.
@@ -14,7 +13,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// `group`: the mesh group. Runs until the mesh lacks none. Only the leader proposes them: each proposal is large, and goes to all gateways.
 pub async fn deploy_default_flows(group: GroupRef) {
-    // While a gateway runs a build without the library, the mesh stays as that build knows it.
+    // Every log starts with the first semantics version.
     if !wait_for_semantics(&group).await {
         return;
     }
@@ -40,7 +39,7 @@ pub async fn deploy_default_flows(group: GroupRef) {
 /// False if the group has stopped.
 async fn wait_for_semantics(group: &GroupRef) -> bool {
     let mut applied = group.applied();
-    while group.state().read().semantics < SETTINGS {
+    while !crate::legacy::can_run_ready_flows(&group.state().read()) {
         if applied.changed().await.is_err() {
             return false;
         }

@@ -21,7 +21,6 @@ use spalla_engine::state::muster::{MarkState, NotSeen};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -57,7 +56,7 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
 pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, ApiError> {
     let site = site.clone();
     let group = app.local_group(&GroupId::of_site(&site))?;
-    let is_updated = group.state().read().semantics >= DOORS;
+    let is_updated = crate::legacy::roll_calls_have_reports(&group.state().read());
     let can_send_links = app.members.mail.in_force().is_some() && is_updated;
     let isolated = app.group.state_freshness().stale;
     let roll_call = read_roll_call(app, &group, &site);
@@ -242,7 +241,7 @@ async fn finish(app: App, principal: Principal, FinishRollCall { site, body }: F
     let list = whole_list(&app, &id)?.data;
     let unmarked = list.people.iter().filter(|person| person.mark.is_none());
     let people = unmarked.take(muster::MARKS_PER_COMMAND_MAX).map(|person| person.id.as_str().into()).collect();
-    let is_known = app.local_group(&GroupId::of_site(&id))?.state().read().semantics >= DOORS;
+    let is_known = crate::legacy::roll_calls_have_reports(&app.local_group(&GroupId::of_site(&id))?.state().read());
     let not_seen = is_known.then(|| NotSeen { count: u32::try_from(list.totals.open).unwrap_or(u32::MAX), people });
     commit(&app, &site, MusterCommand::Finish { started_at, by: principal.actor, not_seen }).await
 }

@@ -249,10 +249,12 @@ pub(crate) fn door_findings(app: &App, devices: &[DeviceId]) -> Vec<String> {
     devices.iter().filter_map(finding).chain(uncovered).collect()
 }
 
-/// Empty while a gateway runs a build without door modes: they are not in force then.
+/// Empty until door modes are in force.
 pub(super) fn covers(state: &spalla_engine::State, device: &Device) -> Vec<CoverFinding> {
-    let profile = state.profile(&device.profile).filter(|_| state.semantics >= spalla_shared::semantics::DOORS);
-    profile.map(|profile| device.cover_findings(profile)).unwrap_or_default()
+    if !state.rules().has_door_modes() {
+        return Vec::new();
+    }
+    state.profile(&device.profile).map(|profile| device.cover_findings(profile)).unwrap_or_default()
 }
 
 pub(super) fn require_device(app: &App, site: &str, name: &str) -> Result<Device, ApiError> {

@@ -27,7 +27,6 @@ use spalla_engine::core::permission::{self, Place};
 use spalla_engine::people::{identity, lifecycle};
 use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 
@@ -51,11 +50,10 @@ async fn create(
         return Err(not_found());
     }
     let person = check_creation(&app, &principal, &question, person)?;
-    if group.state().read().semantics >= GOVERNANCE {
-        let (by, key) = (principal.actor.clone(), format!("{id}/{}/link/{}", principal.actor, Actor::user(&person)).into());
-        let action = WorkItemAction::RecordLinks { people: vec![person.as_str().into()], is_handed };
-        propose_to(&group, Command::WorkItem { id: id.clone(), action, by, key }).await?;
-    }
+    let by = principal.actor.clone();
+    let key = format!("{id}/{by}/link/{}", Actor::user(&person)).into();
+    let action = WorkItemAction::RecordLinks { people: vec![person.as_str().into()], is_handed };
+    propose_to(&group, Command::WorkItem { id: id.clone(), action, by, key }).await?;
     let link = WorkItemLink { work_item: id, person: person.into() };
     let path = app.authenticator.work_item_link(&link).ok_or_else(|| ApiError::internal("the link cannot be encoded"))?;
     let url = format!("{}{path}", app.config.public_url());

@@ -24,7 +24,6 @@ use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Accepted, Command, State};
 use spalla_history::AuditFilter;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId, WorkItemId};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -228,7 +227,6 @@ pub(crate) async fn answer(
     // Another choice is another answer, not a repetition.
     let key = repeated_vote.unwrap_or_else(|| format!("{id}/{by}/{}", client_key.or(completion.choice.as_deref()).unwrap_or_default()));
     let group = app.find_group(&GroupQuery::default(), |state| state.is_work_item_open(&id) || state.has_answer_with_key(&key))?;
-    let by_link = by_link && group.state().read().semantics >= GOVERNANCE;
     let action = match (completion.choice, completion.answers.as_ref().map(Value::from)) {
         (Some(choice), None) if by_link => WorkItemAction::ChooseByLink { choice: choice.into(), comment },
         (None, answers) if by_link => WorkItemAction::CompleteByLink { answers: answers.unwrap_or_else(Value::empty_object), comment },

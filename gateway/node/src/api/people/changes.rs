@@ -19,7 +19,6 @@ use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::provenance::{self, Departure, Source};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{self, Person, Resource, ResourceKey, ResourceKind, Variant};
-use spalla_shared::semantics::{DOORS, GOVERNANCE};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,8 +39,7 @@ pub(super) async fn change_people(app: &App, principal: &Principal, change: Peop
         }
         validation::deploy(&state, edits::after(&state, &change).into_iter().map(Resource::Person).collect(), principal.actor.clone())?;
     }
-    let has_blocks = app.group.state().read().semantics >= DOORS;
-    let leaver = change.edits.iter().find(|edit| has_blocks && edit.active == Some(false)).map(|edit| edit.id.clone());
+    let leaver = change.edits.iter().find(|edit| edit.active == Some(false)).map(|edit| edit.id.clone());
     people::change(&app.group, change, &principal.actor, reason).await.map_err(|error| {
         let mut error = ApiError::from(error);
         if let Some(id) = leaver.filter(|_| matches!(error.code, ErrorCode::NoQuorum | ErrorCode::UnknownOutcome | ErrorCode::Halted)) {
@@ -70,7 +68,10 @@ pub(in crate::api) struct DeclaredReturns {
 pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by: &Actor) -> DeclaredReturns {
     let is_meant_active = |person: &&Person| person.active.unwrap_or_else(|| !state.has_person(&person.id));
     let mut returns = DeclaredReturns::default();
-    for person in resources.iter().filter_map(Person::of).filter(is_meant_active).filter(|_| state.semantics >= GOVERNANCE) {
+    if !state.rules().reactivates_by_command() {
+        return returns;
+    }
+    for person in resources.iter().filter_map(Person::of).filter(is_meant_active) {
         let (id, draft) = (&person.id, Draft::of_declaration(state, person, Source::of_declaration(by)));
         if !draft.person().is_active() {
             let cause = if person.active.is_some() { "another source has done that" } else { "they had left before" };

@@ -54,7 +54,7 @@ async fn create(app: &App, principal: Principal, person: &str, is_mailed: bool) 
     }
     let code = new_secret("");
     let until = app.group.now().plus(VALID_DAYS * 86_400_000);
-    let (by, is_mailed) = (principal.actor, is_mailed && app.group.state().read().semantics >= spalla_shared::semantics::GOVERNANCE);
+    let by = principal.actor;
     let command = IdentityCommand::AddLoginCode { code: hash_secret(&code).into(), person: person.into(), until, by, is_mailed };
     propose(app, Command::Identity(command)).await?;
     let person: String = form_urlencoded::byte_serialize(person.as_bytes()).collect();

@@ -33,7 +33,6 @@ use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::Source;
 use spalla_shared::resource::{Person, ResourceKey, ResourceKind};
-use spalla_shared::semantics::DOORS;
 use std::sync::Arc;
 use syntax::{CONDITIONS_MAX, Condition, ENTERPRISE, GROUP, USER};
 
@@ -220,7 +219,7 @@ async fn create_user(State(app): State<App>, principal: Principal, body: Bytes) 
     let sent = user::to_person(&document, Person::default()).map_err(invalid)?;
     make_current(&app).await;
     let (known, is_new) = person_for(&app.group.state().read(), &sent)?;
-    let mut edit = edit_of(&app, &document, &known)?;
+    let mut edit = edit_of(&document, &known)?;
     edit.values.retain(|(_, value)| value.is_some());
     check_pending(&change(&app, &principal, vec![PersonEdit { is_new, active: edit.active.or(Some(true)), ..edit }]).await?)?;
     Ok(answer(StatusCode::CREATED, &user::to_json(&find(&app, &known.id)?)))
@@ -278,12 +277,10 @@ async fn patch_user(State(app): State<App>, principal: Principal, Path(id): Path
     change_user(&app, &principal, &known, &document).await
 }
 
-/// How the document differs from `known`. While a gateway runs a build without departments, they are ignored as other unknown attributes are.
-fn edit_of(app: &App, document: &Value, known: &Person) -> Result<PersonEdit, Refusal> {
+/// How the document differs from `known`.
+fn edit_of(document: &Value, known: &Person) -> Result<PersonEdit, Refusal> {
     let person = user::to_person(document, known.clone()).map_err(invalid)?.with_kept_keys(Some(known));
-    let has_departments = app.group.state().read().semantics >= DOORS;
-    let mut values = Field::differences(known, &person);
-    values.retain(|(field, _)| has_departments || *field != Field::Department);
+    let values = Field::differences(known, &person);
     Ok(PersonEdit { active: user::active(document).map_err(invalid)?, values, ..PersonEdit::of(&person.id) })
 }
 
@@ -296,7 +293,7 @@ async fn deactivate_if_stated(app: &App, principal: &Principal, known: &Person, 
 
 async fn change_user(app: &App, principal: &Principal, known: &Person, document: &Value) -> Outcome {
     deactivate_if_stated(app, principal, known, document).await?;
-    let mut edit = edit_of(app, document, known)?;
+    let mut edit = edit_of(document, known)?;
     if let Some(name) = user::text(&document["userName"]).filter(|name| !is_same(name, known.user_name())) {
         check_free(&app.group.state().read(), &name)?;
     }

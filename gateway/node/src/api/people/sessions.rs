@@ -23,7 +23,6 @@ use spalla_engine::state::work_item::WorkItem;
 use spalla_service::single_sign_on::SingleSignOnError;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::Role;
-use spalla_shared::semantics::DOORS;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -206,7 +205,7 @@ fn lockdowns_of(app: &App, door_modes: &[SiteModes]) -> Vec<RunningLockdown> {
     let flows = versions::with_form(app, "lockdown");
     for group in app.local_groups().iter().filter(|_| !flows.is_empty()) {
         let state = group.state().read();
-        if state.semantics >= DOORS && group.id().site().is_some() {
+        if state.rules().has_door_modes() && group.id().site().is_some() {
             continue;
         }
         for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {

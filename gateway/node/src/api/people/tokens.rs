@@ -8,13 +8,11 @@ use spalla_api::people::tokens::{CreateToken, CreatedToken, ListTokens, RemoveTo
 use spalla_api::{ApiError, Data, Page};
 use spalla_engine::command::IdentityCommand;
 use spalla_engine::core::permission::Place;
-use spalla_engine::core::semantics;
 use spalla_engine::people::identity::may_log_in;
 use spalla_engine::state::identity::{ApiToken, TOKEN_NOTICE_MS, TokenChange, TokenKind};
 use spalla_engine::state::provenance::has_left;
 use spalla_engine::{Command, State};
 use spalla_service::random_secret::{hash_secret, new_secret};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::verb::Verb;
@@ -93,12 +91,7 @@ async fn create(app: App, principal: Principal, CreateToken { body: new }: Creat
         by: principal.actor.clone(),
         kind: new.service.then(|| TokenKind::Service { known_to: Default::default() }),
     };
-    let in_force = semantics::require(&app.group.state().read(), GOVERNANCE);
-    let pending = match in_force {
-        Ok(()) => change_control::change_token(&app.group, &TokenChange::Add { hash, token }, &principal.actor).await?.pending,
-        Err(unsupported) if new.service => return Err(unsupported.into()),
-        Err(_) => propose(&app, Command::Identity(IdentityCommand::AddApiToken { hash, token })).await.map(|_| Vec::new())?,
-    };
+    let pending = change_control::change_token(&app.group, &TokenChange::Add { hash, token }, &principal.actor).await?.pending;
     Ok(Data { data: CreatedToken { token: secret, name, expires_at: expires_at.into(), pending } })
 }
 
@@ -108,7 +101,6 @@ async fn renew(app: App, principal: Principal, RenewToken { name, body }: RenewT
         .ok_or_else(|| ApiError::invalid(format!("a token needs a validity of 1 to {VALID_DAYS_MAX} days")))?;
     let (hash, allows) = {
         let state = app.group.state().read();
-        semantics::require(&state, GOVERNANCE)?;
         let found = state.token_named(&name).filter(|(_, token)| token.expires_at > now || token.needs_renewal(now));
         let missing = || ApiError::not_found(format!("there is no API token `{name}`; `spalla token list` shows all"));
         found.map(|(hash, token)| (hash.clone(), token.allows.clone())).ok_or_else(missing)?

@@ -1,7 +1,7 @@
 //! Declared resources. `apply` validates YAML documents and declares all of them or none.
 
 use super::declarations::Precondition;
-use super::floor_pictures::{self, FloorPictures};
+use super::floor_pictures::FloorPictures;
 use super::library::not_set_up;
 use crate::api::access::areas;
 use crate::api::devices::declared::door_findings;
@@ -65,7 +65,7 @@ async fn apply(
 ) -> Result<Data<AppliedResources>, ApiError> {
     let precondition = Precondition::of(&headers)?;
     let _permit = if text.len() > LARGE_TEXT_LEN { LARGE_REQUESTS.acquire().await.ok() } else { None };
-    let keeps_source = text.len() <= SOURCE_LEN_MAX && app.group.state().read().semantics >= spalla_shared::semantics::FLOW_SOURCES;
+    let keeps_source = text.len() <= SOURCE_LEN_MAX;
     let source = keeps_source.then(|| Arc::from(text.as_str()));
     let ResourceFile { mut resources, lines, .. } = in_background(move || resource::read_with_warnings(&text)).await.map_err(unreadable)?;
     // Only of a single flow: the texts of a whole folder would double its log entry, and their authors have the files.
@@ -153,8 +153,7 @@ impl Request {
                 home_assistant_templates::check_profile(profile).map_err(ApiError::invalid).map_err(about)?;
             }
         }
-        let has_files = self.read(copy.as_ref(), floor_pictures::are_supported);
-        let pictures = if has_files { FloorPictures::take(&mut resources)? } else { FloorPictures::default() };
+        let pictures = FloorPictures::take(&mut resources)?;
         let lost_password = self.read(copy.as_ref(), |state| {
             principal.add_from_library(app, state, &mut resources)?;
             complete_organisation(state, &mut resources)
@@ -342,7 +341,7 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
         });
 
         let lasts = |one: &Departure| one.source != Source::LastDay && !one.is_ended_by(&Source::of_declaration(&principal.actor));
-        let leavers = state.all_people().filter(|person| !person.is_active() && state.semantics >= spalla_shared::semantics::GOVERNANCE);
+        let leavers = state.all_people().filter(|person| !person.is_active());
         let kept_out = leavers.filter(|person| departures(&state, &person.id).iter().any(lasts));
         DeclaredResources {
             deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),

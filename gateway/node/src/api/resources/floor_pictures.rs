@@ -3,10 +3,7 @@
 use crate::api::App;
 use bytes::Bytes;
 use spalla_api::ApiError;
-use spalla_engine::State;
-use spalla_engine::core::semantics::is_switching_on;
 use spalla_shared::resource::{FileId, Picture, Resource};
-use spalla_shared::semantics::STORED_FILES;
 
 /// A shorter picture stays in the declaration, bytes. With 100 of them, a site still fits into one log entry.
 const INLINE_LEN_MAX: usize = 4 * 1024;
@@ -17,11 +14,6 @@ pub struct FloorPictures {
     moved: Vec<Bytes>,
     /// Files that the resources name, each with a description of its floor.
     named: Vec<(FileId, String)>,
-}
-
-/// Gateways of release 0.1.0 can show only pictures that are in the state.
-pub fn are_supported(state: &State) -> bool {
-    state.semantics >= STORED_FILES || is_switching_on(state, STORED_FILES)
 }
 
 impl FloorPictures {

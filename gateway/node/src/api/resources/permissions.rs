@@ -28,7 +28,6 @@ impl Principal {
             self.require_declaration(app, state, resource)?;
         }
         resources.splice(0..0, added);
-        spalla_library::fit_to_mesh(state, resources);
         Ok(())
     }
 

@@ -6,6 +6,7 @@ use spalla_api::ErrorCode;
 use spalla_engine::command::StagedCommand;
 use spalla_engine::declare::validation;
 use spalla_shared::resource::Person;
+use spalla_shared::semantics::STAGED_DEPLOYS;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 const COUNT: usize = ENTRY_RESOURCES_MAX + 200;
@@ -124,17 +125,6 @@ async fn a_small_deploy_waits_while_a_large_one_has_priority() {
     assert!(futures::poll!(&mut small).is_pending());
     staging.discard().await;
     assert_eq!(small.await.unwrap().0.changed.len(), 1);
-}
-
-#[tokio::test]
-async fn a_mesh_with_an_older_gateway_takes_only_changes_that_fit_into_one_entry() {
-    let local = mesh(STAGED_DEPLOYS - 1);
-    let error = declare(&local, people(COUNT), |_, _| {}).await.err().unwrap();
-    assert_eq!((error.code, counts(&local)), (ErrorCode::Unsupported, (0, 0)));
-    assert!(error.message.contains("gateway 1 runs an older build"), "{error}");
-    assert!(local.change(|state| check(state, &Deployment::check(people(COUNT)).unwrap(), &Actor::system())).is_err());
-    declare(&local, people(ENTRY_RESOURCES_MAX), |_, _| {}).await.unwrap();
-    assert_eq!(declare(&local, people(COUNT), |_, _| {}).await.unwrap().changed.len(), 200);
 }
 
 #[test]

@@ -21,7 +21,6 @@ use spalla_drivers::{Answer, Event, Reading, Reception};
 use spalla_engine::ClientAuditAction;
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, check_event};
 use spalla_shared::id::{Actor, DeviceId};
-use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -61,7 +60,7 @@ impl Events {
         let historical = reported.historical || name == PRESENTED && time.is_none() && reception.transmission.is_resend;
         let reported = Event { time, historical, data: with_card_holder(&self.ingress.mesh, device, reported.data, now), ..reported };
         let mut normalized = NormalizedEvent { has_device_time: device_time.is_some(), ..from_device(&origin, name, reported, alarm) };
-        let has_badges = || self.ingress.mesh.state().read().semantics >= DOORS;
+        let has_badges = || self.ingress.mesh.state().read().rules().has_card_numbers();
         if matches!(name, ADMITTED | "refused") && has_badges() {
             numbers::remove_pin(&mut normalized.event.data);
             numbers::name_record(&self.ingress, device, &mut normalized.event.data, now);

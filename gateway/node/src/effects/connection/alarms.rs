@@ -6,7 +6,6 @@ use spalla_engine::state::connection_alarm::{Cause, ConnectionAlarm};
 use spalla_engine::state::feed::FeedState;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::Connection;
-use spalla_shared::semantics::CONNECTOR_RULES;
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,10 +29,7 @@ pub async fn watch_connections(group: GroupRef, connections: Connections) {
     let mut logins = Logins::new();
     for check in 0..u64::MAX {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let has_work = |state: &State| {
-            state.semantics >= CONNECTOR_RULES
-                && (state.all_connections().next().is_some() || state.open_connection_alarms().next().is_some())
-        };
+        let has_work = |state: &State| state.all_connections().next().is_some() || state.open_connection_alarms().next().is_some();
         let is_leader = group.leadership().borrow().is_self;
         if !is_leader || !has_work(&group.state().read()) {
             logins.clear();

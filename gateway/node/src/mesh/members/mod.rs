@@ -15,6 +15,7 @@ mod contact;
 mod incarnation;
 mod join;
 mod node_registration;
+mod old_gateways;
 mod reconcile;
 mod remove;
 mod reported_history;
@@ -170,6 +171,7 @@ impl Members {
     pub fn start(&self, mesh: &Mesh, isolation_timeout: Duration, tasks: &mut Tasks) {
         mesh.register(requests::PREFIX, Arc::new(requests::MembershipService(self.clone())));
         tasks.spawn("eviction", self.clone().stop_when_evicted());
+        tasks.spawn_finite("old gateways", self.clone().refuse_old_gateways());
         tasks.spawn("members of mesh", reconcile::MeshGroupReconciler { members: self.clone(), isolation_timeout }.run());
         tasks.spawn("incarnations", incarnation::IncarnationReconciler { members: self.clone() }.run());
     }

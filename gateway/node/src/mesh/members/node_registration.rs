@@ -6,7 +6,6 @@ use spalla_engine::command::CallsCommand;
 use spalla_engine::core::semantics;
 use spalla_engine::{Command, State};
 use spalla_shared::id::SiteId;
-use spalla_shared::semantics::GOVERNANCE;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,7 +50,7 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
 
 /// Gives the group the random text that makes the keys of its calls differ from those of every other mesh.
 async fn set_call_seed(group: &GroupRef) {
-    let is_missing = |state: &State| state.semantics >= GOVERNANCE && !state.has_call_seed();
+    let is_missing = |state: &State| !state.has_call_seed();
     let command = Command::Calls(CallsCommand::SetSeed { seed: format!("{:032x}", rand::random::<u128>()).into() });
     while is_missing(&group.state().read()) {
         if group.propose(command.clone()).await.is_ok_and(|receipt| receipt.reply.is_ok()) {

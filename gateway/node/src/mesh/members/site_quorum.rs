@@ -32,7 +32,7 @@ impl Request for FindDependentSite {
 
 impl Members {
     pub(super) async fn check_site_quorums(&self, node: NodeId, timeout: Duration) -> Result<(), MembershipError> {
-        // A gateway of release 0.1.0 does not answer this, and one that has just failed holds no quorum.
+        // A gateway that does not answer holds no quorum.
         let Ok(Some(DependentSite { site, unreachable })) = self.call(node, &FindDependentSite, timeout).await else {
             return Ok(());
         };

@@ -8,7 +8,6 @@ use spalla_engine::Command;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::state::roster::Roster;
 use spalla_shared::id::{GroupId, NodeId, SiteId};
-use spalla_shared::semantics::STAND_INS;
 use std::collections::BTreeSet;
 
 impl Members {
@@ -16,7 +15,7 @@ impl Members {
     pub(super) async fn record_stand_ins(&self, site: &SiteId, roster: &Roster, voters: &BTreeSet<NodeId>) -> Result<(), MembershipError> {
         let is_elsewhere = |node: &NodeId| roster.members.get(node).is_some_and(|member| member.site != *site);
         let elsewhere: Vec<NodeId> = voters.iter().copied().filter(is_elsewhere).collect();
-        if elsewhere.len() * 2 <= voters.len() || self.group.state().read().semantics < STAND_INS {
+        if elsewhere.len() * 2 <= voters.len() || !crate::legacy::records_stand_ins(&self.group.state().read()) {
             return Ok(());
         }
         let membership_index = self.mesh()?.membership_index(&GroupId::of_site(site)).ok_or_else(MembershipError::not_leader)?;

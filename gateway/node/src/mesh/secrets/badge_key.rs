@@ -12,7 +12,6 @@ use spalla_engine::state::badge::{KEY_DESTINATION, KEY_SECRET};
 use spalla_engine::state::visit::Visit;
 use spalla_engine::{Command, Rejection, State};
 use spalla_shared::flow::plan::Scope;
-use spalla_shared::semantics::DOORS;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -97,7 +96,7 @@ impl BadgeKey {
                 let state = self.mesh.state().read();
                 // Otherwise the other gateways would take the new key for one that no member can read.
                 let is_registered = state.sealing_keys_of(self.mesh.node()).is_some_and(|keys| keys.own == *self.secrets.key.public());
-                let is_due = is_registered && state.semantics >= DOORS && checked_index != Some(state.declarations_index());
+                let is_due = is_registered && checked_index != Some(state.declarations_index());
                 is_due.then(|| (state.declarations_index(), sites_issue_codes(&state)))
             };
             if let Some((declared_index, is_needed)) = unchecked

@@ -22,7 +22,6 @@ use spalla_engine::declare::secret;
 use spalla_engine::state::secret::{GatewayKeys, SealedSecret, StoredSecret};
 use spalla_engine::{Command, State};
 use spalla_shared::id::NodeId;
-use spalla_shared::semantics::MESH_SECRETS;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -138,7 +137,7 @@ impl MeshSecrets {
     }
 
     fn work(&self, state: &State, node: NodeId, keys: &GatewayKeys) -> Work {
-        if state.semantics < MESH_SECRETS {
+        if !crate::legacy::has_mesh_secrets(state) {
             return Work::None;
         }
         if state.sealing_keys_of(node) != Some(keys) {

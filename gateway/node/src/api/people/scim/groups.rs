@@ -25,7 +25,6 @@ use spalla_engine::state::person_change::{Field, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::{self, ProvidedGroup, Source};
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind, Role};
-use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -189,8 +188,7 @@ fn new_members(state: &spalla_engine::State, role: &str, mut named: Ids) -> Ids 
     let has_role = |id: &str| state.person(id).is_some_and(|person| person.roles.iter().any(|own| **own == *role));
     let is_claimed = |id: &str| {
         let sources = sources(state, id, role);
-        (sources.iter().any(Source::is_system) || sources.is_empty() && state.semantics >= GOVERNANCE)
-            && !is_given_by_group(state, id, role)
+        (sources.iter().any(Source::is_system) || sources.is_empty()) && !is_given_by_group(state, id, role)
     };
     named.retain(|id| !has_role(id) || is_claimed(id));
     named
@@ -227,11 +225,7 @@ fn role_for(state: &spalla_engine::State, name: &str) -> Result<Arc<str>, Refusa
     Ok(known.cloned().unwrap_or_else(|| free_id(&name.replace(['/', '?', '#', '%'], "-"), |role| !roles.contains(role) || is_own(role))))
 }
 
-/// While a gateway runs a build without names of groups, each group has the name of its role.
 async fn name_group(app: &App, principal: &Principal, role: &str, group: Option<ProvidedGroup>) -> Result<(), ApiError> {
-    if app.group.state().read().semantics < GOVERNANCE {
-        return Ok(());
-    }
     let command = IdentityCommand::NameGroup { role: role.into(), group, by: principal.actor.clone() };
     let receipt = app.group.propose(Command::Identity(command)).await?;
     receipt.reply?;
@@ -320,7 +314,6 @@ mod tests {
     #[test]
     fn a_role_without_a_source_belongs_to_the_group_once_the_provider_has_sent_or_listed_the_person() {
         let mut state = spalla_engine::State::new(GroupId::mesh());
-        state.semantics = GOVERNANCE;
         let by_hand = (Source::Manual, vec![Field::Role("guard".into())]);
         for (id, fields) in [("old", vec![]), ("sent", vec![(Source::Scim, vec![Field::Name])]), ("by-hand", vec![by_hand])] {
             state.people.insert(id.into(), Person { id: id.into(), roles: vec!["guard".into()], ..Person::default() });
