@@ -7,14 +7,15 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: evacuation
-  version: '3.0.0'
+  version: '3.1.0'
   title: Fire evacuation
   summary: A confirmed fire releases the doors, counts the people at the muster points, and waits for the all-clear.
-  # Each of `$context.buildings` keeps its doors released until `$context.allClear` is set, or the instance is cancelled. While it is cut off,
-  # `approvals` of its `chiefs` can end that. Its roll call keeps the people in `inside`.
   tags: { form: evacuation }
   metadata:
     spalla/priority: life-safety
+    # Each of `$context.buildings` keeps its doors released until `$context.allClear` is set, or the instance is cancelled. While it is cut off,
+    # `approvals` of its `chiefs` can end that. Its roll call keeps the people in `inside`.
+    spalla/effects: [ evacuation, all-clear ]
     spalla/permission: open
     spalla/settings:
       required: [ approvals, fire_chiefs, guards ]

@@ -6,12 +6,13 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: fire-release
-  version: '3.0.0'
+  version: '3.1.0'
   title: Open the doors of a building on fire
   summary: A confirmed fire releases the doors of its building, also while the building is cut off.
   metadata:
     spalla/scope: site
     spalla/priority: life-safety
+    spalla/effects: [ all-clear ]
     spalla/permission: open
     spalla/singleton: ${ "fire" }
     # Do not retain events: an earlier all-clear refers to another fire.

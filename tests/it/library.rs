@@ -110,6 +110,12 @@ async fn a_lockdown_in_a_new_mesh_names_the_doors_that_it_has_not_locked() {
         .await;
     assert!(page(&gwen, "/my-work", "de", None).await.contains("Verriegeln Sie sie von Hand: soho&#x2f;front"));
 
+    let tagged =
+        "document: { dsl: '1.0.3', namespace: it, name: ask, version: '1.0.0', tags: { form: lockdown }, metadata: { spalla/scope: site } }
+do: [ { pause: { wait: PT1H } } ]";
+    let findings = api.apply(tagged).await.data()["findings"].to_string();
+    assert!(findings.contains("locks the whole building down"), "{findings}");
+
     let of_mesh = "document: { dsl: '1.0.3', namespace: it, name: lock, version: '1.0.0', tags: { form: lockdown } }
 do: [ { pause: { wait: PT1H } } ]";
     assert_eq!(api.apply(of_mesh).await.status, 200);

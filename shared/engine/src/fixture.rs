@@ -115,6 +115,7 @@ fn plan(name: &str, life_safety: bool) -> Plan {
         sites: Vec::new(),
         time_zone: None,
         life_safety,
+        effects: spalla_shared::flow::effects::Effects { all_clear: life_safety, ..Default::default() },
         singleton: None,
         business_key: None,
         event_ttl_ms: 0,

@@ -6,6 +6,7 @@ mod events;
 
 pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
 
+use super::effects::Effects;
 use super::settings::SettingsSchema;
 use crate::expression::Expression;
 use crate::id::{GroupId, SiteId};
@@ -73,6 +74,7 @@ pub struct Plan {
     /// `spalla/time-zone`: the site whose time zone the flow uses.
     pub time_zone: Option<Arc<str>>,
     pub life_safety: bool,
+    pub effects: Effects,
     /// `spalla/singleton`: an expression over the flow's input. No second instance with the same value starts while one is running.
     pub singleton: Option<Expression>,
     /// `spalla/permission`: what a person needs to start the flow.

@@ -5,7 +5,7 @@ use crate::state::State;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::WorkItemId;
 
-pub const CHOICE: &str = "all-clear";
+pub const CHOICE: &str = spalla_shared::flow::effects::ALL_CLEAR;
 /// Is asked if no active person has the role of the fire chiefs.
 const STAND_IN: &str = "role:operator";
 
@@ -20,7 +20,7 @@ pub(crate) fn fit_open(state: &mut State, id: &WorkItemId) {
 /// Fits an all-clear to the people who can give it now. Other work items stay as they are.
 pub(crate) fn fit(state: &State, item: &mut WorkItem) {
     let is_all_clear = matches!(&item.kind, WorkItemKind::Approval { choices, .. } if matches!(&choices[..], [only] if &**only == CHOICE));
-    if !state.rules().fits_all_clear_to_voters() || !is_all_clear || !is_life_safety(state, item) {
+    if !state.rules().fits_all_clear_to_voters() || !is_all_clear || !is_of_emergency(state, item) {
         return;
     }
     let site = state.building_of_work_item(item);
@@ -39,7 +39,7 @@ pub(crate) fn fit(state: &State, item: &mut WorkItem) {
 }
 
 /// Without an instance, it is the question of a building that is cut off during its evacuation.
-fn is_life_safety(state: &State, item: &WorkItem) -> bool {
+fn is_of_emergency(state: &State, item: &WorkItem) -> bool {
     let plan = |id| state.plans.get(&state.instances.get(id)?.flow);
-    item.owner.instance().is_none_or(|id| plan(id).is_some_and(|plan| plan.life_safety))
+    item.owner.instance().is_none_or(|id| plan(id).is_some_and(|plan| plan.effects.all_clear))
 }

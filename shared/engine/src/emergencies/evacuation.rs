@@ -1,6 +1,6 @@
 //! Which buildings the flows of the mesh group evacuate.
 //!
-//! Flows with the tag `form: evacuation` have `buildings` and `allClear` in their context, and optionally `chiefs`, `approvals` and `inside`.
+//! Flows with the effect `evacuation` have `buildings` and `allClear` in their context, and optionally `chiefs`, `approvals` and `inside`.
 
 use crate::state::State;
 use crate::state::door_mode::Evacuation;
@@ -12,15 +12,12 @@ use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-const FORM: &str = "evacuation";
 const DEFAULT_CHIEFS: &str = "role:guard";
 const DEFAULT_APPROVALS: u32 = 2;
 
-/// The evacuations that have no all-clear yet. No policy can deny their release, so only flows that four-eyes control treats as life safety
-/// count.
+/// The evacuations that have no all-clear yet.
 fn running(mesh: &State) -> Vec<&Instance> {
-    let mut flows = mesh.flows_with_form(FORM);
-    flows.retain(|flow| mesh.plans.get(flow).is_some_and(|plan| plan.life_safety));
+    let flows: BTreeSet<_> = mesh.plans.iter().filter(|(_, plan)| plan.effects.evacuation).map(|(key, _)| key).collect();
     if flows.is_empty() {
         return Vec::new();
     }
@@ -68,8 +65,7 @@ pub fn inside_at_alarm(mesh: &State, site: &SiteId) -> BTreeSet<Arc<str>> {
 
 /// Ends the holds of a cancelled evacuation, which no flow would end. Each building then takes its doors out of the release.
 pub(crate) fn instance_cancelled(mesh: &mut State, instance: &Instance) {
-    let is_evacuation = mesh.flows.get(&instance.flow).is_some_and(|flow| flow.form() == Some(FORM))
-        && mesh.plans.get(&instance.flow).is_some_and(|plan| plan.life_safety);
+    let is_evacuation = mesh.effects_of_flow(&instance.flow).evacuation;
     if !mesh.rules().has_door_modes() || mesh.group.site().is_some() || !is_evacuation {
         return;
     }

@@ -1,7 +1,7 @@
 //! Starts, extends and ends lockdowns and fire releases.
 //!
-//! An order outlasts its flow: cancelling an instance ends no lockdown. The exception are site flows with the tag `form: lockdown` that do
-//! not use door modes. Every page shows their building as locked down, so it is, until they resume their doors or end.
+//! An order outlasts its flow: cancelling an instance ends no lockdown. The exception are flows whose tag implies a lockdown
+//! (`Effects::lockdown`): it lasts until they resume their doors or end.
 
 use super::safe_marks;
 use crate::Rejection;
@@ -16,15 +16,12 @@ use crate::state::effect::{Effect, EffectClass, Request};
 use crate::state::precedence::{self, Priority};
 use spalla_shared::audit::{AuditAction, ModeData};
 use spalla_shared::event::{Event, OwnEvent};
-use spalla_shared::flow::plan::{Call, Scope, Task, TaskKind};
 use spalla_shared::id::{Actor, DeviceId, EffectId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The function that starts a lockdown.
-const LOCKDOWN_FUNCTION: &str = "access.lockdown";
 /// Characters of a reason.
 pub const REASON_LEN_MAX: usize = 500;
 
@@ -215,16 +212,11 @@ pub(crate) fn resources_changed(context: &mut ApplyContext) {
     doors.iter().for_each(|door| sync::reconcile(context, door));
 }
 
-/// Locks the building down if the flow runs at its site, has the tag `form: lockdown`, and does not do so itself.
+/// Locks the building down if the flow implies that by its tag.
 pub(crate) fn instance_started(context: &mut ApplyContext, id: &InstanceId) {
     let state = &*context.state;
     let Some(instance) = state.instances.get(id).filter(|_| has_modes(state)) else { return };
-    if state.flows.get(&instance.flow).and_then(|flow| flow.form()) != Some("lockdown") {
-        return;
-    }
-    let locks_down =
-        |task: &Task| matches!(&task.kind, TaskKind::Call(Call::Function { function, .. }) if **function == *LOCKDOWN_FUNCTION);
-    if state.plans.get(&instance.flow).is_some_and(|plan| plan.scope != Scope::Site || plan.tasks.iter().any(locks_down)) {
+    if !state.effects_of_flow(&instance.flow).lockdown {
         return;
     }
     let text = |key: &str| instance.raw_input.as_ref().unwrap_or(&instance.input).get(key).and_then(Value::as_str);

@@ -51,9 +51,7 @@ pub fn task(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
 fn stand_ins(context: &ApplyContext, caller: &Caller, kind: &WorkItemKind) -> Option<&'static [&'static str]> {
     match kind {
         WorkItemKind::Task { .. } => context.state.plans.get(&caller.flow)?.life_safety.then_some(fallback_recipient::IN_EMERGENCY),
-        WorkItemKind::Approval { .. } => {
-            (context.state.flows.get(&caller.flow)?.form() == Some("alarm")).then_some(fallback_recipient::FOR_ALARMS)
-        }
+        WorkItemKind::Approval { .. } => context.state.effects_of_flow(&caller.flow).alarm.then_some(fallback_recipient::FOR_ALARMS),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::State;
 use serde::{Deserialize, Serialize};
+use spalla_shared::flow::effects::Effects;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -29,6 +30,11 @@ impl Flow {
 }
 
 impl State {
+    /// What the gateways do for the flow besides running its tasks.
+    pub fn effects_of_flow(&self, flow: &FlowKey) -> Effects {
+        self.plans.get(flow).map(|plan| plan.effects).unwrap_or_default()
+    }
+
     /// All versions of the flows with this value of the tag `form`.
     pub fn flows_with_form(&self, form: &str) -> BTreeSet<FlowKey> {
         self.flows.iter().filter(|(_, flow)| flow.form() == Some(form)).map(|(key, _)| key.clone()).collect()

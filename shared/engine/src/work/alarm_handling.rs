@@ -1,6 +1,6 @@
 //! What happens to an open alarm before somebody acknowledges it: it repeats, and guards take, forward or snooze it.
 //!
-//! An alarm is a work item of a flow with the tag `form: alarm`. Nothing here changes who may answer it, so it never disappears for a guard.
+//! An alarm is a work item of a flow with the effect `alarm`. Nothing here changes who may answer it, so it never disappears for a guard.
 
 use crate::Rejection;
 use crate::command::{Accepted, AlarmAction, Reply};
@@ -58,8 +58,8 @@ pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &Alarm
 /// An event would have started a second instance of this singleton. If that is an alarm, it has happened again, which ends a snooze.
 pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
     let state = &*context.state;
-    let flow = state.instances.get(instance).and_then(|instance| state.flows.get(&instance.flow));
-    if !state.rules().counts_repeated_alarms() || flow.and_then(|flow| flow.form()) != Some("alarm") {
+    let is_alarm = state.instances.get(instance).is_some_and(|instance| state.effects_of_flow(&instance.flow).alarm);
+    if !state.rules().counts_repeated_alarms() || !is_alarm {
         return;
     }
     let work_item = |owned: &OwnedItem| if let OwnedItem::WorkItem(id) = owned { Some(id.clone()) } else { None };

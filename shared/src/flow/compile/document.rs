@@ -7,6 +7,7 @@ use super::super::settings::SettingKind;
 use super::events::Consumer;
 use super::template::has_expression;
 use super::{Compiler, hash};
+use crate::flow::effects::{self, Effects};
 use crate::json_pointer::join;
 use crate::semantics::{BASELINE, SETTINGS, newest_feature};
 use crate::suggest;
@@ -26,7 +27,7 @@ const SCHEDULE_EVERY_MIN_MS: u64 = 1_000;
 /// Versions of the DSL before 1.0.0. Flows of the official SDKs still have them.
 const PRERELEASES: [&str; 5] = ["1.0.0-alpha1", "1.0.0-alpha2", "1.0.0-alpha3", "1.0.0-alpha4", "1.0.0-alpha5"];
 
-const METADATA: [&str; 10] = [
+const METADATA: [&str; 11] = [
     "spalla/scope",
     "spalla/sites",
     "spalla/time-zone",
@@ -37,6 +38,7 @@ const METADATA: [&str; 10] = [
     "spalla/event-ttl",
     "spalla/settings",
     input_kinds::KEY,
+    effects::KEY,
 ];
 /// Values of `spalla/permission`.
 const START_PERMISSIONS: [Verb; 3] = [Verb::Start, Verb::Open, Verb::Lockdown];
@@ -68,6 +70,7 @@ impl Compiler {
         let sites = self.sites(&metadata, scope, &at("spalla/sites"));
         let time_zone = metadata.get("spalla/time-zone").and_then(|site| self.text(site, &at("spalla/time-zone"), "`spalla/time-zone`"));
         let life_safety = self.priority(&metadata, &at("spalla/priority"));
+        let stated = metadata.get(effects::KEY).map(|names| self.effects(names, life_safety, &at(effects::KEY)));
         let permission = self.permission(&metadata, &at("spalla/permission"));
         let singleton = metadata.get("spalla/singleton").and_then(|key| self.expression(key, &at("spalla/singleton")));
         let business_key = metadata.get("spalla/business-key").and_then(|key| self.expression(key, &at("spalla/business-key")));
@@ -76,7 +79,7 @@ impl Compiler {
         let tasks = std::mem::take(&mut self.tasks).into_iter().collect::<Option<Vec<_>>>();
         let key = key?;
         let title = document.get("title").and_then(Value::as_str).unwrap_or(&key.name).into();
-        Some(Plan {
+        let mut plan = Plan {
             key,
             title,
             hash: hash(value),
@@ -85,6 +88,7 @@ impl Compiler {
             sites,
             time_zone,
             life_safety,
+            effects: Effects::default(),
             permission,
             singleton,
             business_key,
@@ -100,7 +104,10 @@ impl Compiler {
             root,
             extensions,
             unattended: false,
-        })
+        };
+        let form = document.get("tags").and_then(|tags| tags.get("form")).and_then(Value::as_str);
+        plan.effects = stated.unwrap_or_else(|| Effects::implied(&plan, form));
+        Some(plan)
     }
 
     fn identity(&mut self, document: &Value) -> Option<FlowKey> {
@@ -203,6 +210,24 @@ impl Compiler {
         let words = ["normal", "life-safety"];
         let priority = metadata.get("spalla/priority").and_then(|value| self.one_of(value, pointer, "`spalla/priority`", &words));
         priority == Some("life-safety")
+    }
+
+    fn effects(&mut self, value: &Value, life_safety: bool, pointer: &str) -> Effects {
+        let Some(items) = value.as_array() else {
+            self.error("bad-type", pointer, "`spalla/effects` must be a list", "write `spalla/effects: [ alarm ]`, or `[]` for none");
+            return Effects::default();
+        };
+        let mut names = Vec::new();
+        for (index, item) in items.iter().enumerate() {
+            let here = join(pointer, &index.to_string());
+            let Some(name) = self.one_of(item, &here, "an effect", &effects::NAMES) else { continue };
+            if name != effects::ALARM && !life_safety {
+                let message = format!("the effect `{name}` requires `spalla/priority: life-safety`");
+                self.error("bad-value", &here, message, "add `spalla/priority: life-safety`");
+            }
+            names.push(name);
+        }
+        Effects::stated(&names)
     }
 
     fn permission(&mut self, metadata: &Object, pointer: &str) -> Verb {

@@ -117,3 +117,46 @@ do: [ {{ nap: {{ wait: PT1S }} }} ]"
     assert!(codes("spalla.telemetry.open", "", "").is_empty(), "the flow wants every reading");
     assert!(codes("spalla.telemetry.open", condition, ", metadata: { spalla/singleton: '${ .[0].source }' }").is_empty());
 }
+
+/// The checked flow with this tag `form`, these keys of its metadata and these choices.
+fn asking(form: &str, metadata: &str, choices: &str) -> Result<super::super::Checked, Vec<super::super::Diagnostic>> {
+    check(&format!(
+        "document: {{ dsl: '1.0.3', namespace: test, name: ask, version: '1.0.0', tags: {{ form: {form} }}, metadata: {{ {metadata} }} }}
+do: [ {{ ask: {{ call: human.approval, with: {{ to: 'role:guard', question: Real?, choices: {choices} }} }} }} ]"
+    ))
+}
+
+#[test]
+fn a_word_has_an_effect_only_with_a_warning_and_none_once_the_effects_are_stated() {
+    let forms = ["visit", "alarm", "evacuation", "lockdown", "end-lockdown", "open-door", "open-for-responders"];
+    let scopes = ["spalla/scope: site", "spalla/scope: mesh"];
+    let priorities = ["spalla/priority: normal", "spalla/priority: life-safety"];
+    let mut warned = 0;
+    for form in forms {
+        for metadata in scopes.iter().flat_map(|scope| priorities.map(|priority| format!("{scope}, {priority}"))) {
+            for choices in ["[ yes, no ]", "[ all-clear ]", r#"'${ [ "all-clear" ] }'"#] {
+                let checked = asking(form, &metadata, choices).unwrap();
+                let effects = checked.plan.effects;
+                let active = [effects.alarm, effects.evacuation, effects.lockdown, effects.all_clear && choices.contains("all-clear")];
+                let warnings = checked.warnings.iter().filter(|warning| &*warning.code == "hidden-effect").count();
+                assert_eq!(warnings, active.iter().filter(|is_active| **is_active).count(), "{form}, {metadata}, {choices}");
+                warned += warnings;
+
+                let stated = asking(form, &format!("{metadata}, spalla/effects: []"), choices).unwrap();
+                assert_eq!(stated.plan.effects, super::super::effects::Effects { is_stated: true, ..Default::default() });
+                assert!(stated.warnings.is_empty(), "{:?}", stated.warnings);
+            }
+        }
+    }
+    assert_eq!(warned, 12 + 6 + 6 + 28, "alarm, evacuation, lockdown, all-clear");
+}
+
+#[test]
+fn stated_effects_need_no_word_and_must_be_able_to_hold() {
+    let stated = asking("visit", "spalla/priority: life-safety, spalla/effects: [ alarm, evacuation, all-clear ]", "[ yes ]").unwrap();
+    let effects = stated.plan.effects;
+    assert!(effects.alarm && effects.evacuation && effects.all_clear && !effects.lockdown);
+    for wrong in ["[ evacuation ]", "[ all-clear ]", "[ lockdown ]", "alarm"] {
+        assert!(asking("visit", &format!("spalla/effects: {wrong}"), "[ yes ]").is_err(), "{wrong}");
+    }
+}

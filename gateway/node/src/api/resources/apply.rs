@@ -32,8 +32,8 @@ use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
-use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::{FlowKey, Plan};
+use spalla_shared::flow::{Diagnostic, find_hidden_effects};
 use spalla_shared::id::{DeviceId, InstanceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
@@ -163,7 +163,7 @@ impl Request {
         let DeclaredReturns { findings: returns, kept_deactivated } =
             self.read(copy.as_ref(), |state| declared_returns(state, &resources, &principal.actor));
         let (policies, findings) = self.read(copy.as_ref(), |state| {
-            let findings = missing_names(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
+            let findings = check_flows(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
             let findings = findings
                 .chain(preview::unknown_departments(state, &resources))
                 .chain(preview::ended_rules(state, &resources))
@@ -263,13 +263,13 @@ fn complete_organisation(state: &spalla_engine::State, resources: &mut [Resource
     Ok(is_missing.then(|| format!("no password is stored for the mail server {}; enter it with `spalla mail set --password`", server.host)))
 }
 
-/// The device events and roles that the flows among `resources` name, and that the mesh will not have.
-fn missing_names(state: &spalla_engine::State, resources: &[Resource], plans: &[Plan]) -> Vec<String> {
+/// The device events and roles that the flows among `resources` name and the mesh will not have, and the effects that they do not state.
+fn check_flows(state: &spalla_engine::State, resources: &[Resource], plans: &[Plan]) -> Vec<String> {
     let mut names = None;
     let mut findings = Vec::new();
     for plan in plans {
         let names = names.get_or_insert_with(|| DeclaredNames::new(state, resources));
-        for warning in names.check(plan) {
+        for warning in names.check(plan).into_iter().chain(find_hidden_effects(plan)) {
             findings.push(format!("flow {}: {}; {}", plan.key, warning.message, warning.suggestion.unwrap_or_default()));
         }
     }
