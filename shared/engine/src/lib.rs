@@ -56,8 +56,6 @@ pub mod work;
 #[cfg(test)]
 pub(crate) mod fixture;
 #[cfg(test)]
-mod recording;
-#[cfg(test)]
 pub(crate) mod tests;
 
 pub use crate::core::context::ApplyContext;
@@ -83,7 +81,7 @@ pub struct ApplyOutput {
 /// Applies one committed entry. A rejected command is reported in the reply. Must not panic: an entry that does halts its group.
 pub fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
     #[cfg(test)]
-    if let Some(applied) = recording::apply_and_record(state, entry) {
+    if let Some(applied) = crate::tests::recording::apply_and_record(state, entry) {
         return applied;
     }
     apply::apply(state, entry)

@@ -2,7 +2,7 @@
 
 use crate::core::caller::{CallOutcome, Caller};
 use crate::core::context::ApplyContext;
-use crate::core::reactions::{EffectResult, Reactions};
+use crate::core::context::reactions::{EffectResult, Reactions};
 use crate::doors::door_control::openings;
 use crate::doors::rules::members;
 use crate::doors::{interlock, modes, presence};

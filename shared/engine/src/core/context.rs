@@ -1,7 +1,8 @@
 //! The state and the collected outputs while one entry is applied. Every handler of the engine receives it.
 
+pub(crate) mod reactions;
+
 use super::findings::Findings;
-use super::reactions::Reactions;
 use crate::entry_budget::EntryBudget;
 use crate::record::{Record, RecordBody};
 use crate::state::changed_people::ChangedPeople;
@@ -10,6 +11,7 @@ use crate::state::effect::{Effect, EffectClass, Owner, Request};
 use crate::state::index::OwnedItem;
 use crate::state::precedence::Priority;
 use crate::state::{State, Timer, TimerKind};
+use reactions::Reactions;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{Event, OwnEvent};

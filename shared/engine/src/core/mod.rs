@@ -1,5 +1,5 @@
 //! What every subject needs while an entry is applied: the context with its audit trail, effects, work items, outgoing items for other groups,
-//! permissions and local time. It knows no flow, door or visit, and reaches them only through [`reactions`].
+//! permissions and local time. It knows no flow, door or visit, and reaches them only through `context::reactions`.
 
 pub mod caller;
 pub mod context;
@@ -10,7 +10,6 @@ pub(crate) mod findings;
 pub mod local_time;
 pub mod log_offset;
 pub mod permission;
-pub(crate) mod reactions;
 pub mod relay;
 pub mod semantics;
 pub(crate) mod standing;

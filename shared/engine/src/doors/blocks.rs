@@ -10,7 +10,7 @@
 use crate::Rejection;
 use crate::command::{Accepted, BlockCommand, Reply};
 use crate::core::context::ApplyContext;
-use crate::people::credentials::await_confirmation;
+use crate::people::revocations::await_confirmation;
 use crate::state::State;
 use crate::state::block::{Block, BlockTarget, Blocks, Lift, Revoked};
 use crate::state::changes::Topic;

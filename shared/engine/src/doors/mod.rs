@@ -1,4 +1,4 @@
-//! Who may pass which door, what each door is told to do, and who is where.
+//! Who may pass which door, which commands each door gets, and who is where.
 
 pub mod blocks;
 pub mod commands;

@@ -1,8 +1,7 @@
-//! Ends the credentials and grants that flows have issued, and notes which revocations the buildings have yet to confirm.
+//! Ends the credentials and grants that flows have issued.
 
 use crate::core::context::ApplyContext;
 use crate::people::badges::changes as badges;
-use crate::state::block::Revoked;
 use crate::state::changed_people::Leavers;
 use crate::state::credential::Credential;
 use crate::state::index::OwnedItem;
@@ -17,8 +16,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// How long an ended credential is kept, so that a denied access is recorded as `revoked` or `expired`, not as `unknown-credential`.
 const ENDED_KEPT_MS: u64 = 24 * 60 * 60 * 1000;
-/// Revocations whose confirmation is followed one by one. Beyond it, all earlier ones count as confirmed only together with the newest.
-const UNCONFIRMED_MAX: usize = 100_000;
 
 pub(crate) fn revoke_credential(context: &mut ApplyContext, id: &CredentialId, by: &Actor) {
     let now = context.now;
@@ -99,20 +96,6 @@ pub(crate) fn remove_ended_credentials(state: &mut State, now: Timestamp, is_nee
         state.index.remove(&credential.owner, OwnedItem::Credential(credential.id));
     }
     badges::remove_unused_numbers(state);
-}
-
-/// Makes the mesh group wait for each site to confirm that it has what the current entry revokes.
-pub(crate) fn await_confirmation(state: &mut State, revoked: Revoked) {
-    if !state.rules().sites_confirm_revocations() || state.group.site().is_some() {
-        return;
-    }
-    let revocations = &mut state.revocations;
-    if revocations.unconfirmed.len() >= UNCONFIRMED_MAX {
-        revocations.unconfirmed.clear();
-        revocations.forgotten_upto = revocations.newest;
-    }
-    revocations.unconfirmed.insert(revoked, state.applied);
-    revocations.newest = state.applied;
 }
 
 /// Removes a credential that could not be signed.

@@ -4,6 +4,7 @@ use super::badges::changes as badges;
 use super::credentials;
 use super::draft::{self, Draft};
 use super::inquiry;
+use super::revocations;
 use super::{doubts, identity, known_leavers, last_day};
 use crate::core::context::ApplyContext;
 use crate::core::findings::{Occasion, Question};
@@ -114,7 +115,7 @@ fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
     credentials::revoke_of_leavers(context, &leavers);
     let rules = context.state.rules();
     for (person, (_, by)) in &leavers {
-        credentials::await_confirmation(context.state, Revoked::Person(person.clone()));
+        revocations::await_confirmation(context.state, Revoked::Person(person.clone()));
         if rules.removes_whole_logins() {
             identity::end_logins(context, person, by);
         } else {

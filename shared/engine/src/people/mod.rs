@@ -14,3 +14,4 @@ pub mod leaver_expiry;
 pub mod lifecycle;
 pub(crate) mod passed_cards;
 mod queries;
+pub(crate) mod revocations;

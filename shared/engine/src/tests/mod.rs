@@ -21,6 +21,7 @@ mod outages;
 mod problems;
 mod random_commands;
 mod reading_changes;
+pub(crate) mod recording;
 mod runtime_arguments;
 mod settings;
 mod skipped_entries;

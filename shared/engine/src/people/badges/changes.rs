@@ -1,7 +1,7 @@
 //! Changes badges and the numbers of credentials, together with their index.
 
 use super::lookup;
-use crate::people::credentials;
+use crate::people::revocations;
 use crate::state::State;
 use crate::state::badge::IssuedNumber;
 use crate::state::block::Revoked;
@@ -31,7 +31,7 @@ pub(crate) fn declare(state: &mut State, badge: &Badge) -> bool {
         return false;
     }
     if badge.state != Some(BadgeState::Active) {
-        credentials::await_confirmation(state, Revoked::Badge(id.clone()));
+        revocations::await_confirmation(state, Revoked::Badge(id.clone()));
     }
     remove(state, &id);
     state.index.badges.set_badge(&id, &badge, true);

@@ -1,9 +1,9 @@
-//! How a lower layer tells the layers above it what has happened, without knowing them.
+//! How a lower layer reports a fact to the layers above it, without knowing them.
 //!
 //! Each call returns after all subjects have reacted, so their records stand where the fact has happened. `apply::reactions` has the only
 //! implementation, and so the order of the subjects.
 
-use super::context::ApplyContext;
+use super::ApplyContext;
 use crate::state::State;
 use crate::state::credential::PassRule;
 use crate::state::effect::{Effect, Request};
