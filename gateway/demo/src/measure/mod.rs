@@ -80,7 +80,7 @@ pub async fn run(parts: &[Part], environment: Arc<Environment>, streams: Streams
     for row in &rows {
         println!("{:width$}  {}", row.name, row.value);
     }
-    println!("reproduce with: cargo run --profile dist -- demo --measure");
+    println!("reproduce with: cargo run --profile dist -p spalla -- demo --measure");
     Ok(())
 }
 
