@@ -23,7 +23,7 @@ const RATIO_MAX: f64 = 2.0;
 /// CPU.
 ///
 /// Requires an otherwise idle machine and a release build:
-/// `cargo test --release -p spalla-tests --test it flood -- --ignored --nocapture`
+/// `cargo test --profile dist -p spalla-tests --test it flood -- --ignored --nocapture`
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "a measurement that needs an idle machine; see the comment"]
 async fn a_message_flood_does_not_slow_down_commits() {
