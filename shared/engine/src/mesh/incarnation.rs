@@ -83,6 +83,12 @@ impl State {
 /// site groups have received, so item numbers skip ahead to stay unique.
 pub(crate) fn restart_relay(state: &mut State) {
     state.anti_passback.unreachable_sites.clear();
+    if state.rules().skips_numbers_of_unused_queues() {
+        // A queue may have been used first after this state. Its site would take new items with the same numbers for repetitions.
+        for site in state.roster.incarnations.keys() {
+            state.relay.outboxes.entry(GroupId::of_site(site)).or_default();
+        }
+    }
     for outbox in state.relay.outboxes.values_mut() {
         outbox.start_incarnation(0);
     }

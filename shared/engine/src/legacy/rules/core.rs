@@ -59,6 +59,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// A recovered mesh group skips item numbers for every site. Before, it skipped none for a site to which its state had sent nothing.
+    pub fn skips_numbers_of_unused_queues(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A role can be held for one building, as `guard@hq`, and sites have copies of the roles. Before, the names of roles were only
     /// compared.
     pub fn has_roles_for_sites(self) -> bool {

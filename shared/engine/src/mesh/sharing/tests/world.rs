@@ -98,9 +98,6 @@ impl World {
         mesh.harness.apply(deploy).reply.unwrap();
         let sites = SITES.map(SiteId::new).map(|id| {
             let group = Group::new(GroupId::of_site(&id));
-            // A recovery skips the numbers only of queues that exist. One that was first used after the restored state starts at 1 again,
-            // and the site takes its first items for repetitions.
-            mesh.harness.state.relay.outboxes.insert(GroupId::of_site(&id), Default::default());
             Site { id, group, progress: Default::default(), outdated_replica: None }
         });
         Self { random: StdRng::seed_from_u64(seed), mesh, sites: sites.into(), restores: 0, seed, check }
