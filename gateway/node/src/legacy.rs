@@ -35,6 +35,11 @@ pub(crate) fn can_run_ready_flows(mesh: &State) -> bool {
     require(mesh, SETTINGS).is_ok()
 }
 
+/// An API token has an owner, and can wait for an approval. Before, it was only added. A new mesh needs that until all its gateways have started.
+pub(crate) fn tokens_have_owners(mesh: &State) -> bool {
+    require(mesh, GOVERNANCE).is_ok()
+}
+
 /// The log records who gets a link to answer a question. Before, a message with a link was only sent.
 pub(crate) fn records_links(group: &State) -> bool {
     require(group, GOVERNANCE).is_ok()

@@ -91,7 +91,13 @@ async fn create(app: App, principal: Principal, CreateToken { body: new }: Creat
         by: principal.actor.clone(),
         kind: new.service.then(|| TokenKind::Service { known_to: Default::default() }),
     };
-    let pending = change_control::change_token(&app.group, &TokenChange::Add { hash, token }, &principal.actor).await?.pending;
+    let has_owner = new.service || crate::legacy::tokens_have_owners(&app.group.state().read());
+    let pending = if has_owner {
+        change_control::change_token(&app.group, &TokenChange::Add { hash, token }, &principal.actor).await?.pending
+    } else {
+        propose(&app, Command::Identity(IdentityCommand::AddApiToken { hash, token })).await?;
+        Vec::new()
+    };
     Ok(Data { data: CreatedToken { token: secret, name, expires_at: expires_at.into(), pending } })
 }
 
