@@ -136,7 +136,11 @@ impl Command {
     /// Fails with `unsupported` if the command is in the log before its version is in force: [`Self::check_known`] admits it as soon as all
     /// gateways can decode it. `apply` calls this before any handler.
     pub(crate) fn check_in_force(&self, state: &State) -> Result<(), Rejection> {
-        require(state, self.needs(state))
+        match self.needs(state) {
+            // Also for the conversion of the first release, which enables the baseline in a state that has no version yet.
+            BASELINE => Ok(()),
+            version => require(state, version),
+        }
     }
 
     /// The version that must be in force. For a new command, that is [`Self::since`]. Releases have applied some commands earlier, or have
