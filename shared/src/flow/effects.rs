@@ -1,7 +1,5 @@
 //! `spalla/effects`: what the gateways do for a flow besides running its tasks.
 
-use super::plan::{Call, Plan, Scope, TaskKind};
-
 pub const KEY: &str = "spalla/effects";
 pub const ALARM: &str = "alarm";
 pub const EVACUATION: &str = "evacuation";
@@ -32,22 +30,6 @@ impl Effects {
             all_clear: names.contains(&ALL_CLEAR),
             lockdown: false,
             is_stated: true,
-        }
-    }
-
-    /// The effects of a flow without the key. Flows of released versions depend on them, so this never changes. `form`: that tag.
-    pub(super) fn implied(plan: &Plan, form: Option<&str>) -> Self {
-        let mut functions = plan.tasks.iter().filter_map(|task| match &task.kind {
-            TaskKind::Call(Call::Function { function, .. }) => Some(&**function),
-            _ => None,
-        });
-        let locks_down_itself = functions.any(|function| function == "access.lockdown");
-        Self {
-            alarm: form == Some("alarm"),
-            evacuation: form == Some("evacuation") && plan.life_safety,
-            all_clear: plan.life_safety,
-            lockdown: form == Some("lockdown") && plan.scope == Scope::Site && !locks_down_itself,
-            is_stated: false,
         }
     }
 }

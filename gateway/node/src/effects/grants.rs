@@ -26,7 +26,7 @@ pub(super) async fn confirm(context: &ExecutorContext, grant: &GrantId, doors: &
 fn unconfirmed(context: &ExecutorContext, grant: &GrantId, doors: &[DeviceId]) -> Vec<DeviceId> {
     let mut by_connection = BTreeMap::new();
     let is_missing = |door: &&DeviceId| {
-        let connection = context.group.state().read().device_state(*door).and_then(|known| known.device.connection.clone());
+        let connection = context.group.state().read().device_state(door).and_then(|known| known.device.connection.clone());
         let Some(connection) = connection else { return true };
         !by_connection
             .entry(connection.clone())

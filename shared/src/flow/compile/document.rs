@@ -5,6 +5,7 @@ use super::super::input_kinds;
 use super::super::plan::{FlowKey, Plan, Schedule, Scope};
 use super::super::settings::SettingKind;
 use super::events::Consumer;
+use super::implied_effects::find_implied_effects;
 use super::template::has_expression;
 use super::{Compiler, hash};
 use crate::flow::effects::{self, Effects};
@@ -106,7 +107,7 @@ impl Compiler {
             unattended: false,
         };
         let form = document.get("tags").and_then(|tags| tags.get("form")).and_then(Value::as_str);
-        plan.effects = stated.unwrap_or_else(|| Effects::implied(&plan, form));
+        plan.effects = stated.unwrap_or_else(|| find_implied_effects(&plan, form));
         Some(plan)
     }
 
@@ -219,7 +220,7 @@ impl Compiler {
         };
         let mut names = Vec::new();
         for (index, item) in items.iter().enumerate() {
-            let here = join(pointer, &index.to_string());
+            let here = join(pointer, index);
             let Some(name) = self.one_of(item, &here, "an effect", &effects::NAMES) else { continue };
             if name != effects::ALARM && !life_safety {
                 let message = format!("the effect `{name}` requires `spalla/priority: life-safety`");

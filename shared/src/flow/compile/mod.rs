@@ -8,6 +8,7 @@ mod definitions;
 mod document;
 mod events;
 mod http;
+mod implied_effects;
 mod settings;
 mod task;
 mod task_kinds;

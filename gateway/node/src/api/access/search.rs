@@ -46,7 +46,7 @@ async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchB
             online: reachability.is_online(entry),
         };
         let devices: Vec<_> = state.device_states().filter(is_found).take(limit).map(device).collect();
-        let sites = state.sites_with_started_gateway().into_iter().cloned().filter(|site| visible.contains(Some(site)));
+        let sites = state.sites_with_started_gateway().into_iter().filter(|site| visible.contains(Some(site))).cloned();
         (devices, sites.collect::<BTreeSet<SiteId>>())
     };
     let is_found = |person: &MusterPerson| {
