@@ -7,7 +7,7 @@ use crate::core::findings::Findings;
 use crate::flows::interpreter::Interpreter;
 use crate::people::lifecycle;
 use crate::state::State;
-use crate::state::provenance::planning::StagedAnswers;
+use crate::state::provenance::planning::{Answer, StagedAnswers};
 use spalla_shared::time::Timestamp;
 
 /// Code of the rejection of a plan for an older state. Its message is only the index of the newer one: the gateway plans again.
@@ -82,6 +82,7 @@ fn accept(context: &mut ApplyContext, plan: &Plan) -> Result<Findings, Rejection
     let planning = &mut context.state.provenance.planning;
     let is_complete = |staged: &StagedAnswers| Some(staged.id) == plan.staged_id && staged.answers.len() == plan.staged_len as usize;
     if plan.index != planning.index || (plan.staged_id.is_some() && !planning.staged.as_ref().is_some_and(is_complete)) {
+        purge_after_erasure(context, plan.index, &plan.answers);
         return Err(prioritise(context, plan.at));
     }
     if plan.is_repeated {
@@ -96,6 +97,7 @@ fn stage(context: &mut ApplyContext, part: &PlanPart) -> Reply {
     let first = part.first as usize;
     let continues = planning.staged.as_ref().is_some_and(|staged| staged.id == part.id && staged.answers.len() == first);
     if part.index != planning.index || (first > 0 && !continues) {
+        purge_after_erasure(context, part.index, &part.answers);
         return Err(prioritise(context, part.at));
     }
     if first + part.answers.len() > ANSWERS_MAX {
@@ -106,6 +108,14 @@ fn stage(context: &mut ApplyContext, part: &PlanPart) -> Reply {
     answers.extend_from_slice(&part.answers);
     planning.staged = Some(StagedAnswers { id: part.id, answers });
     Ok(Accepted::Applied)
+}
+
+/// An outdated plan is in the log all the same, and can name somebody who was erased while it was made.
+fn purge_after_erasure(context: &mut ApplyContext, plan_index: u64, answers: &[Answer]) {
+    let retention = &mut context.state.retention;
+    if !answers.is_empty() && plan_index < retention.purge_upto {
+        retention.purge_upto = context.index;
+    }
 }
 
 /// Without this, a gateway far from the leader could lose against the leader's own plans for as long as those follow each other.

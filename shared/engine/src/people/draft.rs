@@ -227,7 +227,10 @@ impl Draft {
         let is_missing = self.sources.departures.iter().all(|departure| departure.is_missing);
         // A day can end between a plan and its entry, so no plan can tell whose last day is over.
         if self.source == Source::LastDay && !matches!(context.findings, Findings::Released) {
-            inquiry::postpone(context, Question::Duplicates { id, source: &self.source, is_missing });
+            let question = Question::Duplicates { id, source: &self.source, is_missing };
+            if let Some(Fact::People(others)) = inquiry::ask_without_plan(context, question) {
+                deactivate_others(context, id, others, &self.source, is_missing, by);
+            }
         } else {
             deactivate_duplicates(context, id, &self.source, is_missing, by);
         }
@@ -339,7 +342,12 @@ impl Draft {
 
 /// Deactivates the other entries of the human `id`, except that of whoever does it. `is_missing`: see [`Departure::is_missing`].
 pub(super) fn deactivate_duplicates(context: &mut ApplyContext, id: &Arc<str>, source: &Source, is_missing: bool, by: &Actor) {
-    for other in inquiry::ask_for_people(context, Question::Duplicates { id, source, is_missing }) {
+    let others = inquiry::ask_for_people(context, Question::Duplicates { id, source, is_missing });
+    deactivate_others(context, id, others, source, is_missing, by);
+}
+
+fn deactivate_others(context: &mut ApplyContext, id: &Arc<str>, others: Vec<Arc<str>>, source: &Source, is_missing: bool, by: &Actor) {
+    for other in others {
         if other != *id && Actor::user(&other) != *by && context.state.people.contains_key(&other) {
             let mut duplicate = Draft::new(context.state, &other, source.clone());
             duplicate.deactivate(is_missing);

@@ -3,7 +3,7 @@
 //! | entry | questions about a leaver | other questions |
 //! |---|---|---|
 //! | planned | its plan | its plan |
-//! | direct, or beyond what its plan has foreseen | wait for the review of leavers | the guesses of version 3; a direct entry has none of these |
+//! | direct, or beyond what its plan has foreseen | the guesses of version 3 end access; the review of leavers asks again | the guesses of version 3; a direct entry has none of these |
 //! | proposed under semantics version 3 | the guesses of version 3 | the guesses of version 3 |
 
 use super::doubts;
@@ -20,7 +20,7 @@ pub(crate) fn find(state: &State, findings: &mut Findings, question: Question) -
     findings.answer(state, question).unwrap_or_else(|| v3::guess(state, question))
 }
 
-/// `None`: nothing was found, or the question waits for the review of leavers.
+/// `None`: nothing was found.
 pub(crate) fn ask(context: &mut ApplyContext, question: Question) -> Option<Fact> {
     context.outdates_plans = true;
     let finding = match leaver_of(question) {
@@ -28,10 +28,8 @@ pub(crate) fn ask(context: &mut ApplyContext, question: Question) -> Option<Fact
             // The questions about one leaver keep their order.
             let is_waiting = context.state.provenance.planning.unreviewed.contains_key(id);
             let finding = if is_waiting { None } else { context.findings.answer(context.state, question) };
-            if finding.is_none() {
-                postpone(context, question);
-            }
-            finding?
+            let Some(finding) = finding else { return ask_without_plan(context, question) };
+            finding
         }
         _ => find(context.state, &mut context.findings, question),
     };
@@ -47,16 +45,21 @@ pub(crate) fn ask_for_digests(context: &mut ApplyContext, question: Question) ->
     if let Some(Fact::Digests(digests)) = ask(context, question) { digests } else { Vec::new() }
 }
 
-/// Leaves a question about a leaver to the next planned entry.
-pub(super) fn postpone(context: &mut ApplyContext, question: Question) {
-    let Some(id) = leaver_of(question) else { return };
+/// Leaves a question about a leaver to the next planned entry. That may never come, for example without a quorum, so what the guesses of
+/// version 3 find holds at once. Only tasks wait.
+pub(super) fn ask_without_plan(context: &mut ApplyContext, question: Question) -> Option<Fact> {
+    let id = leaver_of(question)?;
     context.outdates_plans = true;
     let review = context.state.provenance.planning.unreviewed.entry(id.clone()).or_default();
     match question {
         Question::Duplicates { source, .. } => review.source = Some(source.clone()),
-        Question::Relatives { .. } => review.is_new_leaver = true,
+        Question::Relatives { .. } => {
+            review.is_new_leaver = true;
+            return None;
+        }
         _ => {}
     }
+    v3::guess(context.state, question).fact
 }
 
 /// Whether `person` is new, or differs from `before` in what people are recognised by. A card that is handed in does not count.

@@ -207,7 +207,7 @@ fn a_question_that_no_plan_has_foreseen_lets_no_leaver_in() {
 }
 
 #[test]
-fn a_deactivation_needs_no_plan_and_the_second_entry_leaves_with_the_review() {
+fn a_deactivation_needs_no_plan_and_the_second_entry_leaves_at_once() {
     let renamed = PersonEdit { values: vec![(Field::Contact("email".into()), None)], ..PersonEdit::deactivation("eva") };
     for edit in [PersonEdit::deactivation("eva"), renamed] {
         let mut mesh = mesh(&[EVA, SECOND_ENTRY]);
@@ -216,10 +216,33 @@ fn a_deactivation_needs_no_plan_and_the_second_entry_leaves_with_the_review() {
         let direct = if is_planned { planner::deactivations(&mesh.state, &command).unwrap() } else { command.clone() };
         assert!(!planner::is_planned(&mesh.state, &direct));
         mesh.apply_entry(direct).reply.unwrap();
-        assert!(has_left(&mesh.state, "eva") && planner::is_review_due(&mesh.state));
+        assert!(has_left(&mesh.state, "eva") && has_left(&mesh.state, "u1") && planner::is_review_due(&mesh.state));
         mesh.apply(if is_planned { command } else { Command::ReviewLeavers }).reply.unwrap();
         assert!(has_left(&mesh.state, "u1") && !planner::is_review_due(&mesh.state));
     }
+}
+
+#[test]
+fn a_last_day_that_is_over_ends_the_second_entry_at_once() {
+    let mut mesh = mesh(&[EVA, SECOND_ENTRY]);
+    let ended = EVA.replace("id: eva,", "id: eva, valid_until: 2001-01-01,");
+    let command = validation::deploy(&mesh.state, read(&ended), Actor::system()).unwrap();
+    let planned = mesh.plan(command).remove(0);
+    mesh.apply_entry(planned).reply.unwrap();
+    assert!(has_left(&mesh.state, "eva") && has_left(&mesh.state, "u1"));
+}
+
+#[test]
+fn a_plan_that_an_erasure_has_outdated_is_purged_from_the_log() {
+    let mut mesh = mesh(&[EVA]);
+    mesh.apply(by_hand(PersonEdit::deactivation("eva"))).reply.unwrap();
+    let early = mesh.plan(TWINS[1](&mesh)).remove(0);
+    // What an erasure leaves.
+    mesh.apply_entry(Command::TimersDue).reply.unwrap();
+    mesh.state.provenance.planning.index = mesh.state.applied;
+    mesh.state.retention.purge_upto = mesh.state.applied;
+    assert_eq!(&*mesh.apply_entry(early).reply.unwrap_err().code, OUTDATED);
+    assert_eq!(mesh.state.retention.purge_upto, mesh.state.applied);
 }
 
 #[test]
