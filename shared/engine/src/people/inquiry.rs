@@ -59,7 +59,7 @@ pub(super) fn ask_without_plan(context: &mut ApplyContext, question: Question) -
         }
         _ => {}
     }
-    v3::guess(context.state, question).fact
+    find(context.state, &mut Findings::unplanned(), question).fact
 }
 
 /// Whether `person` is new, or differs from `before` in what people are recognised by. A card that is handed in does not count.
