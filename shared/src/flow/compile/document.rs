@@ -107,7 +107,12 @@ impl Compiler {
             unattended: false,
         };
         let form = document.get("tags").and_then(|tags| tags.get("form")).and_then(Value::as_str);
-        plan.effects = stated.unwrap_or_else(|| find_implied_effects(&plan, form));
+        let implied = find_implied_effects(&plan, form);
+        if stated.is_some() && implied.lockdown {
+            let message = "the button for a lockdown would start this flow, but none of its tasks locks the building down";
+            self.error("bad-value", "/document/tags/form", message, "call `access.lockdown`, or remove the tag `form: lockdown`");
+        }
+        plan.effects = stated.unwrap_or(implied);
         Some(plan)
     }
 

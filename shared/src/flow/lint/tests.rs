@@ -142,7 +142,9 @@ fn a_word_has_an_effect_only_with_a_warning_and_none_once_the_effects_are_stated
                 assert_eq!(warnings, active.iter().filter(|is_active| **is_active).count(), "{form}, {metadata}, {choices}");
                 warned += warnings;
 
-                let stated = asking(form, &format!("{metadata}, spalla/effects: []"), choices).unwrap();
+                let stated = asking(form, &format!("{metadata}, spalla/effects: []"), choices);
+                assert_eq!(stated.is_err(), effects.lockdown, "the button for a lockdown must not start a flow that locks nothing");
+                let Ok(stated) = stated else { continue };
                 assert_eq!(stated.plan.effects, super::super::effects::Effects { is_stated: true, ..Default::default() });
                 assert!(stated.warnings.is_empty(), "{:?}", stated.warnings);
             }
