@@ -10,6 +10,7 @@ mod changes;
 use crate::effects::Connections;
 use changes::{changes, drop_mangled_cards, split};
 use spalla_consensus::{GroupRef, ProposeError};
+use spalla_engine::declare::deploy::STALE;
 use spalla_engine::state::feed::FeedState;
 use spalla_engine::{Accepted, Command, FeedCommand, State};
 use spalla_shared::connector::{
@@ -307,6 +308,8 @@ impl Run {
                     let _ = self.group.applied().wait_for(|applied| *applied >= index).await;
                 }
                 Ok((_, Ok(_))) => return Err(Stop::Superseded),
+                // Other changes of people have overtaken the plan for this page. That is no fault of the system: the page is read again.
+                Ok((_, Err(rejection))) if &*rejection.code == STALE => return Err(Stop::Superseded),
                 Ok((_, Err(rejection))) => return Err(Stop::Problem(rejection.message.to_string())),
                 Err(ProposeError::TooLarge { size, max }) => {
                     return Err(Stop::Problem(format!(
