@@ -1,8 +1,12 @@
 //! Identifiers. Each is a newtype, so that the compiler rejects a site id where a device id is expected.
 
+use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use std::borrow::Borrow;
 use std::fmt;
+use std::ops::Deref;
+use std::sync::Arc;
 
 macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident) => {
@@ -85,6 +89,95 @@ text_id!(
 text_id!(
     /// Who caused a change: `user:anna@example.com`, `device:hq/reader-1`, `token:<name>`, `node:2`, `flow:<instance>`, `system`.
     Actor
+);
+
+/// Declares the id of something that users name. Flows pass such an id on as text, so it shares its bytes with a
+/// [`Value`]. It reads as a `str`, and a map with such keys can be searched with one.
+macro_rules! declared_id {
+    ($(#[$doc:meta])* $name:ident) => {
+        $(#[$doc])*
+        #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[serde(transparent)]
+        pub struct $name(Arc<str>);
+
+        impl $name {
+            pub fn as_str(&self) -> &str {
+                &self.0
+            }
+            pub fn as_text(&self) -> &Arc<str> {
+                &self.0
+            }
+            /// Returns the id as text, without copying its bytes.
+            pub fn to_text(&self) -> Arc<str> {
+                self.0.clone()
+            }
+        }
+        impl fmt::Debug for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Debug::fmt(&self.0, f)
+            }
+        }
+        impl fmt::Display for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Display::fmt(&self.0, f)
+            }
+        }
+        impl Deref for $name {
+            type Target = str;
+
+            fn deref(&self) -> &str {
+                &self.0
+            }
+        }
+        impl Borrow<str> for $name {
+            fn borrow(&self) -> &str {
+                &self.0
+            }
+        }
+        impl AsRef<str> for $name {
+            fn as_ref(&self) -> &str {
+                &self.0
+            }
+        }
+        impl From<&str> for $name {
+            fn from(text: &str) -> Self {
+                Self(text.into())
+            }
+        }
+        impl From<String> for $name {
+            fn from(text: String) -> Self {
+                Self(text.into())
+            }
+        }
+        impl From<Arc<str>> for $name {
+            fn from(text: Arc<str>) -> Self {
+                Self(text)
+            }
+        }
+        impl From<$name> for Value {
+            fn from(id: $name) -> Self {
+                Self::String(id.0)
+            }
+        }
+        impl From<$name> for Arc<str> {
+            fn from(id: $name) -> Self {
+                id.0
+            }
+        }
+    };
+}
+
+declared_id!(
+    /// Somebody who can hold a badge or a pass: a declared person, usually by their e-mail address, or a visitor.
+    PersonId
+);
+declared_id!(
+    /// A role, e.g. `guard`. The role of a person can be limited to a site: `guard@hq`.
+    RoleName
+);
+declared_id!(
+    /// An area: a set of doors with a name, e.g. `server-room`.
+    AreaName
 );
 
 /// A gateway. Allocated once and never reused, not even after the gateway's disk was wiped.
@@ -210,7 +303,6 @@ mod tests {
     #[test]
     fn ids_and_keys_of_any_length_are_decoded() {
         use crate::envelope::{decode, encode};
-        use crate::value::Value;
         for text in [0, 23, 24, 5_000].map(|len| "x".repeat(len)) {
             assert_eq!(encode(&Actor::new(&text)), encode(&text));
             assert_eq!(decode(&encode(&text)), Ok(Actor::new(&text)));

@@ -1,6 +1,7 @@
 //! The data of audit records. A field without a value is left out. Reading never fails: a field that is missing, or has another type
 //! than this build knows, has no value.
 
+use crate::id::{AreaName, PersonId};
 use crate::time::Timestamp;
 use crate::value::Value;
 use std::sync::Arc;
@@ -15,11 +16,11 @@ pub enum Who {
     Unstated,
     /// Written as `null`.
     Unknown,
-    Known(Arc<str>),
+    Known(PersonId),
 }
 
 impl Who {
-    pub fn of(id: Text) -> Self {
+    pub fn of(id: Option<PersonId>) -> Self {
         id.map_or(Self::Unknown, Self::Known)
     }
 
@@ -67,7 +68,7 @@ record_data! {
         direction "direction": Text,
         grant_id "grantId": Text,
         rule "rule": Text,
-        area "area": Text,
+        area "area": Option<AreaName>,
         /// Why the door stayed closed, or why it should have.
         reason "reason": Text,
         warning "warning": Text,
@@ -78,7 +79,7 @@ record_data! {
 
     /// Of `lockdown.*` and `release.*`.
     ModeData {
-        area "area": Text,
+        area "area": Option<AreaName>,
         reason "reason": Text,
         until "until": Option<Timestamp>,
         instance "instance": Text,
@@ -102,7 +103,7 @@ record_data! {
     VisitStepData {
         site "site": Text,
         visitor "visitor": Text,
-        holder "holder": Text,
+        holder "holder": Option<PersonId>,
         at "at": Option<Timestamp>,
         about "about": Text,
         text "text": Text,
@@ -122,7 +123,7 @@ record_data! {
         /// Who had the alarm before it was taken over.
         previous "previous": Text,
         /// Who receives the alarm or the link.
-        person "person": Text,
+        person "person": Option<PersonId>,
         is_handed "handed": Option<bool>,
         /// The end of a snooze.
         until "until": Option<Timestamp>,
@@ -147,25 +148,31 @@ trait Field: Default {
     fn read(value: &Value) -> Self;
 }
 
-impl Field for Text {
-    fn write(&self) -> Option<Value> {
-        self.clone().map(Value::String)
-    }
-    fn read(value: &Value) -> Self {
-        if let Value::String(text) = value { Some(text.clone()) } else { None }
-    }
+macro_rules! text_fields {
+    ($($kind:ty),*) => {$(
+        impl Field for Option<$kind> {
+            fn write(&self) -> Option<Value> {
+                self.clone().map(|text| Value::String(text.into()))
+            }
+            fn read(value: &Value) -> Self {
+                if let Value::String(text) = value { Some(text.clone().into()) } else { None }
+            }
+        }
+    )*};
 }
+
+text_fields!(Arc<str>, PersonId, AreaName);
 
 impl Field for Who {
     fn write(&self) -> Option<Value> {
         match self {
             Self::Unstated => None,
             Self::Unknown => Some(Value::Null),
-            Self::Known(id) => Some(Value::String(id.clone())),
+            Self::Known(id) => Some(Value::from(id.clone())),
         }
     }
     fn read(value: &Value) -> Self {
-        Self::of(Text::read(value))
+        Self::of(Field::read(value))
     }
 }
 

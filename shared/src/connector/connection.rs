@@ -3,6 +3,7 @@
 use super::levels::ConnectionAccess;
 use super::{Authentication, Connector, ConnectorError, Parameter, SEND};
 use crate::expression::Expression;
+use crate::id::RoleName;
 use crate::json_pointer::join;
 use crate::time::Timestamp;
 use crate::value::Value;
@@ -54,7 +55,7 @@ pub struct Connection {
     pub filters: BTreeMap<Arc<str>, Arc<str>>,
     /// Group of a person in the other system -> roles here. Other groups are ignored.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub roles: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    pub roles: BTreeMap<Arc<str>, Vec<RoleName>>,
     /// Role -> arguments of the operation `send` that name its channel. Notifications for the role are sent there.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub channels: BTreeMap<Arc<str>, Value>,

@@ -2,7 +2,7 @@
 
 use super::Declaration;
 use crate::flow::Diagnostic;
-use crate::id::DeviceId;
+use crate::id::{AreaName, DeviceId, PersonId};
 use crate::time_zone::WallTime;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -24,7 +24,7 @@ pub struct AccessRule {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub everybody: bool,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub people: BTreeSet<Arc<str>>,
+    pub people: BTreeSet<PersonId>,
     /// Names of access groups.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub groups: BTreeSet<Arc<str>>,
@@ -34,7 +34,7 @@ pub struct AccessRule {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub doors: BTreeSet<DeviceId>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub areas: BTreeSet<Arc<str>>,
+    pub areas: BTreeSet<AreaName>,
     /// `None`: at all times.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Arc<str>>,

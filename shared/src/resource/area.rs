@@ -1,7 +1,7 @@
 //! An area: doors that are granted together, with their anti-passback rule and interlock.
 
 use super::Declaration;
-use crate::id::DeviceId;
+use crate::id::{AreaName, DeviceId, RoleName};
 use crate::outside_text::{Edit, Texts};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Area {
-    pub name: Arc<str>,
+    pub name: AreaName,
     /// What pages, passes and messages show.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<Arc<str>>,
@@ -19,7 +19,7 @@ pub struct Area {
     pub doors: Vec<DeviceId>,
     /// The role that decides in an access review who keeps access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub owner_role: Option<Arc<str>>,
+    pub owner_role: Option<RoleName>,
     /// The anti-passback rule of the area. `None`: the area has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub anti_passback: Option<AntiPassback>,

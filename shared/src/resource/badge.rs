@@ -2,6 +2,7 @@
 
 use super::Declaration;
 use crate::card_format::{normalise_number, normalise_plate};
+use crate::id::PersonId;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -17,7 +18,7 @@ const ID_HASH_LEN: usize = 12;
 pub struct Badge {
     /// The id of a person. Empty for a lost badge whose holder was deleted.
     #[serde(default)]
-    pub holder: Arc<str>,
+    pub holder: PersonId,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub card: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -71,7 +72,7 @@ impl Declaration for Badge {
 
 impl Badge {
     /// A card that its holder has in the key `cards`.
-    pub fn of_listed_card(holder: &Arc<str>, card: &Arc<str>) -> Self {
+    pub fn of_listed_card(holder: &PersonId, card: &Arc<str>) -> Self {
         Self { holder: holder.clone(), card: Some(card.clone()), listed: true, state: Some(BadgeState::Active), ..Self::default() }
     }
 

@@ -1,5 +1,6 @@
 //! The identity provider of the whole mesh: the key `single_sign_on` of the organisation.
 
+use crate::id::RoleName;
 use core::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ pub struct IdentityProvider {
     pub groups_claim: Option<Arc<str>>,
     /// Roles of the members of each group.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub roles: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    pub roles: BTreeMap<Arc<str>, Vec<RoleName>>,
 }
 
 impl IdentityProvider {

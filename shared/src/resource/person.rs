@@ -1,6 +1,7 @@
 //! A person, with roles, contact data and cards.
 
 use super::Declaration;
+use crate::id::{PersonId, RoleName};
 use crate::outside_text::{Edit, Texts};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -11,11 +12,11 @@ use std::sync::Arc;
 #[serde(deny_unknown_fields)]
 pub struct Person {
     /// The id in `user:<id>`, usually an e-mail address.
-    pub id: Arc<str>,
+    pub id: PersonId,
     #[serde(default)]
     pub name: Arc<str>,
     #[serde(default)]
-    pub roles: Vec<Arc<str>>,
+    pub roles: Vec<RoleName>,
     #[serde(default)]
     pub contact: BTreeMap<Arc<str>, Arc<str>>,
     /// Numbers of the cards and key fobs that the person carries, as readers report them. Each is an active badge.
@@ -63,7 +64,7 @@ impl Person {
 
     /// What the identity provider calls the person today. Unlike the id, it can change.
     pub fn user_name(&self) -> &str {
-        self.contact.get(Self::USER_NAME).unwrap_or(&self.id)
+        self.contact.get(Self::USER_NAME).map_or(self.id.as_str(), |name| name)
     }
 
     pub fn email(&self) -> Option<&str> {

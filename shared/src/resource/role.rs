@@ -1,6 +1,7 @@
 //! A role: permissions, at all sites or at some.
 
 use super::Declaration;
+use crate::id::RoleName;
 use crate::verb::Verb;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -10,7 +11,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Role {
-    pub name: Arc<str>,
+    pub name: RoleName,
     #[serde(default)]
     pub title: Arc<str>,
     #[serde(default)]

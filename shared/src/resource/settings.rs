@@ -1,7 +1,7 @@
 //! The values of the settings of a flow, for one building or for all.
 
 use super::Declaration;
-use crate::id::SiteId;
+use crate::id::{RoleName, SiteId};
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -21,7 +21,7 @@ pub struct FlowSettings {
     pub enabled: Option<bool>,
     /// Who may start the flow by hand: roles, and `token:NAME`. Empty: as for all buildings, or else whoever has its permission.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub starters: Vec<Arc<str>>,
+    pub starters: Vec<RoleName>,
     /// Null takes away the default, or the value for all buildings.
     #[serde(default)]
     pub values: BTreeMap<Arc<str>, Value>,

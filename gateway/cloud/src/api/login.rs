@@ -17,8 +17,8 @@ use spalla_broker::clock::wall_now;
 use spalla_service::passwords::{self, PasswordCheck};
 use spalla_service::random_secret::new_secret;
 use spalla_service::single_sign_on::{SingleSignOnError, StartedSignOn};
+use spalla_shared::id::RoleName;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 const SESSION_TIME_MS: u64 = 12 * 3_600_000;
 /// Accounts with one name whose passwords a login tries. Beyond that, people name their organisation.
@@ -103,7 +103,7 @@ async fn start_sign_on(app: App, _: StartSignOn) -> Answer<SignOnStart> {
 async fn finish_sign_on(app: App, FinishSignOn { body: answer }: FinishSignOn) -> Answer<NewSession> {
     let provider = app.single_sign_on.as_ref().ok_or(SingleSignOnError::NotConfigured).map_err(refusal)?;
     let identity = provider.finish(&answer.code, &answer.secret).await.map_err(refusal)?;
-    let role = |text: &Arc<str>| {
+    let role = |text: &RoleName| {
         let (organisation, role) = text.split_once(':').unwrap_or(("", text));
         Some((organisation.to_owned(), serde_json::from_value(json!(role)).ok()?))
     };

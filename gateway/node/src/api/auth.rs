@@ -16,9 +16,8 @@ use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::core::permission::Place;
 use spalla_engine::doors::blocks;
-use spalla_shared::id::{GroupId, SiteId};
+use spalla_shared::id::{GroupId, PersonId, SiteId};
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 /// Adds the [`Principal`] to the request, or rejects it with 401 or 403.
 pub async fn authorize(State(app): State<App>, mut request: Request, next: Next) -> Result<Response, ApiError> {
@@ -128,7 +127,7 @@ impl Principal {
     }
 
     /// For something that only people do, such as votes.
-    pub fn require_person(&self) -> Result<&Arc<str>, ApiError> {
+    pub fn require_person(&self) -> Result<&PersonId, ApiError> {
         let message = || format!("{} is not a person; log in with `spalla login`", self.actor);
         self.person().ok_or_else(|| ApiError::new(ErrorCode::Forbidden, message()))
     }

@@ -15,7 +15,7 @@ use spalla_engine::{Accepted, Command, Rejection, State};
 use spalla_service::passwords::{self, PasswordCheck};
 use spalla_service::random_secret::hash_secret;
 use spalla_service::single_sign_on::{ProvidedIdentity, SingleSignOnError, StartedSignOn};
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::outside_text::has_placeholder;
 use spalla_shared::semantics::PROVIDER_LOGINS;
 use std::net::IpAddr;
@@ -129,7 +129,7 @@ impl Authenticator {
     }
 
     /// Sets a new password and ends all other sessions of the person.
-    pub async fn change_password(&self, person: &Arc<str>, old: &str, new: &str, address: IpAddr) -> Result<Login, LoginError> {
+    pub async fn change_password(&self, person: &PersonId, old: &str, new: &str, address: IpAddr) -> Result<Login, LoginError> {
         self.log_in(person, old, address).await?;
         let password_hash = Some(hash_new(new).await?);
         self.propose(IdentityCommand::SetPassword { person: person.clone(), password_hash, by: Actor::user(person) }).await
@@ -208,7 +208,7 @@ async fn hash_new(password: &str) -> Result<Arc<str>, LoginError> {
 }
 
 /// Phones begin a name with a capital letter, and people know their address better than their id.
-fn account_id(state: &State, typed: &str) -> Arc<str> {
+fn account_id(state: &State, typed: &str) -> PersonId {
     let found = [state.find_person_by_id(typed), state.find_person_by_current_name(typed)];
-    found.into_iter().flatten().map(|person| &person.id).find(|id| state.has_password(id)).map_or_else(|| typed.into(), Arc::clone)
+    found.into_iter().flatten().map(|person| &person.id).find(|id| state.has_password(id)).map_or_else(|| typed.into(), PersonId::clone)
 }

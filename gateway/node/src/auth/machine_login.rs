@@ -11,6 +11,7 @@ use spalla_engine::core::semantics;
 use spalla_engine::people::identity::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
 use spalla_engine::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_service::random_secret::{hash_secret, new_secret};
+use spalla_shared::id::PersonId;
 use spalla_shared::semantics::MACHINE_LOGINS;
 use spalla_shared::time::Timestamp;
 use std::net::IpAddr;
@@ -99,7 +100,7 @@ impl Authenticator {
         }
     }
 
-    pub async fn answer_machine_login(&self, code: &str, person: &Arc<str>, allow: bool, address: IpAddr) -> Result<(), LoginError> {
+    pub async fn answer_machine_login(&self, code: &str, person: &PersonId, allow: bool, address: IpAddr) -> Result<(), LoginError> {
         let (code, _) = self.find_machine_login(code, person, address).await?;
         self.commit(IdentityCommand::AnswerMachineLogin { code, person: person.clone(), allow }).await.map(drop)
     }

@@ -11,9 +11,9 @@ use spalla_engine::command::IdentityCommand;
 use spalla_engine::core::semantics;
 use spalla_engine::people::identity;
 use spalla_engine::state::identity::Passkey;
+use spalla_shared::id::PersonId;
 use spalla_shared::semantics::PASSKEYS;
 use std::net::IpAddr;
-use std::sync::Arc;
 
 /// How old a session may be to register a passkey, which outlives it: a stolen session must not become a lasting access.
 const RECENT_LOGIN_MS: u64 = 15 * 60_000;
@@ -41,12 +41,12 @@ impl Authenticator {
     }
 
     /// `answer`: of the browser. `origins`: addresses of this gateway.
-    pub async fn add_passkey(&self, person: &Arc<str>, name: &str, answer: &Value, origins: &[String]) -> Result<(), LoginError> {
+    pub async fn add_passkey(&self, person: &PersonId, name: &str, answer: &Value, origins: &[String]) -> Result<(), LoginError> {
         let passkey = self.passkeys()?.finish_registration(person, name, answer, origins, self.group.now())?;
         self.commit(IdentityCommand::AddPasskey { person: person.clone(), passkey }).await.map(drop)
     }
 
-    pub async fn remove_passkey(&self, person: &Arc<str>, id: &str) -> Result<(), LoginError> {
+    pub async fn remove_passkey(&self, person: &PersonId, id: &str) -> Result<(), LoginError> {
         self.commit(IdentityCommand::RemovePasskey { person: person.clone(), id: id.into() }).await.map(drop)
     }
 

@@ -5,6 +5,7 @@
 use parking_lot::Mutex;
 use serde_json::Value;
 use spalla_engine::state::identity::Passkey;
+use spalla_shared::id::PersonId;
 use spalla_shared::time::Timestamp;
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -46,7 +47,7 @@ pub enum PasskeyError {
 pub struct Passkeys {
     domain: RpId,
     domain_name: Arc<str>,
-    registrations: Mutex<HashMap<Arc<str>, RegistrationServerState<USER_HANDLE_MAX_LEN>>>,
+    registrations: Mutex<HashMap<PersonId, RegistrationServerState<USER_HANDLE_MAX_LEN>>>,
     logins: Mutex<FixedCapHashSet<DiscoverableAuthenticationServerState>>,
 }
 
@@ -63,7 +64,7 @@ impl Passkeys {
     }
 
     /// The argument of `navigator.credentials.create`. `known`: the passkeys that the person has already.
-    pub fn start_registration(&self, person: &Arc<str>, name: &str, known: &[Passkey]) -> Result<Value, PasskeyError> {
+    pub fn start_registration(&self, person: &PersonId, name: &str, known: &[Passkey]) -> Result<Value, PasskeyError> {
         // Devices replace the passkey of the same user, so the handle stays the same.
         let user = known.iter().find_map(user_handle).unwrap_or_default();
         let exclude = known.iter().filter_map(|passkey| {

@@ -7,7 +7,7 @@ use spalla_engine::core::permission::{self, Place, Sites};
 use spalla_engine::declare::gains::is_approver;
 use spalla_engine::people::identity::{has_standing, is_backed};
 use spalla_engine::state::identity::{ApiToken, CLOUD_TOKEN};
-use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::id::{Actor, PersonId, SiteId};
 use spalla_shared::resource::Role;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -32,7 +32,7 @@ pub enum PrincipalKind {
         allows: Vec<Verb>,
         sites: Vec<Arc<str>>,
         /// Of a personal token. It allows only what this person may do as well.
-        owner: Option<Arc<str>>,
+        owner: Option<PersonId>,
         proof: TokenProof,
     },
 }
@@ -129,12 +129,12 @@ impl Principal {
     }
 
     /// The person, if the request comes from one.
-    pub fn person(&self) -> Option<&Arc<str>> {
+    pub fn person(&self) -> Option<&PersonId> {
         if let PrincipalKind::Person(session) = &self.kind { Some(&session.person) } else { None }
     }
 
     /// The person, also if the request comes from one of their personal tokens.
-    pub fn person_or_owner(&self) -> Option<&Arc<str>> {
+    pub fn person_or_owner(&self) -> Option<&PersonId> {
         if let PrincipalKind::Token { owner, .. } = &self.kind { owner.as_ref() } else { self.person() }
     }
 

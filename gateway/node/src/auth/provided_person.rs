@@ -7,11 +7,11 @@ use spalla_engine::people::guesses::names::full_names_agree;
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::{Rejection, State};
 use spalla_service::single_sign_on::ProvidedIdentity;
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 /// The id of the person, who can be new. Rejected with `forbidden`.
-pub(super) fn resolve(state: &State, provided: &ProvidedIdentity) -> Result<Arc<str>, Rejection> {
+pub(super) fn resolve(state: &State, provided: &ProvidedIdentity) -> Result<PersonId, Rejection> {
     let refuse = |message: String| Err(Rejection::new("forbidden", message));
     if let Some((id, link)) = state.find_provider_link(&provided.subject) {
         return match &provided.groups_problem {
@@ -46,7 +46,7 @@ pub(super) fn resolve(state: &State, provided: &ProvidedIdentity) -> Result<Arc<
         return Ok(person.id.clone());
     }
     // Whoever may edit people can give a colleague their own address. That must gain them no more than a login code that they could create.
-    let is_harmless = |role: &Arc<str>| {
+    let is_harmless = |role: &RoleName| {
         provided.roles.contains(role)
             || permission::role(state, role).allows.iter().all(|verb| matches!(verb, Verb::Approve | Verb::Invite))
     };
@@ -68,6 +68,7 @@ mod tests {
     use spalla_engine::state::identity::ProviderLink;
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Person;
+    use std::sync::Arc;
 
     fn login(person: &str, other_name: &str) -> ProvidedIdentity {
         let (roles, other_names) = (vec!["guard".into()], vec![other_name.into()]);

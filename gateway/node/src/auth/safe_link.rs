@@ -8,9 +8,8 @@ use ed25519_dalek::SigningKey;
 use lettre::Address;
 use sha2::{Digest, Sha256};
 use spalla_engine::State;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::time::Timestamp;
-use std::sync::Arc;
 
 /// Longest token, characters.
 const TOKEN_LEN_MAX: usize = 1_024;
@@ -19,7 +18,7 @@ const TOKEN_LEN_MAX: usize = 1_024;
 pub struct SafeLink {
     pub site: SiteId,
     /// As on the roll call.
-    pub person: Arc<str>,
+    pub person: PersonId,
     /// A link from before the end of a roll call says nothing about the next one.
     pub sent_at: Timestamp,
     /// The [`address_hash`] of its recipient. Links of earlier versions have none.

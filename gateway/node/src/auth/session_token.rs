@@ -8,6 +8,7 @@ use coset::cwt::{ClaimName, ClaimsSetBuilder, Timestamp as Seconds};
 use ed25519_dalek::SigningKey;
 use spalla_engine::State;
 use spalla_engine::core::permission;
+use spalla_shared::id::PersonId;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ const CLAIM_EPOCH: i64 = -70_003;
 pub struct Session {
     /// Random, 32 hex digits.
     pub id: Arc<str>,
-    pub person: Arc<str>,
+    pub person: PersonId,
     /// The epoch of the person's account when the session started.
     pub epoch: u64,
     /// Whole seconds.

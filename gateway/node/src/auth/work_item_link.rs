@@ -10,9 +10,8 @@ use spalla_engine::State;
 use spalla_engine::core::permission;
 use spalla_engine::people::lifecycle;
 use spalla_engine::state::work_item::WorkItem;
-use spalla_shared::id::{SiteId, WorkItemId};
+use spalla_shared::id::{PersonId, SiteId, WorkItemId};
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 /// Longest token, characters.
 const TOKEN_LEN_MAX: usize = 1_024;
@@ -23,7 +22,7 @@ pub struct Question {
     pub item: WorkItem,
     pub site: Option<SiteId>,
     /// Of the visit that it is about.
-    host: Option<Arc<str>>,
+    host: Option<PersonId>,
 }
 
 impl Question {
@@ -54,7 +53,7 @@ impl Question {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkItemLink {
     pub work_item: WorkItemId,
-    pub person: Arc<str>,
+    pub person: PersonId,
 }
 
 impl WorkItemLink {

@@ -5,9 +5,8 @@ use super::deploy::DeployError;
 use spalla_consensus::GroupRef;
 use spalla_engine::people::leaver_expiry::is_expired;
 use spalla_engine::{Rejection, State};
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::{ResourceKey, ResourceKind};
-use std::sync::Arc;
 use std::time::Duration;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -25,7 +24,7 @@ pub async fn delete_expired(group: GroupRef) {
         if std::mem::replace(&mut searched, search) == search || search.is_none() {
             continue;
         }
-        let expired: Vec<Arc<str>> = {
+        let expired: Vec<PersonId> = {
             let state = group.state().read();
             state.expired_leavers(now)
         };
@@ -39,7 +38,7 @@ pub async fn delete_expired(group: GroupRef) {
     }
 }
 
-async fn delete(group: &GroupRef, id: &Arc<str>) -> Result<(), DeployError> {
+async fn delete(group: &GroupRef, id: &PersonId) -> Result<(), DeployError> {
     let now = group.now();
     // They may have returned since the search, or the period may have changed.
     let check = |state: &State| match is_expired(state, id, now) {

@@ -7,7 +7,7 @@ use spalla_engine::core::permission::{holds, holds_anywhere, is_only_kiosk};
 use spalla_engine::emergencies::people_inside::{Known, is_due};
 use spalla_engine::state::muster::NotReached;
 use spalla_engine::state::visit::Visit;
-use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::id::{InstanceId, PersonId, SiteId};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
@@ -23,7 +23,7 @@ const SITES: &str = "site:";
 #[derive(Default)]
 pub struct Audience {
     /// By person, as on a roll call.
-    pub recipients: BTreeMap<Arc<str>, Recipient>,
+    pub recipients: BTreeMap<PersonId, Recipient>,
     /// Empty unless buildings are addressed.
     pub buildings: BTreeMap<SiteId, Building>,
 }
@@ -35,7 +35,7 @@ pub struct Recipient {
 }
 
 pub struct Building {
-    pub people: BTreeSet<Arc<str>>,
+    pub people: BTreeSet<PersonId>,
     /// The doors do not show who is inside.
     pub is_everybody: bool,
 }
@@ -67,7 +67,7 @@ impl Audience {
     pub fn named(state: &State, to: &str, sender: Option<&InstanceId>) -> Self {
         let recipient = |address: Option<Address>| Recipient { address: address.ok_or(NotReached::NoAddress), phone: None };
         let recipients = match to.split_once(':') {
-            Some(("user", person)) => [(Arc::from(person), recipient(address_of(state, person)))].into(),
+            Some(("user", person)) => [(PersonId::from(person), recipient(address_of(state, person)))].into(),
             Some(("role", role)) => {
                 let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
                 let plan = sender.and_then(|sender| state.plan_of_instance(sender));
@@ -77,14 +77,14 @@ impl Audience {
                     .filter(|person| holds(state, person, role, site.as_ref()) || is_life_safety && holds_anywhere(state, person, role));
                 has_role.map(|person| (person.id.clone(), recipient(address_of(state, &person.id)))).collect()
             }
-            _ => [(Arc::from(to), Recipient { phone: is_phone_number(to).then(|| to.into()), ..recipient(to.parse().ok()) })].into(),
+            _ => [(PersonId::from(to), Recipient { phone: is_phone_number(to).then(|| to.into()), ..recipient(to.parse().ok()) })].into(),
         };
         Self { recipients, buildings: BTreeMap::new() }
     }
 
     /// Adds everybody who may be at `site`. `to`: what was addressed.
     pub fn add_building(&mut self, mesh: &State, to: &str, site: &SiteId, known: &Known, now: Timestamp) {
-        let mut people: BTreeSet<Arc<str>> = known.people_at(site).cloned().collect();
+        let mut people: BTreeSet<PersonId> = known.people_at(site).cloned().collect();
         let has_staff = people.iter().any(|person| mesh.has_person(person));
         let is_everybody = to == ALL || !has_staff || !mesh.records_presence(site);
         if is_everybody {
@@ -138,7 +138,7 @@ mod tests {
     }
 
     fn list(audience: &Audience) -> String {
-        let text = |(person, recipient): (&Arc<str>, &Recipient)| match &recipient.address {
+        let text = |(person, recipient): (&PersonId, &Recipient)| match &recipient.address {
             Ok(address) => address.to_string(),
             Err(reason) => format!("{person}:{}", reason.as_str()),
         };
@@ -180,7 +180,11 @@ mod tests {
             &staff(),
             "site:hq",
             &"hq".into(),
-            &Known { seen: BTreeMap::new(), visits: visits.map(|(person, visit)| (person, visit.into())).into(), ..Known::default() },
+            &Known {
+                seen: BTreeMap::new(),
+                visits: visits.map(|(person, visit)| (PersonId::from(person), visit.into())).into(),
+                ..Known::default()
+            },
             Timestamp(10),
         );
         assert_eq!(list(&audience), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");

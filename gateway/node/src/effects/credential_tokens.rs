@@ -15,7 +15,7 @@ use spalla_engine::state::credential::Credential;
 use spalla_engine::state::effect::{HttpRequest, Owner};
 use spalla_engine::{Effect, Outcome, Request};
 use spalla_shared::flow::plan::{Authentication, Credentials};
-use spalla_shared::id::{CredentialId, InstanceId};
+use spalla_shared::id::{CredentialId, InstanceId, PersonId};
 use spalla_shared::outside_text::{ID_LEN, Texts, mark, unmark};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
@@ -52,7 +52,7 @@ pub struct TokenInserter<'a> {
     /// Of a notification.
     recipient: Option<Arc<str>>,
     /// The inserted links: the group of the question, the question and the person.
-    links: Vec<(GroupRef, Question, Arc<str>)>,
+    links: Vec<(GroupRef, Question, PersonId)>,
 }
 
 impl<'a> TokenInserter<'a> {

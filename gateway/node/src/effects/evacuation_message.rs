@@ -7,11 +7,10 @@ use spalla_engine::command::MusterCommand;
 use spalla_engine::emergencies::muster::MARKS_PER_COMMAND_MAX;
 use spalla_engine::state::muster::{EvacuationMessage, NotReached};
 use spalla_engine::{Command, State};
-use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::id::{Actor, DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::MutexGuard;
 
@@ -71,15 +70,15 @@ impl<'a> Evacuation<'a> {
     }
 
     /// Commits the outcome for the roll call of each building. `reasons`: why people were not reached.
-    pub async fn record(&self, context: &ExecutorContext, audience: &Audience, reasons: &BTreeMap<Arc<str>, NotReached>, at: Timestamp) {
+    pub async fn record(&self, context: &ExecutorContext, audience: &Audience, reasons: &BTreeMap<PersonId, NotReached>, at: Timestamp) {
         if !crate::legacy::roll_calls_have_reports(&context.group.state().read()) {
             return;
         }
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         for (site, building) in &audience.buildings {
-            let (missed, sent): (Vec<&Arc<str>>, Vec<&Arc<str>>) = building.people.iter().partition(|person| reasons.contains_key(*person));
+            let (missed, sent): (Vec<&PersonId>, Vec<&PersonId>) = building.people.iter().partition(|person| reasons.contains_key(*person));
             let (recipients, reached) = (count(building.people.len()), count(sent.len()));
-            let named: Vec<&Arc<str>> = {
+            let named: Vec<&PersonId> = {
                 let mesh = context.mesh().state().read();
                 missed.into_iter().chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.has_person(person))).collect()
             };

@@ -6,10 +6,9 @@ use crate::auth::work_item_link::{Question, WorkItemLink};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::{Command, Effect, State};
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_systems::mail::address_of;
-use std::sync::Arc;
 
 /// People in one log entry.
 const RECORDED_MAX: usize = 500;
@@ -35,7 +34,7 @@ pub fn path(context: &ExecutorContext, mesh: &State, question: &Question, person
 }
 
 /// Commits that `effect` sends links to these people. `group`: the one that has the question.
-pub async fn record(group: &GroupRef, effect: &Effect, question: &Question, people: &[Arc<str>]) -> Result<(), Problem> {
+pub async fn record(group: &GroupRef, effect: &Effect, question: &Question, people: &[PersonId]) -> Result<(), Problem> {
     if !crate::legacy::records_links(&group.state().read()) {
         return Ok(());
     }

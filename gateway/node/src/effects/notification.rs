@@ -18,7 +18,7 @@ use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::state::muster::NotReached;
 use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::connector::SEND;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use spalla_systems::mail::{self, Mailer};
@@ -52,7 +52,7 @@ struct Notification<'a> {
 
 struct Delivery {
     recipients: usize,
-    not_reached: BTreeMap<Arc<str>, NotReached>,
+    not_reached: BTreeMap<PersonId, NotReached>,
     /// One of the problems with the mail server or a channel.
     problem: Option<Problem>,
     /// A connection that has reached somebody whom no e-mail has.
@@ -192,7 +192,7 @@ async fn deliver(mailer: Option<Mailer>, phones: &Phones<'_>, audience: &Audienc
 /// The recipients whom a channel reaches.
 struct Phones<'a> {
     channels: Channels<'a>,
-    contacts: Vec<(Arc<str>, Contact)>,
+    contacts: Vec<(PersonId, Contact)>,
 }
 
 impl<'a> Phones<'a> {
@@ -215,7 +215,7 @@ impl<'a> Phones<'a> {
         Self { contacts: contacts.collect(), channels }
     }
 
-    async fn send(&self, is_meant: impl Fn(&str) -> bool, notification: Notification<'_>) -> Vec<(Arc<str>, Sent)> {
+    async fn send(&self, is_meant: impl Fn(&str) -> bool, notification: Notification<'_>) -> Vec<(PersonId, Sent)> {
         let (subject, text) = mail::text(notification.template, notification.data);
         let text = &format!("{subject}\n{text}");
         let mut messages = Vec::new();
@@ -231,7 +231,7 @@ impl<'a> Phones<'a> {
 }
 
 /// `reached`: they need no e-mail.
-async fn send_mail(mailer: Option<Mailer>, audience: &Audience, reached: &BTreeSet<Arc<str>>, notification: Notification<'_>) -> Delivery {
+async fn send_mail(mailer: Option<Mailer>, audience: &Audience, reached: &BTreeSet<PersonId>, notification: Notification<'_>) -> Delivery {
     let Notification { key, template, data, until, .. } = notification;
     let mut failures = HashMap::new();
     if let Some(mailer) = &mailer {
@@ -262,7 +262,7 @@ async fn post(context: &ExecutorContext, Notification { key, to, template, data,
 
 /// Posts the message once for the audience, and for each guest with a phone number, whom the operator's service cannot know. Returns whether
 /// the first was accepted, and the guests for whom theirs was.
-async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notification: Notification<'_>) -> (bool, BTreeSet<Arc<str>>) {
+async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notification: Notification<'_>) -> (bool, BTreeSet<PersonId>) {
     if context.options.webhook.is_none() {
         return (false, BTreeSet::new());
     }
@@ -276,7 +276,7 @@ async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notifi
             matches!(outcome, Outcome::Done { .. }).then(|| person.clone())
         });
     }
-    let accepted: Vec<Option<Arc<str>>> = futures::stream::iter(posts).buffer_unordered(POSTS_MAX).collect().await;
+    let accepted: Vec<Option<PersonId>> = futures::stream::iter(posts).buffer_unordered(POSTS_MAX).collect().await;
     (is_posted, accepted.into_iter().flatten().collect())
 }
 
@@ -292,8 +292,8 @@ impl Delivery {
             let detail = format!("the message reached none of {} people; set up a mail server and enter their addresses", self.recipients);
             return failed(self.problem.unwrap_or_else(|| Problem::standard("configuration", 500, detail)));
         }
-        let name = |(person, reason): (&Arc<str>, &NotReached)| {
-            Value::object([("person", Value::String(person.clone())), ("reason", Value::from(reason.as_str()))])
+        let name = |(person, reason): (&PersonId, &NotReached)| {
+            Value::object([("person", Value::String(person.to_text())), ("reason", Value::from(reason.as_str()))])
         };
         done([
             ("delivered", Value::Bool(if reached == 0 { is_posted } else { self.not_reached.is_empty() })),

@@ -8,6 +8,7 @@ use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::journey::Journey;
 use spalla_engine::state::visit::{Visit, Visitor};
 use spalla_engine::visits::namesakes;
+use spalla_shared::id::PersonId;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -36,7 +37,7 @@ fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec
 
 /// What the visits of a blocked visitor say about them.
 pub(super) struct BlockedVisitor {
-    id: Arc<str>,
+    id: PersonId,
     name_keys: BTreeSet<Arc<str>>,
     /// In lower case.
     emails: BTreeSet<String>,

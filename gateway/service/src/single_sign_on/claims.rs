@@ -2,6 +2,7 @@
 
 use super::settings::Settings;
 use serde_json::Value;
+use spalla_shared::id::{PersonId, RoleName};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,12 +14,12 @@ const PERSON_LEN_MAX: usize = 254;
 pub struct ProvidedIdentity {
     /// The issuer, and the id of the person there, which never changes.
     pub subject: Arc<str>,
-    pub person: Arc<str>,
+    pub person: PersonId,
     /// Principal name and address. The provider may not have verified them.
     pub other_names: Vec<Arc<str>>,
     pub name: Arc<str>,
     /// From their groups.
-    pub roles: Vec<Arc<str>>,
+    pub roles: Vec<RoleName>,
     /// Why the groups are not known. `roles` is then empty, which must not take any away.
     pub groups_problem: Option<String>,
 }
@@ -116,7 +117,7 @@ mod tests {
         ] {
             let found =
                 identity(&config(), &json!({ "sub": "7", "email": "Anna@Example.com", "name": "Anna", "groups": groups }), false).unwrap();
-            assert_eq!(found.roles, expected.iter().map(|role| Arc::from(*role)).collect::<Vec<_>>());
+            assert_eq!(found.roles, expected.iter().map(|role| RoleName::from(*role)).collect::<Vec<_>>());
             assert_eq!((&*found.person, &*found.subject), ("anna@example.com", "https://login.example.com 7"));
         }
     }

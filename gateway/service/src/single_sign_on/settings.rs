@@ -46,7 +46,11 @@ impl From<&IdentityProvider> for Settings {
             scopes: if provider.scopes.is_empty() { default_scopes() } else { texts(&provider.scopes) },
             person_claim: provider.person_claim.as_deref().map_or_else(default_person_claim, str::to_owned),
             groups_claim: provider.groups_claim.as_deref().map_or_else(default_groups_claim, str::to_owned),
-            roles: provider.roles.iter().map(|(group, roles)| (group.to_string(), texts(roles))).collect(),
+            roles: provider
+                .roles
+                .iter()
+                .map(|(group, roles)| (group.to_string(), roles.iter().map(ToString::to_string).collect()))
+                .collect(),
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::work::alarm_handling;
 use crate::{Rejection, functions, visits};
 use spalla_shared::device::CommandSpec;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -72,7 +72,7 @@ impl Reactions for Subjects {
         modes::sync::command_ended(context, effect, &Ok(Value::Null));
     }
 
-    fn person_deleted(&self, context: &mut ApplyContext, person: &Arc<str>, by: &Actor) {
+    fn person_deleted(&self, context: &mut ApplyContext, person: &PersonId, by: &Actor) {
         members::remove_person(context, person, by);
     }
 

@@ -7,7 +7,7 @@ use crate::state::muster::MarkState;
 use crate::state::visit::{Booking, Visit};
 use crate::state::watch_list::WatchEntry;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, DeviceId, InstanceId, SiteId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, InstanceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -65,7 +65,7 @@ pub enum AntiPassbackCommand {
     /// The site is reachable again, and the mesh group has received all of its pending items.
     SiteCaughtUp { site: SiteId },
     /// Forgets whether a person, or everyone without `person`, is inside the area: the next passage is allowed.
-    Forgive { area: Arc<str>, person: Option<Arc<str>>, by: Actor },
+    Forgive { area: AreaName, person: Option<PersonId>, by: Actor },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -92,7 +92,7 @@ pub enum MusterCommand {
 pub struct NewMark {
     /// Deduplicates marks: a repeated one has no effect.
     pub id: Arc<str>,
-    pub person: Arc<str>,
+    pub person: PersonId,
     /// Of somebody who is not on the list.
     pub name: Option<Arc<str>>,
     /// `None` undoes the mark of the person.

@@ -2,6 +2,7 @@
 
 use super::deploy::Checked;
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::PersonId;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -36,7 +37,7 @@ pub enum WorkItemAction {
     },
     /// Records that links for these people are about to leave the gateway. `is_handed`: to the caller, not to their own addresses.
     RecordLinks {
-        people: Vec<Arc<str>>,
+        people: Vec<PersonId>,
         is_handed: bool,
     },
     Alarm(AlarmAction),
@@ -50,7 +51,7 @@ pub enum AlarmAction {
     TakeOver,
     /// Asks another person who may answer it to take it.
     Forward {
-        person: Arc<str>,
+        person: PersonId,
     },
     Snooze {
         minutes: u32,

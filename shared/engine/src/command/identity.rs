@@ -3,7 +3,7 @@
 use crate::state::identity::{ApiToken, MachineLogin, Passkey, TokenChange};
 use crate::state::provenance::ProvidedGroup;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::id::{Actor, NodeId, PersonId, RoleName};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub enum IdentityCommand {
     /// A one-time code for the first login of a person, or after a lost password. `code`: SHA-256 of the code, lower-case hex.
     AddLoginCode {
         code: Arc<str>,
-        person: Arc<str>,
+        person: PersonId,
         until: Timestamp,
         by: Actor,
         /// It goes to the person by e-mail, and not to `by`.
@@ -37,23 +37,23 @@ pub enum IdentityCommand {
     },
     /// Creates the first account of a mesh, and makes the person an operator.
     AddFirstOperator {
-        person: Arc<str>,
+        person: PersonId,
         password_hash: Arc<str>,
     },
     /// Ends all sessions of the person. `None` removes the login: the password and open login codes.
     SetPassword {
-        person: Arc<str>,
+        person: PersonId,
         password_hash: Option<Arc<str>>,
         by: Actor,
     },
     EndSessions {
-        person: Arc<str>,
+        person: PersonId,
         by: Actor,
     },
     /// Ends one session, which would expire at `until`.
     EndSession {
         session: Arc<str>,
-        person: Arc<str>,
+        person: PersonId,
         until: Timestamp,
     },
     /// `hash`: SHA-256 of the token, lower-case hex.
@@ -74,7 +74,7 @@ pub enum IdentityCommand {
     /// The person gives the machine a session of their own, or refuses.
     AnswerMachineLogin {
         code: Arc<str>,
-        person: Arc<str>,
+        person: PersonId,
         allow: bool,
     },
     /// The machine takes its session.
@@ -83,16 +83,16 @@ pub enum IdentityCommand {
     },
     /// The gateway has verified the passkey.
     AddPasskey {
-        person: Arc<str>,
+        person: PersonId,
         passkey: Passkey,
     },
     RemovePasskey {
-        person: Arc<str>,
+        person: PersonId,
         id: Arc<str>,
     },
     /// The group of SCIM that stands for `role`. `None`: it was deleted.
     NameGroup {
-        role: Arc<str>,
+        role: RoleName,
         group: Option<ProvidedGroup>,
         by: Actor,
     },
@@ -100,9 +100,9 @@ pub enum IdentityCommand {
     LogInWithProvider {
         /// The issuer, and the id of the person there.
         subject: Arc<str>,
-        person: Arc<str>,
+        person: PersonId,
         name: Arc<str>,
-        roles: Vec<Arc<str>>,
+        roles: Vec<RoleName>,
     },
     ChangeApiToken {
         change: TokenChange,

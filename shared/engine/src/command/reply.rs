@@ -3,7 +3,7 @@
 use crate::Rejection;
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{InstanceId, NodeId, WorkItemId};
+use spalla_shared::id::{InstanceId, NodeId, PersonId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -48,7 +48,7 @@ pub enum Accepted {
     },
     /// The account that was changed, and its epoch.
     Account {
-        person: Arc<str>,
+        person: PersonId,
         epoch: u64,
     },
     /// The gateway that was added, changed or removed.

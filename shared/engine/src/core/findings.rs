@@ -3,6 +3,7 @@
 use crate::state::State;
 use crate::state::provenance::planning::{Answer, AnswerKey, Finding, QuestionKind};
 use crate::state::provenance::{Source, digest};
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,11 +19,11 @@ pub(crate) enum Question<'a> {
     /// Which of the new cards must the person not get? Accepts `Cards`.
     NewCards { person: &'a Person },
     /// Which other entries of the same human leave with this one? Accepts `People`.
-    Duplicates { id: &'a Arc<str>, source: &'a Source, is_missing: bool },
+    Duplicates { id: &'a PersonId, source: &'a Source, is_missing: bool },
     /// Could somebody who stays be the same human as this leaver?
-    Relatives { id: &'a Arc<str> },
+    Relatives { id: &'a PersonId },
     /// Under which digests is this leaver remembered, or forgotten after a return? Accepts `Digests`.
-    Traits { id: &'a Arc<str>, occasion: Occasion },
+    Traits { id: &'a PersonId, occasion: Occasion },
     /// Does a record without a key describe the person who has its id? Accepts `Skipped`.
     Record { record: Record<'a> },
     /// Does a key that comes back belong to its earlier person? Accepts `Reused`.
@@ -30,7 +31,7 @@ pub(crate) enum Question<'a> {
     /// Whose is a record, if not that of the person with its key or else its id? Accepts `Renamed`, `Owner` and `Skipped`.
     KeyedRecord { key: &'a Arc<str>, record: Record<'a> },
     /// Who leaves with a deleted record whose key is not known? Accepts `People`.
-    DeletedRecord { feed: &'a str, key: &'a Arc<str>, id: &'a Arc<str> },
+    DeletedRecord { feed: &'a str, key: &'a Arc<str>, id: &'a PersonId },
     /// What does a feed keep of the name of a leaver until its run ends? Accepts `Digests`.
     LeaverName { feed: &'a str, id: &'a str, name: &'a str },
     /// Who is named like one of the leavers of this run?
@@ -49,7 +50,7 @@ pub(crate) enum Occasion {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Record<'a> {
     pub feed: &'a str,
-    pub id: &'a Arc<str>,
+    pub id: &'a PersonId,
     pub digest: u64,
     pub data: &'a Value,
 }

@@ -4,12 +4,11 @@
 //! Who has a role at a building depends on declarations only, so `apply` can use [`holds`], [`holds_anywhere`] and [`is_recipient`].
 
 use crate::State;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{RoleName, SiteId};
 use spalla_shared::resource::{Person, Role};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
 
 /// The roles that every mesh has. Declaring a role with the same name replaces it.
 const DEFAULT_ROLES: [(&str, &str, &[Verb]); 10] = [
@@ -58,7 +57,7 @@ pub fn holds(state: &State, person: &Person, role: &str, site: Option<&SiteId>) 
     is_among(state, person.roles.iter(), role, site)
 }
 
-fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a Arc<str>>, role: &str, site: Option<&SiteId>) -> bool {
+fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a RoleName>, role: &str, site: Option<&SiteId>) -> bool {
     let mut has = |name: &str| roles.any(|own| **own == *name);
     if !state.rules().has_roles_for_sites() {
         return has(role);
@@ -77,7 +76,7 @@ fn is_among<'a>(state: &State, mut roles: impl Iterator<Item = &'a Arc<str>>, ro
 
 /// Whether the person has `role` at one building at least.
 pub fn holds_anywhere(state: &State, person: &Person, role: &str) -> bool {
-    let is_for_a_site = |own: &Arc<str>| own.starts_with(role) && meaning(state, own).0 == role;
+    let is_for_a_site = |own: &RoleName| own.starts_with(role) && meaning(state, own).0 == role;
     holds(state, person, role, None) || state.rules().has_roles_for_sites() && person.roles.iter().any(is_for_a_site)
 }
 
@@ -239,7 +238,7 @@ pub fn allows(role: &Role, verb: Verb, place: &Place) -> bool {
 }
 
 /// The first of `roles` that allows `verb` at `place`. The error names what is missing, and the roles that would be sufficient.
-pub fn decide(state: &State, roles: &[Arc<str>], verb: Verb, place: &Place) -> Result<Arc<str>, String> {
+pub fn decide(state: &State, roles: &[RoleName], verb: Verb, place: &Place) -> Result<RoleName, String> {
     if let Some(allowing) = roles.iter().find(|name| allows(&role(state, name), verb, place)) {
         return Ok(allowing.clone());
     }
@@ -257,12 +256,13 @@ mod tests {
     use super::*;
     use rand::rngs::StdRng;
     use rand::{RngExt, SeedableRng};
-    use spalla_shared::id::GroupId;
+    use spalla_shared::id::{GroupId, PersonId};
     use spalla_shared::resource::Site;
     use spalla_shared::semantics::GOVERNANCE;
+    use std::sync::Arc;
 
-    fn decide_for(state: &State, roles: &[&str], verb: Verb, place: &Place) -> Result<Arc<str>, String> {
-        decide(state, &roles.iter().map(|name| Arc::from(*name)).collect::<Vec<_>>(), verb, place)
+    fn decide_for(state: &State, roles: &[&str], verb: Verb, place: &Place) -> Result<RoleName, String> {
+        decide(state, &roles.iter().map(|name| RoleName::from(*name)).collect::<Vec<_>>(), verb, place)
     }
 
     #[test]
@@ -367,7 +367,7 @@ mod tests {
         const ROLES: [&str; 5] = ["guard", "guard@hq", "guard-hq", "desk", "desk@plant"];
         let (mut state, mut random) = (company(&[("guard-hq", &["hq"]), ("desk", &["hq"])]), StdRng::seed_from_u64(1));
         for step in 0..500 {
-            let id: Arc<str> = format!("p{}", random.random_range(0..3)).into();
+            let id: PersonId = format!("p{}", random.random_range(0..3)).into();
             let roles = (0..random.random_range(0..3)).map(|_| ROLES[random.random_range(0..ROLES.len())].into()).collect();
             match random.random_range(0..4) {
                 0 => _ = state.people.remove(&id),

@@ -3,11 +3,10 @@
 use crate::state::State;
 use crate::state::identity::{ApiToken, LoginCode, TokenKind};
 use crate::state::provenance::has_left;
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, InstanceId, PersonId};
 use spalla_shared::resource::Person;
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode};
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// Flows that have started one another.
 const FLOW_CHAIN_MAX: usize = 16;
@@ -15,7 +14,7 @@ const FLOW_CHAIN_MAX: usize = 16;
 /// The ids of all people who stand behind `actor`: a person, an operator of the control plane, whoever owns a token or has received its
 /// secret, and whoever has started a flow. Only the state of the mesh group has tokens. Empty for what no person controls, and for a token or
 /// an instance that no longer exists.
-pub fn humans_behind(state: &State, actor: &Actor) -> BTreeSet<Arc<str>> {
+pub fn humans_behind(state: &State, actor: &Actor) -> BTreeSet<PersonId> {
     let mut actor = actor;
     for _ in 0..FLOW_CHAIN_MAX {
         let Some(id) = actor.as_str().strip_prefix("flow:") else { break };
@@ -46,7 +45,7 @@ pub(crate) fn record_holders(state: &mut State, code: &LoginCode, sets_password:
     let mut holders = if is_controlled && !code.is_mailed { humans_behind(state, &code.by) } else { BTreeSet::new() };
     // Whoever knows the login of the creator could have created it, also for that login itself.
     let indirect = holders.iter().filter_map(|id| state.identity.accounts.get(id)).flat_map(|account| &account.known_to);
-    let indirect: Vec<Arc<str>> = indirect.cloned().collect();
+    let indirect: Vec<PersonId> = indirect.cloned().collect();
     holders.extend(indirect);
     holders.remove(&code.person);
     let account = state.identity.account_mut(&code.person);

@@ -16,11 +16,10 @@ use crate::state::gain::{Gain, GainKind, Named};
 use crate::state::identity::TokenChange;
 use crate::state::pending_change::{Change, RequiredApproval};
 use crate::{Rejection, State};
-use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, RoleName, SiteId};
 use spalla_shared::resource::policy::{ChangeKind, PolicyAction, PolicyMode};
 use spalla_shared::resource::{Area, Policy, Variant};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// Who approves a change for a policy that accepts the approval of anyone.
 const DEFAULT_APPROVER: &str = "role:operator";
@@ -43,8 +42,8 @@ pub fn approvals_for(state: &State, change: &Change, by: &Actor) -> Vec<Required
     let (gains, humans) = (gains::of(state, change), humans_behind(state, by));
     let connection = by.as_str().strip_prefix("connection:").and_then(|name| state.connections.get(name));
     // Many people get the same role.
-    let mut roles: BTreeMap<Arc<str>, bool> = BTreeMap::new();
-    let mut is_ordinary_role = |role: &Arc<str>| {
+    let mut roles: BTreeMap<RoleName, bool> = BTreeMap::new();
+    let mut is_ordinary_role = |role: &RoleName| {
         let is_mapped = || connection.is_some_and(|connection| connection.roles.values().flatten().any(|mapped| mapped == role));
         *roles.entry(role.clone()).or_insert_with(|| is_mapped() || gains::is_ordinary_role(state, role))
     };
@@ -63,7 +62,7 @@ pub(super) fn is_directory(state: &State, by: &Actor) -> bool {
 }
 
 /// What every joiner and mover gets. The approval of the token or the connection covers it.
-fn is_ordinary(gain: &Gain, is_feed: bool, is_ordinary_role: &mut dyn FnMut(&Arc<str>) -> bool) -> bool {
+fn is_ordinary(gain: &Gain, is_feed: bool, is_ordinary_role: &mut dyn FnMut(&RoleName) -> bool) -> bool {
     match gain.kind {
         GainKind::Entry | GainKind::Badge => true,
         GainKind::Address => is_feed,
@@ -145,7 +144,7 @@ fn for_doors(state: &State, mode: PolicyMode, change: &Change, gains: &[Gain]) -
     let of_rules = gains::doors_of_rules(state, change, gains);
     let unchecked = gains.iter().filter(|gain| !matches!(gain.kind, GainKind::NewArea | GainKind::FlowSettings));
     let doors = of_rules.values().chain(unchecked.map(|gain| &gain.doors)).flatten();
-    let mut areas: BTreeMap<&DeviceId, Vec<&Arc<str>>> = doors.map(|door| (door, Vec::new())).collect();
+    let mut areas: BTreeMap<&DeviceId, Vec<&AreaName>> = doors.map(|door| (door, Vec::new())).collect();
     // The areas of today count too: the same change could take the door out of the protected one.
     let declared = if let Change::Resources(resources) = change { &resources[..] } else { &[] };
     for area in state.areas.values().chain(declared.iter().filter_map(Area::of)) {

@@ -8,6 +8,7 @@ use spalla_shared::device::Profile;
 use spalla_shared::event::DEVICE_EVENTS;
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::{Call, EventSelection, Plan, Schedule, Task, TaskKind};
+use spalla_shared::id::RoleName;
 use spalla_shared::resource::{Person, Resource};
 use spalla_shared::suggest::nearest;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,11 +36,11 @@ impl DeclaredNames {
         }
         let kept_people = state.people.values().filter(|person| !new_people.contains_key(&*person.id));
         let people = kept_people.chain(new_people.values().copied()).filter(|person| person.is_active());
-        let held: BTreeSet<&Arc<str>> = people.flat_map(|person| &person.roles).collect();
+        let held: BTreeSet<&RoleName> = people.flat_map(|person| &person.roles).collect();
         let capabilities = profiles.values().flat_map(|profile| &profile.capabilities);
         Self {
             events: capabilities.flat_map(|capability| capability.events.keys()).cloned().collect(),
-            roles: held.into_iter().flat_map(|own| [own.clone(), permission::meaning(state, own).0.into()]).collect(),
+            roles: held.into_iter().flat_map(|own| [own.to_text(), permission::meaning(state, own).0.into()]).collect(),
         }
     }
 

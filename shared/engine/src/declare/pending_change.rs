@@ -28,7 +28,7 @@ use crate::state::pending_change::{Change, PendingChange};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
 use crate::{Rejection, State};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, AreaName, WorkItemId};
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::resource::{AccessRule, BadgeState, Resource, ResourceKey, ResourceKind};
 use spalla_shared::semantics::GOVERNANCE;
@@ -110,7 +110,7 @@ fn denials(state: &State, resources: &[Resource]) -> Vec<Resource> {
     let places = resources.iter().filter(|resource| matches!(resource, Resource::Area(_) | Resource::Schedule(_)));
     let changing: BTreeSet<String> = places.map(|resource| resource.kind_and_name().1).collect();
     let stands_alone = |rule: &AccessRule| {
-        rule.areas.iter().chain(&rule.schedule).all(|name| !changing.contains(&**name))
+        rule.areas.iter().map(AreaName::as_text).chain(&rule.schedule).all(|name| !changing.contains(&**name))
             && rule.people.iter().all(|id| state.people.contains_key(id))
             && rule.doors.iter().all(|door| state.devices.contains_key(door))
             && rule.groups.iter().all(|name| state.declared(&ResourceKey::new(ResourceKind::AccessGroup, name.clone())).is_some())

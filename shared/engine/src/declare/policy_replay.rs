@@ -13,7 +13,7 @@ use crate::state::{State, precedence};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, WorkItemId};
+use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, InstanceId, PersonId, WorkItemId};
 use spalla_shared::resource::policy::{Policy, PolicyAction};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -81,7 +81,7 @@ pub struct Replay<'a> {
     /// Doors in a lockdown, with the name of the flow that locked them.
     locked_doors: BTreeMap<DeviceId, Option<Arc<str>>>,
     /// Holders of credentials.
-    holders: BTreeMap<Arc<str>, Arc<str>>,
+    holders: BTreeMap<Arc<str>, PersonId>,
     results: BTreeMap<Arc<str>, ReplayResult>,
 }
 
@@ -135,7 +135,7 @@ impl<'a> Replay<'a> {
 
     fn end_lockdown(&mut self, at: Timestamp, instance: &InstanceId, with: Value, find: Find) {
         let text = |name: &str| with.get(name).and_then(Value::as_str);
-        let (site, area) = (text("site").unwrap_or_default(), text("area").map(Arc::<str>::from));
+        let (site, area) = (text("site").unwrap_or_default(), text("area").map(AreaName::from));
         let is_in_area =
             |door: &DeviceId| area.as_ref().is_none_or(|area| self.state.areas.get(area).is_some_and(|area| area.doors.contains(door)));
         let doors = summary::doors(self.state, &site.into()).map(|door| door.id).filter(is_in_area).collect();
@@ -226,7 +226,7 @@ impl<'a> Replay<'a> {
         };
         match AuditAction::parse(action) {
             Some(AuditAction::CredentialIssued) => {
-                let holder = text("holder");
+                let holder = text("holder").map(PersonId::from);
                 self.holders.extend(holder.clone().map(|holder| (subject.clone(), holder)));
                 let about = Subject { holder, validity: validity("validFrom", "validUntil"), ..Subject::default() };
                 self.decide(at, PolicyAction::Credential, &instance, data.clone(), about, find);
@@ -237,7 +237,13 @@ impl<'a> Replay<'a> {
                 let holder = self.holders.get(&credential).cloned().or_else(known);
                 let doors = data.get("doors").and_then(Value::as_array).unwrap_or_default();
                 let doors = doors.iter().filter_map(Value::as_str).map(DeviceId::new).collect();
-                let about = Subject { holder, area: text("area"), doors, validity: validity("from", "until"), ..Subject::default() };
+                let about = Subject {
+                    holder,
+                    area: text("area").map(AreaName::from),
+                    doors,
+                    validity: validity("from", "until"),
+                    ..Subject::default()
+                };
                 self.decide(at, PolicyAction::Grant, &instance, data.clone(), about, find);
             }
             _ => {}

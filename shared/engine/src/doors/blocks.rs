@@ -103,10 +103,11 @@ pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
     for lift in state.blocks.lifted.values_mut().filter(|lift| erasure.is_person(lift.by.as_str())) {
         lift.by = Actor::user(&erasure.pseudonym);
     }
-    state
-        .revocations
-        .unconfirmed
-        .retain(|revoked, _| !matches!(revoked, Revoked::Person(id) | Revoked::Badge(id) if erasure.is_person(id)));
+    state.revocations.unconfirmed.retain(|revoked, _| match revoked {
+        Revoked::Person(person) => !erasure.is_person(person),
+        Revoked::Badge(badge) => !erasure.is_person(badge),
+        _ => true,
+    });
 }
 
 /// A block from a group that may not have known all erasures, also because it was cut off while they were decided.
@@ -130,7 +131,7 @@ fn without_erased(context: &mut ApplyContext, sent: &Block) -> Block {
 
 fn erase_in(block: &mut Block, erasure: &Erasure) {
     if matches!(&block.target, BlockTarget::Person(id) if erasure.is_person(id)) {
-        block.target = BlockTarget::Person(erasure.pseudonym.clone());
+        block.target = BlockTarget::Person(erasure.pseudonym.clone().into());
     }
     if let Some(reason) = erasure.erase_text(&block.reason) {
         block.reason = reason.into();

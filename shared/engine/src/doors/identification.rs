@@ -15,7 +15,7 @@ use crate::state::State;
 use crate::state::badge::{FirstHalf, Keypad};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, CredentialId, DeviceId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, PersonId};
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -52,14 +52,14 @@ pub enum Identified {
     },
     /// An active person with an active badge. `badge`: its id.
     Person {
-        person: Arc<str>,
+        person: PersonId,
         badge: Arc<str>,
     },
     /// The first half of card with PIN: no decision yet.
     AwaitsPin,
     Denied {
         reason: &'static str,
-        person: Option<Arc<str>>,
+        person: Option<PersonId>,
         badge: Option<Arc<str>>,
     },
 }
@@ -108,7 +108,7 @@ pub fn identify(context: &mut ApplyContext, event: &Event, reader: &DeviceId, do
 }
 
 /// The holder and the id of the card or plate in the data of an event, for the record of a presentation that is too old to be decided.
-pub(crate) fn shown(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -> (Option<Arc<str>>, Option<Arc<str>>) {
+pub(crate) fn shown(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -> (Option<PersonId>, Option<Arc<str>>) {
     match read_number(state, reader, data, now) {
         Some(Ok(FirstHalf { holder, badge, credential: None, .. })) => (Some(holder), badge),
         Some(Err(Identified::Denied { person, badge, .. })) => (person, badge),
@@ -144,8 +144,9 @@ fn read_number(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -
 }
 
 /// The credential that a number stands for, and its holder: as the gateway has found it in either group, or else in this one.
-fn issued(state: &State, data: &Value, key: Option<&str>, now: Timestamp) -> Option<(CredentialId, Arc<str>)> {
-    let named = || Some((CredentialId::new(data.get("credentialId")?.as_str()?), crate::people::badges::lookup::text(data, "holder")?));
+fn issued(state: &State, data: &Value, key: Option<&str>, now: Timestamp) -> Option<(CredentialId, PersonId)> {
+    let named =
+        || Some((CredentialId::new(data.get("credentialId")?.as_str()?), crate::people::badges::lookup::text(data, "holder")?.into()));
     let own = || {
         crate::people::badges::lookup::credential(state, key?, now)
             .map(|credential| (credential.id.clone(), crate::people::badges::lookup::person_of(credential).into()))

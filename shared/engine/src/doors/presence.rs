@@ -31,7 +31,7 @@ use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::PASSED;
 use spalla_shared::event::{DEVICE_EVENTS, Event, OwnEvent};
-use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId};
+use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -61,8 +61,8 @@ pub const REASON_UNREACHABLE: &str = "anti-passback-unreachable";
 pub enum EntryCheck {
     Allowed,
     /// Granted, with the reason and the area in the audit trail.
-    Warned(&'static str, Arc<str>),
-    Denied(&'static str, Arc<str>),
+    Warned(&'static str, AreaName),
+    Denied(&'static str, AreaName),
 }
 
 /// Handles a `spalla.device.passed` or `spalla.device.admitted` event. Its data names the person, see [`person`], and the `direction`, see
@@ -80,7 +80,7 @@ pub(crate) fn record_passage(context: &mut ApplyContext, event: &Event, credenti
 }
 
 /// Records where a person was seen. If the direction is unknown, the person stays inside or outside, as before.
-pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
+pub(crate) fn record_last_seen(context: &mut ApplyContext, device: &DeviceId, person: &PersonId, inside: Option<bool>, time: PassageTime) {
     let now = context.now;
     let Some(known) = context.state.devices.get(device) else { return };
     // Whoever leaves a room is in the building, in a zone that the door does not tell.
@@ -145,7 +145,7 @@ pub(crate) fn record_opening(context: &mut ApplyContext, presentation: &Presenta
 pub(crate) fn await_entry(context: &mut ApplyContext, presentation: &Presentation, until: Timestamp) {
     let Some(person) = presentation.holder.as_ref().filter(|_| !presentation.is_exit()) else { return };
     let (now, door) = (context.now, &presentation.door);
-    let areas: Vec<Arc<str>> = areas_with_rule(context.state, door).map(|(_, area)| area.name.clone()).collect();
+    let areas: Vec<AreaName> = areas_with_rule(context.state, door).map(|(_, area)| area.name.clone()).collect();
     let openings = &mut context.state.anti_passback.openings;
     openings.retain(|opening| now < opening.until && !(opening.person == *person && opening.door == *door));
     let credential = CredentialId::new(presentation.medium());
@@ -176,7 +176,7 @@ pub(crate) fn with_badge_holder(context: &mut ApplyContext, event: &Event) -> Op
     let mut fields = event.data.as_object().cloned().unwrap_or_default();
     if let Some(opening) = context.state.admissions.badge_openings.get(&door).filter(is_meant).cloned() {
         context.state.admissions.badge_openings.remove(&door);
-        fields.insert("holder".into(), Value::String(opening.person));
+        fields.insert("holder".into(), Value::String(opening.person.to_text()));
         if !has_direction {
             fields.insert("direction".into(), Value::from(opening.is_entry.map_or("unknown", direction_name)));
         }
@@ -184,7 +184,7 @@ pub(crate) fn with_badge_holder(context: &mut ApplyContext, event: &Event) -> Op
         // The door has been opened for the next person already. A badge that is not valid may be in other hands.
         let badge = named.filter(|badge| context.state.blocks.of(BlockTarget::Medium((*badge).into())).next().is_none())?;
         let claim = lookup::find(context.state, badge, context.now).filter(|claim| claim.standing == Standing::Active)?;
-        fields.insert("holder".into(), Value::String(claim.holder?));
+        fields.insert("holder".into(), Value::String(claim.holder?.to_text()));
     }
     Some(Event { data: Value::Object(Arc::new(fields)), ..event.clone() })
 }
@@ -199,7 +199,7 @@ pub(crate) fn reports_passages(state: &State, door: &DeviceId, reader: &DeviceId
 }
 
 /// The person has left `site` at `left_at`, whether or not a door has seen it. Their next entry is allowed.
-pub(crate) fn record_absence(context: &mut ApplyContext, person: &Arc<str>, site: Option<&SiteId>, left_at: Timestamp) {
+pub(crate) fn record_absence(context: &mut ApplyContext, person: &PersonId, site: Option<&SiteId>, left_at: Timestamp) {
     let at = context.now;
     if let Some(seen) = context.state.presence.get_mut(person).filter(|seen| site.is_none_or(|site| seen.site == *site)) {
         // The mesh group may learn of it late, and a later entry that follows must still count.
@@ -217,7 +217,7 @@ pub(crate) fn cancel_opening(context: &mut ApplyContext, door: &DeviceId, creden
 }
 
 /// Records the passage for the areas of the door that `device` is or opens.
-fn record_in_areas(state: &mut State, device: &DeviceId, person: &Arc<str>, inside: Option<bool>, time: PassageTime) {
+fn record_in_areas(state: &mut State, device: &DeviceId, person: &PersonId, inside: Option<bool>, time: PassageTime) {
     let passage = Passage { inside, at: time.reported };
     let State { areas, devices, anti_passback, .. } = state;
     let door = devices.get(device).and_then(|known| known.device.opens.as_ref()).unwrap_or(device);
@@ -231,7 +231,7 @@ fn record_in_areas(state: &mut State, device: &DeviceId, person: &Arc<str>, insi
 }
 
 /// Sets the last passage of a person and returns the previous one.
-fn update_passage(people: &mut BTreeMap<Arc<str>, Passage>, person: &Arc<str>, passage: Passage) -> Option<Passage> {
+fn update_passage(people: &mut BTreeMap<PersonId, Passage>, person: &PersonId, passage: Passage) -> Option<Passage> {
     if people.len() % SWEEP_EVERY == SWEEP_EVERY - 1 || people.len() >= PEOPLE_MAX {
         people.retain(|_, known| known.inside == Some(true) || passage.at < known.at.plus(EXIT_RETENTION_MS));
     }
@@ -262,7 +262,7 @@ pub(crate) fn is_entry(state: &State, event: &Event) -> Option<bool> {
 const PERSON_KEYS: [&str; 5] = ["holder", "personId", "name", "user", "card"];
 
 /// The holder of the credential `credentialId`, from this group or from `received`, else the person that the device names.
-pub(crate) fn person(context: &ApplyContext, data: &Value, received: Option<&Credential>) -> Option<Arc<str>> {
+pub(crate) fn person(context: &ApplyContext, data: &Value, received: Option<&Credential>) -> Option<PersonId> {
     let text = |name: &str| match data.get(name) {
         Some(Value::String(text)) => Some(text.clone()),
         Some(Value::Int(number)) => Some(Arc::from(number.to_string())),
@@ -274,7 +274,7 @@ pub(crate) fn person(context: &ApplyContext, data: &Value, received: Option<&Cre
         own.or(received.filter(|credential| credential.id == id)).map(|credential| credential.holder.clone()).or_else(of_building)
     });
     let fits = |name: &Arc<str>| !name.is_empty() && name.len() <= NAME_LEN_MAX;
-    let named = || PERSON_KEYS.iter().filter_map(|key| text(key)).find(fits);
+    let named = || PERSON_KEYS.iter().filter_map(|key| text(key)).find(fits).map(PersonId::from);
     holder.or_else(named)
 }
 
@@ -285,7 +285,7 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
             && site.is_none_or(|site| present.site.as_str() == site)
             && zone.is_none_or(|zone| present.zone.as_deref() == Some(zone))
     };
-    let mut people: BTreeSet<&Arc<str>> =
+    let mut people: BTreeSet<&PersonId> =
         context.state.presence.iter().filter(|(_, seen)| matches(seen)).map(|(person, _)| person).collect();
     // The register knows better than the doors whether a visitor is in the building, but other systems open theirs without it.
     let visits = || {
@@ -294,7 +294,7 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
             .open_journeys()
             .filter(|(_, visit, _)| site.is_none_or(|site| visit.site.as_ref().is_some_and(|own| own.as_str() == site)))
     };
-    let present: BTreeSet<&Arc<str>> =
+    let present: BTreeSet<&PersonId> =
         visits().filter(|(_, visit, _)| visit.state.is_present()).map(|(.., journey)| &journey.visitor_id).collect();
     let is_at_system = |seen: &LastSeen| context.state.devices.get(&seen.device).is_some_and(|door| door.device.connection.is_some());
     for (_, visit, journey) in visits().filter(|(.., journey)| !present.contains(&journey.visitor_id)) {
@@ -303,7 +303,7 @@ pub fn people_inside(context: &ApplyContext, site: Option<&str>, zone: Option<&s
         }
     }
     people.extend(present.into_iter().filter(|_| zone.is_none()));
-    people.into_iter().cloned().map(Value::String).collect()
+    people.into_iter().cloned().map(Value::from).collect()
 }
 
 /// Rejected with `not-found`, or `invalid` in a site group.
@@ -347,7 +347,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
                     usize::from(update_passage(people, person, Passage { inside: None, at: now }).as_ref().is_some_and(had_passage))
                 }
             };
-            let person = person.as_ref().map_or(Value::Null, |person| Value::String(person.clone()));
+            let person = person.as_ref().map_or(Value::Null, |person| Value::String(person.to_text()));
             let data = Value::object([("person", person), ("forgiven", Value::from(i64::try_from(forgiven).unwrap_or(i64::MAX)))]);
             context.audit(by.clone(), AuditAction::AreaForgiven, &**area, data);
             remove_stale_areas(context.state);
@@ -360,7 +360,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
 /// Removes areas that no longer have a rule or any people.
 pub(crate) fn remove_stale_areas(state: &mut State) {
     let State { areas, anti_passback, .. } = state;
-    let has_rule = |name: &Arc<str>| areas.get(name).is_some_and(|area| area.anti_passback.is_some());
+    let has_rule = |name: &AreaName| areas.get(name).is_some_and(|area| area.anti_passback.is_some());
     anti_passback.passages.retain(|name, people| !people.is_empty() && has_rule(name));
     anti_passback.forgiven.retain(|name, _| has_rule(name));
     anti_passback.openings.retain(|opening| has_rule(&opening.area));
@@ -371,14 +371,14 @@ pub(crate) fn remove_stale_areas(state: &mut State) {
 pub(crate) fn check_entry(context: &ApplyContext, presentation: &Presentation, known: Option<&[AreaSnapshot]>) -> EntryCheck {
     let Presentation { door, holder: Some(person), .. } = presentation else { return EntryCheck::Allowed };
     let state = &*context.state;
-    let last_passage = |area: &Arc<str>| state.anti_passback.last_passage(area, person);
+    let last_passage = |area: &AreaName| state.anti_passback.last_passage(area, person);
     let entering = !presentation.is_exit();
     // The door that was opened before may be opened again: the person has not gone through it yet.
     let enters_elsewhere =
         |opening: Option<&Opening>| entering && opening.is_some_and(|opening| opening.door != *door && context.now < opening.until);
     // The result for all areas: a denial in one of them, else a warning.
     let mut result = EntryCheck::Allowed;
-    let mut check = |area: &Arc<str>, rule: AntiPassback, last: Option<Passage>, known: Option<&Opening>, unreachable: bool| {
+    let mut check = |area: &AreaName, rule: AntiPassback, last: Option<Passage>, known: Option<&Opening>, unreachable: bool| {
         let own = state.anti_passback.awaited_entry(area, person, context.now);
         let last =
             if enters_elsewhere(own) || enters_elsewhere(known) { Some(Passage { inside: Some(true), at: context.now }) } else { last };
@@ -404,7 +404,7 @@ pub(crate) fn check_entry(context: &ApplyContext, presentation: &Presentation, k
     result
 }
 
-fn check_area(area: &Arc<str>, rule: AntiPassback, entering: bool, last: Option<Passage>, unreachable: bool) -> EntryCheck {
+fn check_area(area: &AreaName, rule: AntiPassback, entering: bool, last: Option<Passage>, unreachable: bool) -> EntryCheck {
     let denies = entering && rule.rule == PassbackRule::Hard;
     match last.and_then(|last| last.inside) {
         _ if unreachable && denies && rule.when_unreachable == WhenUnreachable::Deny => {
@@ -420,7 +420,7 @@ fn check_area(area: &Arc<str>, rule: AntiPassback, entering: bool, last: Option<
 }
 
 /// The areas of `door` that have a rule, with the last passage of `holder`, from a replica of the mesh group.
-pub(crate) fn area_snapshots(mesh: &State, holder: Option<&Arc<str>>, door: &DeviceId, is_connected: bool) -> Vec<AreaSnapshot> {
+pub(crate) fn area_snapshots(mesh: &State, holder: Option<&PersonId>, door: &DeviceId, is_connected: bool) -> Vec<AreaSnapshot> {
     let site_decides = mesh.rules().site_decides_its_doors();
     let unreachable = &mesh.anti_passback.unreachable_sites;
     // A question would wait behind all that the site has not delivered yet.

@@ -9,7 +9,7 @@ use crate::state::door_mode::Switch;
 use crate::state::presence::LastSeen;
 use crate::state::{DeviceState, State};
 use spalla_shared::device::Profile;
-use spalla_shared::id::{DeviceId, GrantId, SiteId};
+use spalla_shared::id::{AreaName, DeviceId, GrantId, PersonId, SiteId};
 use spalla_shared::resource::{AccessGroup, AccessRule, Area, Device, Direction, HolidayCalendar, Schedule};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
@@ -174,7 +174,7 @@ impl State {
     }
 
     /// Who is inside an area with an anti-passback rule, and since when.
-    pub fn people_in_area(&self, area: &Arc<str>) -> impl Iterator<Item = (&Arc<str>, Timestamp)> {
+    pub fn people_in_area(&self, area: &AreaName) -> impl Iterator<Item = (&PersonId, Timestamp)> {
         self.anti_passback.inside(area).map(|(person, passage)| (person, passage.at))
     }
 

@@ -17,7 +17,7 @@ use super::schedules::Hours;
 use crate::core::local_time;
 use crate::state::State;
 use crate::state::access_rules::RuleIndex;
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, PersonId};
 use spalla_shared::resource::{AccessRule, Person};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ pub fn decide(state: &State, person: &str, door: &DeviceId, at: Timestamp) -> De
 }
 
 /// As [`decide`], for each declared person, by id. It finds the rules of the door only once.
-pub fn decide_for_all<'a>(state: &'a State, door: &DeviceId, at: Timestamp) -> Vec<(&'a Arc<str>, Decision)> {
+pub fn decide_for_all<'a>(state: &'a State, door: &DeviceId, at: Timestamp) -> Vec<(&'a PersonId, Decision)> {
     let (all, mut of_door) = (&state.access_rules.rules, RuleIndex::default());
     for rule in all.values().map(|rule| &**rule).filter(|rule| covers(state, rule, door)) {
         of_door.replace_rule(None, Some(rule), std::iter::empty());

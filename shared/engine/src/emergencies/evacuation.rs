@@ -6,11 +6,10 @@ use crate::state::State;
 use crate::state::door_mode::Evacuation;
 use crate::state::instance::Instance;
 use crate::state::precedence::{Mode, Priority};
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 const DEFAULT_CHIEFS: &str = "role:guard";
 const DEFAULT_APPROVALS: u32 = 2;
@@ -58,9 +57,9 @@ pub(crate) fn evacuation_of(mesh: &State, site: &SiteId) -> Option<Evacuation> {
 }
 
 /// Whom running evacuations have counted in the building at their alarm.
-pub fn inside_at_alarm(mesh: &State, site: &SiteId) -> BTreeSet<Arc<str>> {
+pub fn inside_at_alarm(mesh: &State, site: &SiteId) -> BTreeSet<PersonId> {
     let lists = running(mesh).into_iter().map(|instance| instance.context.get("inside").and_then(|inside| inside.get(site.as_str())));
-    lists.flat_map(texts).map(Arc::from).collect()
+    lists.flat_map(texts).map(PersonId::from).collect()
 }
 
 /// Ends the holds of a cancelled evacuation, which no flow would end. Each building then takes its doors out of the release.

@@ -21,7 +21,7 @@ use crate::state::muster::{EvacuationMessage, Mark, MarkState, NotSeen, RollCall
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::event::{Event, OwnEvent};
-use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::id::{Actor, InstanceId, PersonId, SiteId};
 use spalla_shared::semantics::ROLL_CALLS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -140,16 +140,16 @@ fn keep_sought(context: &mut ApplyContext, finished: RollCall) {
 /// Flows learn who is safe, so that an evacuation does not search for people whom the wardens have found.
 fn announce_finish(context: &mut ApplyContext) {
     let safe = context.state.roll_call.marks.iter().filter(|(_, mark)| mark.state == Some(MarkState::Safe));
-    let safe = Value::array(safe.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| Value::String(person.clone())).collect());
+    let safe = Value::array(safe.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| Value::String(person.to_text())).collect());
     let data = Value::object([("safe", safe), ("atMs", Value::Int(context.now.millis()))]);
     announce(context, OwnEvent::RollCallFinished, data);
 }
 
 /// Flows learn what counts now for these people.
-fn announce_marks(context: &mut ApplyContext, people: &[Arc<str>], at: Timestamp) {
+fn announce_marks(context: &mut ApplyContext, people: &[PersonId], at: Timestamp) {
     let people = |has: fn(Option<MarkState>) -> bool| {
-        let counts = |person: &&Arc<str>| context.state.roll_call.marks.get(*person).is_some_and(|mark| has(mark.state));
-        Value::array(people.iter().filter(counts).cloned().map(Value::String).collect())
+        let counts = |person: &&PersonId| context.state.roll_call.marks.get(*person).is_some_and(|mark| has(mark.state));
+        Value::array(people.iter().filter(counts).cloned().map(Value::from).collect())
     };
     let data = Value::object([
         ("safe", people(|state| state == Some(MarkState::Safe))),
@@ -164,7 +164,7 @@ fn announce_marks(context: &mut ApplyContext, people: &[Arc<str>], at: Timestamp
 /// `since`, its start by the clock of the mesh group.
 pub(crate) fn announce_sought(context: &mut ApplyContext, since: Timestamp) {
     let marks = context.state.roll_call.marks.iter().filter(|(_, mark)| is_sought(mark.state));
-    let sought: Vec<Arc<str>> = marks.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| person.clone()).collect();
+    let sought: Vec<PersonId> = marks.take(MARKS_PER_COMMAND_MAX).map(|(person, _)| person.clone()).collect();
     if !sought.is_empty() {
         announce_marks(context, &sought, context.now.max(since));
     }
@@ -236,7 +236,7 @@ fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply 
         return Err(Rejection::new("limit", format!("{} marks at once; send at most {MARKS_PER_COMMAND_MAX}", marks.len())));
     }
     let fits = |text: &Arc<str>| !text.is_empty() && text.len() <= TEXT_LEN_MAX;
-    if !marks.iter().all(|mark| fits(&mark.id) && fits(&mark.person) && mark.name.as_ref().is_none_or(fits)) {
+    if !marks.iter().all(|mark| fits(&mark.id) && fits(mark.person.as_text()) && mark.name.as_ref().is_none_or(fits)) {
         return Err(Rejection::new("invalid", format!("ids and names in a mark have 1 to {TEXT_LEN_MAX} bytes")));
     }
     let known = &context.state.roll_call.marks;
@@ -253,7 +253,7 @@ fn mark_all(context: &mut ApplyContext, marks: &[NewMark], by: &Actor) -> Reply 
         }
     }
     if reply == Accepted::Applied {
-        let people: Vec<Arc<str>> = marks.iter().map(|mark| mark.person.clone()).collect();
+        let people: Vec<PersonId> = marks.iter().map(|mark| mark.person.clone()).collect();
         announce_marks(context, &people, context.now);
     }
     Ok(reply)
@@ -281,16 +281,16 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor, visits: &LastVi
     }
 }
 
-fn audit_mark(context: &mut ApplyContext, by: Actor, person: &Arc<str>, mark: &Mark, counts: bool, visits: &LastVisits) {
+fn audit_mark(context: &mut ApplyContext, by: Actor, person: &PersonId, mark: &Mark, counts: bool, visits: &LastVisits) {
     let data = [
-        ("person", Value::String(person.clone())),
+        ("person", Value::String(person.to_text())),
         ("state", Value::from(mark.state.map_or("undone", MarkState::as_str))),
         ("at", Value::from(mark.at.to_rfc3339())),
         ("counts", Value::Bool(counts)),
     ];
     let data = data.into_iter().chain(visits.get(person).map(|visit| ("instance", Value::from(visit.as_str()))));
     // The only record of the name of a person who was not on the list.
-    context.audit(by, AuditAction::MusterMarked, mark.name.as_ref().unwrap_or(person), Value::object(data));
+    context.audit(by, AuditAction::MusterMarked, mark.name.as_ref().unwrap_or(person.as_text()), Value::object(data));
 }
 
 /// An emergency has begun. If it has removed marks *safe* from the roll call `before`, that one gets its report, and the remaining marks
@@ -315,11 +315,11 @@ fn restart(context: &mut ApplyContext) {
 }
 
 /// By visitor: the visit for which they have come last, so that their mark is among its records.
-type LastVisits = BTreeMap<Arc<str>, InstanceId>;
+type LastVisits = BTreeMap<PersonId, InstanceId>;
 
 /// Reads the visits once for all `people`: an emergency waits for it.
-fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a Arc<str>>) -> LastVisits {
-    let visitors: BTreeSet<&Arc<str>> = people.into_iter().filter(|person| !state.people.contains_key(*person)).collect();
+fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a PersonId>) -> LastVisits {
+    let visitors: BTreeSet<&PersonId> = people.into_iter().filter(|person| !state.people.contains_key(*person)).collect();
     if !state.rules().roll_calls_mark_visits() || visitors.is_empty() {
         return LastVisits::new();
     }
@@ -347,13 +347,13 @@ fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) -> 
 
 fn audit_end(context: &mut ApplyContext, roll_call: &RollCall, by: Actor, not_seen: Option<&NotSeen>) {
     // These have come in again since their mark.
-    let outdated: BTreeSet<&Arc<str>> = not_seen.iter().flat_map(|not_seen| &not_seen.people).collect();
+    let outdated: BTreeSet<&PersonId> = not_seen.iter().flat_map(|not_seen| &not_seen.people).collect();
     let count = |state| roll_call.marks.iter().filter(|(person, mark)| mark.state == Some(state) && !outdated.contains(person)).count();
     let totals = MarkState::ALL.map(|state| (state.as_str(), Value::Int(count(state) as i64)));
     let started_at = roll_call.started_at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
     let site = context.state.group.site().map(|site| site.to_string()).unwrap_or_default();
     let not_seen = not_seen.into_iter().flat_map(|NotSeen { count, people }| {
-        let people = people.iter().take(MARKS_PER_COMMAND_MAX).cloned().map(Value::String).collect();
+        let people = people.iter().take(MARKS_PER_COMMAND_MAX).cloned().map(Value::from).collect();
         [("open", Value::Int((*count).into())), ("not_seen", Value::array(people))]
     });
     let drill = roll_call.drill_since.map(|_| ("drill", Value::Bool(true)));

@@ -16,7 +16,7 @@ use crate::state::effect::{Effect, EffectClass, Request};
 use crate::state::precedence::{self, Priority};
 use spalla_shared::audit::{AuditAction, ModeData};
 use spalla_shared::event::{Event, OwnEvent};
-use spalla_shared::id::{Actor, DeviceId, EffectId, InstanceId, SiteId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, EffectId, InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ pub const REASON_LEN_MAX: usize = 500;
 pub(crate) struct Target {
     pub mode: DoorMode,
     pub site: SiteId,
-    pub area: Option<Arc<str>>,
+    pub area: Option<AreaName>,
 }
 
 impl Target {
@@ -148,7 +148,7 @@ pub(crate) fn event_emitted(state: &mut State, instance: &InstanceId, event: &Ev
     }
     let text = |key: &str| event.data.get(key).and_then(Value::as_str);
     let Some(site) = text("site").map(SiteId::new).or_else(|| state.group.default_site()) else { return };
-    let target = Target { mode: DoorMode::LockedDown, site, area: text("area").map(Arc::from) };
+    let target = Target { mode: DoorMode::LockedDown, site, area: text("area").map(AreaName::from) };
     let by = text("until").is_none().then(|| starter(state, instance));
     if let Some(order) = state.door_modes.orders.iter_mut().find(|order| target.matches(order)) {
         order.end_requested_by = by;

@@ -4,7 +4,7 @@ use crate::State;
 use crate::core::log_offset::LogOffset;
 use crate::state::presence::LastSeen;
 use crate::state::visit::Visit;
-use spalla_shared::id::{CredentialId, DeviceId, SiteId};
+use spalla_shared::id::{CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,9 +15,9 @@ const RECENT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 #[derive(Default)]
 pub struct Known {
     /// The last passage of each person, at any site.
-    pub seen: BTreeMap<Arc<str>, LastSeen>,
+    pub seen: BTreeMap<PersonId, LastSeen>,
     /// Visits at this site, by the person in `seen`.
-    pub visits: BTreeMap<Arc<str>, Arc<Visit>>,
+    pub visits: BTreeMap<PersonId, Arc<Visit>>,
     /// Doors of other access control systems, which can admit a visitor who has checked out.
     pub system_doors: BTreeSet<DeviceId>,
 }
@@ -33,27 +33,27 @@ impl Known {
     }
 
     /// Only what is about this person.
-    pub fn of_person(state: &State, site: &SiteId, person: &Arc<str>) -> Self {
+    pub fn of_person(state: &State, site: &SiteId, person: &PersonId) -> Self {
         let seen = state.presence.get(person).map(|seen| (person.clone(), seen.clone()));
         Self::new(state, seen.into_iter().collect(), Self::visits_at(state, site, |other| other == person))
     }
 
-    fn new(state: &State, seen: BTreeMap<Arc<str>, LastSeen>, visits: BTreeMap<Arc<str>, Arc<Visit>>) -> Self {
+    fn new(state: &State, seen: BTreeMap<PersonId, LastSeen>, visits: BTreeMap<PersonId, Arc<Visit>>) -> Self {
         let doors = visits.keys().filter_map(|visitor| state.devices.get(&seen.get(visitor)?.device));
         let system_doors = doors.filter(|door| door.device.connection.is_some()).map(|door| door.device.id.clone()).collect();
         Self { seen, visits, system_doors }
     }
 
-    fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&Arc<str>) -> bool) -> BTreeMap<Arc<str>, Arc<Visit>> {
+    fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&PersonId) -> bool) -> BTreeMap<PersonId, Arc<Visit>> {
         let person = |id: &str, visit: &Visit| {
             let credential = visit.credential.as_ref().and_then(|id| state.credentials.get(&CredentialId::new(id)));
             let holder = visit.journey.as_ref().map(|journey| &journey.visitor_id).or(credential.map(|credential| &credential.holder));
-            holder.cloned().unwrap_or_else(|| Arc::from(format!("visit:{id}")))
+            holder.cloned().unwrap_or_else(|| PersonId::from(format!("visit:{id}")))
         };
         // Older visits neither put anybody on the list nor give a name to a mark.
         let is_recent = |visit: &Visit| !visit.state.has_ended() || state.clock.since(visit.changed_at) < RECENT_MS;
         let of_site = state.visits.shared().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
-        let mut visits: Vec<(Arc<str>, &Arc<Visit>)> =
+        let mut visits: Vec<(PersonId, &Arc<Visit>)> =
             of_site.map(|(id, visit)| (person(id.as_str(), visit), visit)).filter(|(person, _)| is_wanted(person)).collect();
         // If somebody visits again, the visit counts for which they are here, else the one that is due, else the last one.
         visits.sort_by_key(|(_, visit)| (visit.state.is_present(), is_due(visit, state.clock), visit.changed_at));
@@ -94,7 +94,7 @@ impl Known {
     }
 
     /// People whose last passage was inwards, and visitors who have arrived. Each person once.
-    pub fn people_at(&self, site: &SiteId) -> impl Iterator<Item = &Arc<str>> {
+    pub fn people_at(&self, site: &SiteId) -> impl Iterator<Item = &PersonId> {
         let inside = self.seen.keys().filter(|person| self.inside(person, site).is_some());
         let is_only_visitor =
             |person: &str, visit: &Visit| self.inside(person, site).is_none() && self.is_visitor_here(person, visit, site);

@@ -14,10 +14,9 @@ use crate::doors::modes::mesh_copy;
 use crate::state::State;
 use crate::state::door_mode::{DoorMode, Lockdowns};
 use crate::state::muster::{EvacuationMessage, RollCall, SentLinks};
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// What the group of a site contributes to its roll call.
 pub struct SiteRollCall {
@@ -41,7 +40,7 @@ pub struct RollCallList {
     /// There is an emergency, and no message about it.
     pub is_message_missing: bool,
     /// Whom the message has not reached, by id.
-    pub missed: BTreeMap<Arc<str>, Missed>,
+    pub missed: BTreeMap<PersonId, Missed>,
 }
 
 pub struct Missed {
@@ -59,7 +58,7 @@ impl State {
     }
 
     /// Only what is about one person, for [`Self::roll_call_entry`]. Thousands ask for their entry at once.
-    pub fn site_roll_call_of(&self, site: &SiteId, person: &Arc<str>) -> SiteRollCall {
+    pub fn site_roll_call_of(&self, site: &SiteId, person: &PersonId) -> SiteRollCall {
         let marks = self.roll_call.marks.get(person).map(|mark| (person.clone(), mark.clone())).into_iter().collect();
         let roll_call = RollCall { marks, ..RollCall::default() };
         SiteRollCall { site: site.clone(), roll_call, known: Known::of_person(self, site, person), released_since: None }
@@ -123,7 +122,7 @@ impl State {
     }
 
     /// The entry of one person, also if they have left. `None`: nothing is known about them, as after their erasure.
-    pub fn roll_call_entry(&self, of_site: SiteRollCall, person: &Arc<str>, offset: LogOffset) -> Option<Entry> {
+    pub fn roll_call_entry(&self, of_site: SiteRollCall, person: &PersonId, offset: LogOffset) -> Option<Entry> {
         let SiteRollCall { site, roll_call, known, .. } = of_site;
         let known = Known::of_person(self, &site, person).merge(known, offset);
         if roll_call.marks.is_empty() && known.seen.is_empty() && known.visits.is_empty() && !self.has_person(person) {

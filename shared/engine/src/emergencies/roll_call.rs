@@ -6,20 +6,20 @@ use crate::state::journey::StepKind;
 use crate::state::muster::{Mark, MarkState, RollCall};
 use crate::state::presence::LastSeen;
 use crate::state::visit::{Visit, VisitState};
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// One person on a roll call.
 pub struct Entry {
-    pub person: Arc<str>,
+    pub person: PersonId,
     pub name: String,
     pub kind: PersonKind,
     pub phone: Option<Arc<str>>,
     pub company: Option<Arc<str>>,
     /// The id of a visitor's host.
-    pub host: Option<Arc<str>>,
+    pub host: Option<PersonId>,
     /// Where the person came in, or went out if they have left.
     pub device: Option<DeviceId>,
     /// The time of that passage, or else of a visitor's arrival.
@@ -47,9 +47,9 @@ impl PersonKind {
 }
 
 /// Everybody who may be inside, has a mark, or is in `left`: those who have left since the alarm.
-pub(super) fn list_entries(mesh: &State, site: &SiteId, roll_call: &RollCall, known: &Known, left: &BTreeSet<Arc<str>>) -> Vec<Entry> {
+pub(super) fn list_entries(mesh: &State, site: &SiteId, roll_call: &RollCall, known: &Known, left: &BTreeSet<PersonId>) -> Vec<Entry> {
     let marked = roll_call.marks.iter().filter(|(_, mark)| mark.state.is_some()).map(|(person, _)| person);
-    let all: BTreeSet<&Arc<str>> = known.people_at(site).chain(marked).chain(left).collect();
+    let all: BTreeSet<&PersonId> = known.people_at(site).chain(marked).chain(left).collect();
     let entries = all.into_iter().map(|person| {
         let visit = known.visits.get(person).map(AsRef::as_ref);
         let employee = mesh.person(person);
@@ -135,7 +135,7 @@ mod tests {
         Known { seen: seen.iter().map(|(person, seen)| ((*person).into(), seen.clone())).collect(), ..Known::default() }
     }
 
-    fn marked(person: &str, state: Option<MarkState>, minute: i64) -> (Arc<str>, Mark) {
+    fn marked(person: &str, state: Option<MarkState>, minute: i64) -> (PersonId, Mark) {
         (person.into(), Mark { id: "1".into(), state, name: None, by: Actor::user("gus"), at: at(minute) })
     }
 
@@ -218,7 +218,7 @@ mod tests {
             ("left", visit("inside", Some(2))),
             ("again", visit("inside", Some(6))),
         ];
-        let visits = visits.into_iter().map(|(person, visit)| (Arc::from(person), Arc::new(visit))).collect();
+        let visits = visits.into_iter().map(|(person, visit)| (PersonId::from(person), Arc::new(visit))).collect();
         let known = Known { visits, ..known(&[("left", seen("hq", false, 5)), ("again", seen("hq", false, 5))]) };
         assert_eq!(names(known, &RollCall::default()), ["again open", "waiting open"]);
     }

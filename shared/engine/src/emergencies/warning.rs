@@ -10,10 +10,9 @@ use crate::emergencies::evacuation::{evacuations, inside_at_alarm};
 use crate::emergencies::muster::IDLE_MAX_MS;
 use crate::state::muster::{EvacuationMessage, RollCall};
 use crate::state::provenance::{Departure, departures};
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// The reason for somebody on the roll call who was no recipient.
 const NOT_KNOWN: &str = "not-known";
@@ -29,7 +28,7 @@ pub(super) fn left_since_alarm(
     site: &SiteId,
     released_since: Option<Timestamp>,
     offset: LogOffset,
-) -> BTreeSet<Arc<str>> {
+) -> BTreeSet<PersonId> {
     let Some(alarm_at) = alarm_at(mesh, site, released_since, offset) else { return BTreeSet::new() };
     let mut people = inside_at_alarm(mesh, site);
     let exits = known.seen.iter().filter(|(_, seen)| !seen.inside && seen.site == *site && alarm_at <= seen.at);
@@ -69,12 +68,12 @@ impl<'a> Warning<'a> {
     }
 
     /// Whom the message has not reached, with the reason: recipients, and people at the site who were none.
-    pub fn missed(&self, mesh: &State, known: &Known, site: &SiteId) -> BTreeMap<Arc<str>, &'static str> {
+    pub fn missed(&self, mesh: &State, known: &Known, site: &SiteId) -> BTreeMap<PersonId, &'static str> {
         let Some(message) = self.message else { return BTreeMap::new() };
         let is_later = |departure: &Departure| departure.at.is_some_and(|at| message.at < at);
         let was_staff = |person: &str| mesh.people.contains_key(person) && departures(mesh, person).iter().all(is_later);
         let is_sent = |person: &str| message.sent_to.contains(person) || message.is_to_everybody && was_staff(person);
-        let mut missed: BTreeMap<Arc<str>, &'static str> =
+        let mut missed: BTreeMap<PersonId, &'static str> =
             known.people_at(site).filter(|person| !is_sent(person)).map(|person| (person.clone(), NOT_KNOWN)).collect();
         missed.extend(message.not_reached.iter().map(|(person, reason)| (person.clone(), reason.as_str())));
         missed
@@ -133,9 +132,9 @@ mod tests {
     #[test]
     fn somebody_inside_who_was_no_recipient_is_named() {
         let (mesh, roll_call, site) = (mesh_with_message(), RollCall::default(), SiteId::new("hq"));
-        let inside = |name: &str| (Arc::from(name), Visit { state: VisitState::Inside, ..Visit::new(Timestamp(0)) }.into());
+        let inside = |name: &str| (PersonId::from(name), Visit { state: VisitState::Inside, ..Visit::new(Timestamp(0)) }.into());
         let known = Known { seen: BTreeMap::new(), visits: ["anna", "ben", "cem"].map(inside).into(), ..Known::default() };
         let missed = Warning::of(&mesh, &roll_call, &site, None, SENT_AT, LogOffset::default()).missed(&mesh, &known, &site);
-        assert_eq!(missed, BTreeMap::from([(Arc::from("ben"), NOT_KNOWN), (Arc::from("cem"), "no-address")]));
+        assert_eq!(missed, BTreeMap::from([(PersonId::from("ben"), NOT_KNOWN), (PersonId::from("cem"), "no-address")]));
     }
 }

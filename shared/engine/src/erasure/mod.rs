@@ -24,10 +24,9 @@ use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{Event, OwnEvent};
-use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::id::{Actor, GroupId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::sync::Arc;
 
 /// The oldest erasure is forgotten after that many: backups from before it must be deleted by then.
 pub const ERASURES_MAX: usize = 10_000;
@@ -101,7 +100,7 @@ pub fn erase_before_restore(state: &mut State, erasures: &[Erasure]) {
     let mut context = ApplyContext::new(state, index, now);
     for erasure in erasures {
         if !context.state.erasures.contains_key(&erasure.pseudonym) {
-            let declared: Vec<Arc<str>> = context.state.people.keys().filter(|id| erasure.is_id(id)).cloned().collect();
+            let declared: Vec<PersonId> = context.state.people.keys().filter(|id| erasure.is_id(id)).cloned().collect();
             scrub::erase(&mut context, erasure, &Actor::system());
             // Their dismissal can be lost, and nobody can repeat it for an erased person. An old list must not let them in again.
             for id in declared {

@@ -2,13 +2,13 @@
 
 use crate::state::State;
 use spalla_shared::erasure::Erasure;
-use std::sync::Arc;
+use spalla_shared::id::PersonId;
 
 pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
-    let ids: Vec<Arc<str>> = state.presence.keys().filter(|id| erasure.is_person(id)).cloned().collect();
+    let ids: Vec<PersonId> = state.presence.keys().filter(|id| erasure.is_person(id)).cloned().collect();
     for id in ids {
         if let Some(seen) = state.presence.remove(&id) {
-            state.presence.insert(erasure.pseudonym.clone(), seen);
+            state.presence.insert(erasure.pseudonym.clone().into(), seen);
         }
     }
     for people in state.anti_passback.passages.values_mut() {
@@ -19,10 +19,10 @@ pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
     for message in state.roll_call.messages.values_mut() {
         let named = message.not_reached.iter().find(|(person, _)| erasure.is_person(person)).map(|(_, reason)| *reason);
         message.not_reached.retain(|person, _| !erasure.is_person(person));
-        message.not_reached.extend(named.map(|reason| (erasure.pseudonym.clone(), reason)));
+        message.not_reached.extend(named.map(|reason| (erasure.pseudonym.clone().into(), reason)));
         if message.sent_to.iter().any(|person| erasure.is_person(person)) {
             message.sent_to.retain(|person| !erasure.is_person(person));
-            message.sent_to.insert(erasure.pseudonym.clone());
+            message.sent_to.insert(erasure.pseudonym.clone().into());
         }
     }
     state.admissions.badge_openings.retain(|_, opening| !erasure.is_person(&opening.person));
@@ -36,7 +36,7 @@ pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
                 return (person, mark);
             }
             mark.name = mark.name.map(|_| erasure.pseudonym.clone());
-            (erasure.pseudonym.clone(), mark)
+            (erasure.pseudonym.clone().into(), mark)
         })
         .collect();
 }

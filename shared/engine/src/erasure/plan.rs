@@ -9,7 +9,7 @@ use crate::people::lifecycle::has_left;
 use crate::state::State;
 use crate::state::instance::Instance;
 use spalla_shared::erasure::{Erasure, forms_of_id, is_specific};
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, InstanceId, PersonId};
 use spalla_shared::resource::policy::ChangeKind;
 use spalla_shared::resource::{ResourceKey, ResourceKind};
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +85,7 @@ pub fn plan(groups: Groups, id: &str, also: &[&str], by: &Actor, erasure: Erasur
             plan.subject = Some(subject);
         }
         Err(matches) => {
-            let name = |found: &Subject| format!("{} ({})", found.id, found.names.first().unwrap_or(&found.id));
+            let name = |found: &Subject| format!("{} ({})", found.id, found.names.first().unwrap_or(found.id.as_text()));
             let names: Vec<String> = matches.iter().map(name).collect();
             plan.refuse(
                 "not-an-id",
@@ -111,10 +111,11 @@ impl Plan {
 
     fn choose_texts(&mut self, groups: Groups, subject: &Subject, also: &[&str]) {
         let details = subject.details.iter().filter(|detail| is_specific(detail));
-        let own: BTreeSet<&str> = subject.ids.iter().chain(&subject.names).chain(details).map(|text| &**text).collect();
+        let own: BTreeSet<&str> =
+            subject.ids.iter().map(PersonId::as_text).chain(&subject.names).chain(details).map(|text| &**text).collect();
         let texts: BTreeSet<&str> = own.iter().chain(also).copied().collect();
         // A backup, or a site that is cut off, still has the declaration, with the id as it was written then.
-        let is_written_alike = |id: &Arc<str>| id.eq_ignore_ascii_case(&subject.id);
+        let is_written_alike = |id: &PersonId| id.eq_ignore_ascii_case(&subject.id);
         if subject.kind == SubjectKind::Former && !groups.mesh.people.keys().any(is_written_alike) {
             self.erasure.is_id_in_any_case = true;
             self.erasure.add_id(&subject.id.to_ascii_lowercase());
@@ -144,7 +145,7 @@ impl Plan {
 
     fn check_subject(&mut self, mesh: &State, subject: &Subject, also: &[&str], by: &Actor) {
         let id = &subject.id;
-        if humans_behind(mesh, by).contains(id) {
+        if humans_behind(mesh, by).contains(&**id) {
             self.refuse("yourself", "you cannot erase yourself; ask another person with the permission `people`", Vec::new());
         }
         let is_name = subject.kind == SubjectKind::Unknown && id.contains(' ');
@@ -155,7 +156,7 @@ impl Plan {
             );
             self.refuse("needs-name", message, Vec::new());
         }
-        let Some(person) = mesh.people.get(id) else { return };
+        let Some(person) = mesh.people.get(&**id) else { return };
         if let Err(rejection) = check_unused(mesh, &ResourceKey::new(ResourceKind::Person, id.clone())) {
             self.refuse("in-use", &*rejection.message, Vec::new());
         }
@@ -284,7 +285,8 @@ fn sharing<'t>(groups: Groups, subject: &Subject, texts: &BTreeSet<&'t str>) -> 
 }
 
 fn remaining_mentions(mesh: &State, subject: &Subject, also: &[&str], erasure: &Erasure) -> Vec<String> {
-    let mut texts: Vec<&str> = subject.ids.iter().chain(&subject.names).chain(&subject.details).map(|text| &**text).collect();
+    let mut texts: Vec<&str> =
+        subject.ids.iter().map(PersonId::as_text).chain(&subject.names).chain(&subject.details).map(|text| &**text).collect();
     texts.extend_from_slice(also);
     let clues = Clues::of(&texts);
     let people = mesh.people.values().filter(|person| person.id != subject.id && clues.are_in_record(*person));
@@ -301,7 +303,7 @@ fn remaining_mentions(mesh: &State, subject: &Subject, also: &[&str], erasure: &
     let flows = mesh.flows.iter().filter(|(_, flow)| clues.are_in_json(flow.document.to_json()));
     found.extend(flows.filter(|(_, flow)| erasure.erase_value(&flow.document).is_some()).map(|(key, _)| format!("flow {key}")));
     // Its next run would bring the person back.
-    let feeds = mesh.feeds_of_people().filter(|(_, feed)| feed.records.get(&subject.id).is_some_and(|record| !record.is_deleted));
+    let feeds = mesh.feeds_of_people().filter(|(_, feed)| feed.records.get(subject.id.as_str()).is_some_and(|record| !record.is_deleted));
     found.extend(feeds.map(|(key, _)| format!("feed {key}")));
     let mut listed =
         mesh.watch_list.values().flat_map(|entry| entry.names.iter().chain(&entry.email).chain(&entry.plate).chain([&entry.reason]));

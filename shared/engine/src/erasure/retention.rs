@@ -106,7 +106,7 @@ fn spare_others(state: &State, erasure: &mut Erasure) {
         }
     }
     for person in state.people.values() {
-        for text in person.contact.values().chain(&person.cards).chain([&person.id]) {
+        for text in person.contact.values().chain(&person.cards).chain([person.id.as_text()]) {
             erasure.spare(text);
         }
         for text in forms_of_id(&person.id) {

@@ -17,18 +17,18 @@ use crate::visits::register;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use spalla_shared::erasure::{Erasure, NameFilter};
-use spalla_shared::id::{Actor, CredentialId, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, InstanceId, PersonId};
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
-    let ids: Vec<Arc<str>> = context.state.people.keys().filter(|id| erasure.is_id(id)).cloned().collect();
+    let ids: Vec<PersonId> = context.state.people.keys().filter(|id| erasure.is_id(id)).cloned().collect();
     for id in &ids {
         lifecycle::delete(context, id, by);
         context.state.people.remove(id);
-        context.state.identity.rename_person(id, &erasure.pseudonym);
+        context.state.identity.rename_person(id, &erasure.pseudonym.clone().into());
     }
     let passes = erase_visits(context.state, erasure);
     erase_passes(context, erasure, &passes, by);
@@ -105,12 +105,12 @@ fn erase_visit_with(visit: &mut Visit, is_visitor: bool, erasure: &Erasure, mut 
         text.take_if(|text| visit.created_at <= erasure.at && erasure.is_person(text));
     }
     if visit.host.as_ref().is_some_and(|host| erasure.is_person(host)) {
-        visit.host = Some(pseudonym.clone());
+        visit.host = Some(pseudonym.clone().into());
     }
     [&mut visit.reason, &mut visit.room, &mut visitor.company].into_iter().flatten().for_each(|text| erase_text(text, erasure));
     let Some(journey) = visit.journey.as_deref_mut() else { return };
     if is_visitor {
-        (journey.visitor_id, journey.name_key, journey.note) = (pseudonym.clone(), pseudonym.clone(), None);
+        (journey.visitor_id, journey.name_key, journey.note) = (pseudonym.clone().into(), pseudonym.clone(), None);
         journey.signature.iter_mut().for_each(|signature| signature.name = pseudonym.clone());
         journey.former.clear();
         journey.id_check.iter_mut().for_each(|check| check.document = None);
@@ -166,7 +166,7 @@ fn erase_passes(context: &mut ApplyContext, erasure: &Erasure, of_visits: &BTree
             pass.claims = Value::Null;
         }
         if is_named && !is_of_other {
-            pass.holder = erasure.pseudonym.clone();
+            pass.holder = erasure.pseudonym.clone().into();
         }
         if let Some(claims) = erasure.erase_value(&pass.claims) {
             pass.claims = claims;

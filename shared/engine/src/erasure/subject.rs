@@ -8,7 +8,7 @@ use crate::state::visit::name_key;
 use crate::state::visit::{Visit, Visitor};
 use spalla_shared::card_format::{normalise_number, normalise_plate};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::InstanceId;
+use spalla_shared::id::{InstanceId, PersonId};
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
@@ -31,9 +31,9 @@ pub enum SubjectKind {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Subject {
     pub kind: SubjectKind,
-    pub id: Arc<str>,
+    pub id: PersonId,
     /// `id`, and their other ids as a visitor.
-    pub ids: BTreeSet<Arc<str>>,
+    pub ids: BTreeSet<PersonId>,
     pub names: BTreeSet<Arc<str>>,
     /// Addresses, and numbers of phones, cards and plates.
     pub details: BTreeSet<Arc<str>>,
@@ -84,7 +84,10 @@ fn search(groups: Groups, text: &str) -> Vec<Subject> {
     wanted.add_text(text);
     let clues = Clues::of(&[text]);
     let has_text = |person: &&Person| {
-        [&person.id, &person.name].into_iter().chain(person.contact.values()).any(|text| clues.are_in(text) && wanted.is_person(text))
+        [person.id.as_text(), &person.name]
+            .into_iter()
+            .chain(person.contact.values())
+            .any(|text| clues.are_in(text) && wanted.is_person(text))
     };
     let mut matches: Vec<Subject> =
         groups.mesh.people.values().filter(has_text).take(MATCHES_MAX).map(|person| of_person(groups, person)).collect();
@@ -108,12 +111,12 @@ fn of_person(groups: Groups, person: &Person) -> Subject {
         let normalised = badge.card.as_deref().and_then(normalise_number).or_else(|| normalise_plate(badge.plate.as_deref()?));
         subject.details.extend(badge.number().cloned().into_iter().chain(normalised.map(Arc::from)).chain([id]));
     }
-    let addresses = person.contact.values().chain([&person.id]).map(|address| (&*person.name, &**address)).collect();
+    let addresses = person.contact.values().chain([person.id.as_text()]).map(|address| (&*person.name, &**address)).collect();
     subject.add_visits(groups, &addresses);
     subject
 }
 
-fn of_visitor(groups: Groups, id: Arc<str>) -> Subject {
+fn of_visitor(groups: Groups, id: PersonId) -> Subject {
     let visitors = groups.visits().filter(|(own, visit)| visit.visitor_id(own) == id).map(|(_, visit)| &visit.visitor);
     let addresses = visitors.flat_map(|visitor| addresses(visitor).map(|address| (&*visitor.name, address))).collect();
     let mut subject = Subject::new(SubjectKind::Visitor, id);
@@ -131,7 +134,7 @@ impl Subject {
         matches!(self.kind, SubjectKind::Person | SubjectKind::Visitor)
     }
 
-    fn new(kind: SubjectKind, id: Arc<str>) -> Self {
+    fn new(kind: SubjectKind, id: PersonId) -> Self {
         let (names, details, visits) = Default::default();
         Self { kind, ids: BTreeSet::from([id.clone()]), id, names, details, is_active: false, visits, last_visit_at: None }
     }

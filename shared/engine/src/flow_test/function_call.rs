@@ -56,7 +56,7 @@ fn request(request: &Request) -> (&str, Value) {
             "credential.issue",
             Value::object([
                 ("credential", Value::from(credential.as_str())),
-                ("holder", text(holder)),
+                ("holder", text(holder.as_text())),
                 ("kind", text(kind)),
                 ("validFrom", Value::from(valid_from.to_rfc3339())),
                 ("validUntil", Value::from(valid_until.to_rfc3339())),
@@ -86,9 +86,13 @@ fn request(request: &Request) -> (&str, Value) {
         Request::ConfirmGrant { doors, .. } => {
             ("access.grant", Value::object([("doors", Value::array(doors.iter().map(|door| Value::from(door.as_str())).collect()))]))
         }
-        Request::LastUse { area, people, .. } => {
-            ("access.lastUse", Value::object([("area", text(area)), ("people", Value::array(people.iter().map(text).collect()))]))
-        }
+        Request::LastUse { area, people, .. } => (
+            "access.lastUse",
+            Value::object([
+                ("area", text(area.as_text())),
+                ("people", Value::array(people.iter().map(|person| text(person.as_text())).collect())),
+            ]),
+        ),
         Request::Screen { .. } => ("visit.screen", Value::empty_object()),
         Request::Function { function, with } => (function, with.clone()),
     }

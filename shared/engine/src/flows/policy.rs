@@ -166,8 +166,8 @@ fn decide_all(
             ("flow", Value::from(facts.flow.to_string())),
             ("instance", Value::from(facts.instance.as_str())),
             ("requester", Value::from(facts.requester.as_str())),
-            ("holder", facts.subject.holder.clone().map_or(Value::Null, Value::String)),
-            ("area", facts.subject.area.clone().map_or(Value::Null, Value::String)),
+            ("holder", facts.subject.holder.clone().map_or(Value::Null, Value::from)),
+            ("area", facts.subject.area.clone().map_or(Value::Null, Value::from)),
             ("doors", Value::array(doors)),
         ];
         context.audit(by.clone(), action, &policy.name, Value::object(fields.into_iter().chain(details)));

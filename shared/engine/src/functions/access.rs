@@ -19,7 +19,7 @@ use crate::state::provenance::is_name_of_leaver;
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::device::CommandClass;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, GrantId};
+use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, GrantId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::BadgeKind;
 use spalla_shared::resource::policy::PolicyAction;
@@ -93,7 +93,7 @@ pub(super) fn create_credential(
     if valid_until <= valid_from.max(context.now) {
         return Err(invalid_argument("validUntil", "must be after `validFrom` and in the future"));
     }
-    let subject = Subject { holder: Some(holder.clone()), validity: Some((valid_from, valid_until)), ..Subject::default() };
+    let subject = Subject { holder: Some(holder.clone().into()), validity: Some((valid_from, valid_until)), ..Subject::default() };
     policy::check(context, caller, PolicyAction::Credential, with.0, subject, false)?;
     sweep(context);
     if context.state.credentials.len() >= CREDENTIALS_MAX {
@@ -103,7 +103,7 @@ pub(super) fn create_credential(
     let credential = Credential {
         id: id.clone(),
         owner: owner.clone(),
-        holder: holder.clone(),
+        holder: holder.clone().into(),
         kind: kind.clone(),
         valid_from,
         valid_until,
@@ -205,7 +205,7 @@ pub(super) fn create_grant(context: &mut ApplyContext, owner: Owner, caller: &Ca
     let id = GrantId::new(context.new_id("grant"));
     let data = Value::object([
         ("credential", Value::from(credential_id.as_str())),
-        ("area", area.clone().map_or(Value::Null, Value::String)),
+        ("area", area.clone().map_or(Value::Null, Value::from)),
         ("doors", door_names(&doors)),
         ("from", Value::from(from.to_rfc3339())),
         ("until", Value::from(until.to_rfc3339())),
@@ -228,7 +228,7 @@ pub fn revoke_grant(context: &mut ApplyContext, _owner: Owner, caller: &Caller, 
             let area = with.text_or_none("area")?;
             let doors = with.texts("doors")?;
             let matches = |grant: &&Grant| {
-                area.as_ref().is_none_or(|area| grant.area.as_ref() == Some(area))
+                area.as_ref().is_none_or(|area| grant.area.as_deref() == Some(area))
                     && (doors.is_empty() || doors.iter().any(|door| grant.doors.iter().any(|granted| *granted.as_str() == **door)))
             };
             context.state.grants_for(&credential).filter(matches).map(|grant| grant.id.clone()).collect()
@@ -259,14 +259,14 @@ fn credential_id(with: Arguments) -> Result<CredentialId, Problem> {
     Ok(CredentialId::new(with.text("credential")?))
 }
 
-type AreaAndDoors = (Option<Arc<str>>, Vec<DeviceId>);
+type AreaAndDoors = (Option<AreaName>, Vec<DeviceId>);
 
 fn area_or_doors(context: &ApplyContext, with: Arguments) -> Result<AreaAndDoors, Problem> {
     if let Some(name) = with.text_or_none("area")? {
-        let Some(area) = context.state.areas.get(&name) else {
+        let Some(area) = context.state.areas.get(&*name) else {
             return Err(Problem::spalla("not-found", 404, format!("there is no area `{name}`")));
         };
-        return Ok((Some(name), area.doors.clone()));
+        return Ok((Some(name.into()), area.doors.clone()));
     }
     let doors: Vec<DeviceId> = with.texts("doors")?.iter().map(DeviceId::new).collect();
     if doors.is_empty() || doors.len() > DOORS_MAX {

@@ -13,11 +13,10 @@ use crate::flows::reach;
 use crate::state::access_rules::MembersChange;
 use crate::state::effect::Owner;
 use crate::state::pending_change::Change;
-use spalla_shared::id::{Actor, DeviceId};
+use spalla_shared::id::{Actor, DeviceId, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::value::Value;
-use std::sync::Arc;
 
 pub fn add(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let change = MembersChange { group: with.text("group")?, add: [person(with)?].into(), ..MembersChange::default() };
@@ -47,7 +46,7 @@ fn run(context: &mut ApplyContext, caller: &Caller, with: Arguments, change: Mem
     Ok(CallOutcome::Done(Ok(Value::object([("changed", Value::Bool(is_changed))]))))
 }
 
-fn person(with: Arguments) -> Result<Arc<str>, Problem> {
+fn person(with: Arguments) -> Result<PersonId, Problem> {
     let person = with.text("person")?;
     Ok(person.strip_prefix("user:").unwrap_or(&person).into())
 }

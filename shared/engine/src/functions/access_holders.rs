@@ -10,7 +10,7 @@ use crate::core::local_time;
 use crate::doors::rules;
 use crate::state::State;
 use crate::state::effect::{Owner, Request};
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::{AccessRule, Area, Person};
 use spalla_shared::time::Timestamp;
@@ -40,17 +40,18 @@ pub fn list(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: A
             shared_groups.extend(&rule.groups);
         }
     }
+    let after = after.map(PersonId::from);
     let people = state.people.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded)).map(|(_, person)| person);
     let found =
         people.filter(|person| person.is_active()).filter_map(|person| Some((person, holder(state, person, &admitting, &shared_groups)?)));
     let mut found: Vec<_> = found.take(HOLDERS_MAX + 1).collect();
     let has_more = found.len() > HOLDERS_MAX;
     found.truncate(HOLDERS_MAX);
-    let next = found.last().filter(|_| has_more).map_or(Value::Null, |(person, _)| Value::String(person.id.clone()));
+    let next = found.last().filter(|_| has_more).map_or(Value::Null, |(person, _)| Value::String(person.id.to_text()));
     Ok(CallOutcome::Done(Ok(Value::object([
         ("holders", Value::array(found.into_iter().map(|(_, holder)| holder).collect())),
         ("next", next),
-        ("ownerRole", area.owner_role.clone().map_or(Value::Null, Value::String)),
+        ("ownerRole", area.owner_role.clone().map_or(Value::Null, Value::from)),
     ]))))
 }
 
@@ -61,7 +62,12 @@ pub fn last_use(context: &mut ApplyContext, owner: Owner, caller: &Caller, with:
     }
     let (doors, since) =
         (find_area(context.state, &area)?.doors.clone(), Timestamp(context.now.millis().saturating_sub_unsigned(LAST_USE_MS)));
-    Ok(open_effect(context, owner, caller, Request::LastUse { area, doors, people, since }))
+    Ok(open_effect(
+        context,
+        owner,
+        caller,
+        Request::LastUse { area: area.into(), doors, people: people.into_iter().map(PersonId::from).collect(), since },
+    ))
 }
 
 fn find_area<'a>(state: &'a State, name: &str) -> Result<&'a Area, Problem> {
@@ -80,8 +86,8 @@ fn holder(state: &State, person: &Person, admitting: &BTreeSet<&Arc<str>>, share
     let remaining = rules::rules_of(state, &without).filter(|rule| admitting.contains(&rule.name));
     let or = |text: &Arc<str>, id: &Arc<str>| Value::String(if text.is_empty() { id.clone() } else { text.clone() });
     Some(Value::object([
-        ("person", Value::String(person.id.clone())),
-        ("name", or(&person.name, &person.id)),
+        ("person", Value::String(person.id.to_text())),
+        ("name", or(&person.name, person.id.as_text())),
         ("groups", Value::array(groups.into_iter().map(Value::String).collect())),
         ("rules", Value::array(remaining.map(|rule| or(&rule.title, &rule.name)).collect())),
     ]))

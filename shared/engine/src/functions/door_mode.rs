@@ -14,7 +14,7 @@ use crate::flows::reach;
 use crate::state::State;
 use crate::state::door_mode::ModeOrder;
 use crate::state::effect::Owner;
-use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::id::{Actor, AreaName, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::value::Value;
@@ -93,7 +93,7 @@ fn ended(is_ended: bool) -> CallOutcome {
 
 fn describe(order: &ModeOrder) -> Value {
     Value::object([
-        ("area", order.area.clone().map_or(Value::Null, Value::String)),
+        ("area", order.area.clone().map_or(Value::Null, Value::from)),
         ("since", Value::from(order.since.to_rfc3339())),
         ("until", order.until.map_or(Value::Null, |until| Value::from(until.to_rfc3339()))),
         ("instance", order.instance.as_ref().map_or(Value::Null, |instance| Value::from(instance.as_str()))),
@@ -104,7 +104,7 @@ fn describe(order: &ModeOrder) -> Value {
 fn target(context: &mut ApplyContext, caller: &Caller, with: Arguments, mode: DoorMode) -> Result<Target, Problem> {
     let site = site(context.state, with)?;
     reach::require(context, &caller.instance, [site.clone()], || "change the mode of doors".into())?;
-    Ok(Target { mode, site, area: with.text_or_none("area")? })
+    Ok(Target { mode, site, area: with.text_or_none("area")?.map(AreaName::from) })
 }
 
 fn site(state: &State, with: Arguments) -> Result<SiteId, Problem> {

@@ -151,7 +151,7 @@ fn end_effects(context: &mut ApplyContext, instance: &InstanceId, is_owned: impl
 fn find_person(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let found = with.text_or_none("person")?.and_then(|name| context.state.people.find_current(&name));
     Ok(CallOutcome::Done(Ok(Value::object([
-        ("id", found.map_or(Value::Null, |person| Value::String(person.id.clone()))),
+        ("id", found.map_or(Value::Null, |person| Value::String(person.id.to_text()))),
         ("name", found.map_or(Value::Null, |person| Value::String(person.name.clone()))),
         ("active", Value::Bool(found.is_some_and(|person| person.is_active()))),
     ]))))

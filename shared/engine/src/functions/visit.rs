@@ -9,7 +9,7 @@ use crate::flows::reach;
 use crate::state::effect::Owner;
 use crate::state::visit::VisitState;
 use crate::visits::register;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -66,7 +66,8 @@ pub fn update(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
         {
             *field = new.or_else(|| field.take());
         }
-        for (field, new) in [(&mut visit.host, host), (&mut visit.room, room), (&mut visit.credential, credential)] {
+        visit.host = host.map(PersonId::from).or_else(|| visit.host.take());
+        for (field, new) in [(&mut visit.room, room), (&mut visit.credential, credential)] {
             *field = new.or_else(|| field.take());
         }
         visit.from = from.or(visit.from);

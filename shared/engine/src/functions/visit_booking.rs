@@ -13,7 +13,7 @@ use crate::state::effect::Owner;
 use crate::state::journey::{Car, KnownVisitor, Step, StepKind, Terms, VisitAction};
 use crate::state::visit::{Booking, Visit, Visitor};
 use crate::visits::{actions, entry, hours, recognition, register, view};
-use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::id::{Actor, InstanceId, PersonId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -104,7 +104,7 @@ pub fn change(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
             ..terms
         })
     };
-    let host = short_text(with, "host")?.filter(|host| !with.flag("cancel") && visit.host.as_ref() != Some(host));
+    let host = short_text(with, "host")?.map(PersonId::from).filter(|host| !with.flag("cancel") && visit.host.as_ref() != Some(host));
     if host.as_deref().is_some_and(|host| !context.state.people.get(host).is_some_and(|person| person.is_active())) {
         return Err(invalid_argument("host", "must be the id of an active person"));
     }
@@ -141,7 +141,7 @@ fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flo
     let host = short_text(visit.inside("host"), "email");
     let known = recognition::known_visitor(context.state, &visitor, host.as_ref().ok().and_then(Option::as_deref));
     let known = match short_text(person, "id")? {
-        Some(id) => Some(KnownVisitor { id, ..known.unwrap_or_default() }),
+        Some(id) => Some(KnownVisitor { id: id.into(), ..known.unwrap_or_default() }),
         None => known,
     };
     let terms = Terms {
@@ -159,7 +159,7 @@ fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flo
         reference: short_text(visit, "id")?,
         visitor,
         known,
-        host,
+        host: host.map(PersonId::from),
         note: short_text(visit, "note")?,
         terms,
         ..Booking::default()

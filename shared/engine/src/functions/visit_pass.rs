@@ -18,7 +18,7 @@ use crate::state::visit::Visit;
 use crate::visits::{pass_code, register};
 use spalla_shared::device::CommandClass;
 use spalla_shared::device::driver_spec::Protocol;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId};
+use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::time::Timestamp;
@@ -61,7 +61,7 @@ pub fn pass(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
     let [entrances, rooms, barriers] = places.map(|places| {
         let mut opened = Vec::new();
         for (place, doors) in places.iter().filter(|_| is_valid).filter_map(|place| doors_of(context, place)).collect::<Vec<_>>() {
-            let area = place.1.as_str().map(Arc::<str>::from);
+            let area = place.1.as_str().map(AreaName::from);
             match access::create_grant(context, owner.clone(), caller, Arguments(&Value::object([of_credential.clone(), place]))) {
                 Ok(_) => opened.extend(doors),
                 Err(problem) => {
@@ -116,7 +116,7 @@ fn credential(
 ) -> (Option<CredentialId>, Option<Problem>) {
     let holder = visit.journey.as_ref().map(|journey| journey.visitor_id.clone()).unwrap_or_default();
     let with = Value::object([
-        ("holder", Value::String(holder.clone())),
+        ("holder", Value::String(holder.to_text())),
         ("validFrom", Value::from(from.to_rfc3339())),
         ("validUntil", Value::from(until.to_rfc3339())),
     ]);
@@ -145,7 +145,7 @@ fn doors_of(context: &ApplyContext, place: &Arc<str>) -> Option<((&'static str, 
     if context.state.devices.contains_key(&door) {
         return Some((("doors", Value::array(vec![Value::String(place.clone())])), vec![door]));
     }
-    let area = context.state.areas.get(place).filter(|area| !area.doors.is_empty())?;
+    let area = context.state.areas.get(&**place).filter(|area| !area.doors.is_empty())?;
     Some((("area", Value::String(place.clone())), area.doors.clone()))
 }
 

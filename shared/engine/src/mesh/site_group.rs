@@ -27,11 +27,10 @@ use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, CredentialId, GroupId, NodeId};
+use spalla_shared::id::{Actor, CredentialId, GroupId, NodeId, PersonId};
 use spalla_shared::resource::{BadgeKind, Resource, ResourceKey};
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// Longest offline lease.
 pub const OFFLINE_LEASE_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
@@ -142,7 +141,7 @@ const SNAPSHOT_GRANTS_MAX: usize = 64;
 
 /// The part of `mesh`, a gateway's newest state of the mesh group, that is needed to decide about a credential presented at a reader.
 /// `holder`: who has presented it, if the site group knows. `is_connected`: the mesh group is reachable.
-pub fn access_snapshot(mesh: &State, event: &Event, holder: Option<&Arc<str>>, is_connected: bool) -> AccessSnapshot {
+pub fn access_snapshot(mesh: &State, event: &Event, holder: Option<&PersonId>, is_connected: bool) -> AccessSnapshot {
     let door = event.source_device().and_then(|reader| mesh.devices.get(&reader)?.device.opens.clone());
     let id = CredentialId::new(event.data.get("credentialId").and_then(Value::as_str).unwrap_or_default());
     let covers_door = |grant: &&Grant| {
@@ -167,13 +166,13 @@ pub fn access_snapshot(mesh: &State, event: &Event, holder: Option<&Arc<str>>, i
 }
 
 /// The holder of the credential in a device event, if this site group has issued it. The site group then handles the event.
-pub fn own_holder(site: &State, event: &Event) -> Option<Arc<str>> {
+pub fn own_holder(site: &State, event: &Event) -> Option<PersonId> {
     let id = event.data.get("credentialId").and_then(Value::as_str).filter(|_| site.rules().site_keeps_its_credentials())?;
     site.credentials.get(&CredentialId::new(id)).map(|credential| credential.holder.clone())
 }
 
 /// Whose badge, or credential of this site group, a presentation has. It only selects what the snapshot contains: the decision checks it again.
-pub fn presenter(site: &State, event: &Event) -> Option<Arc<str>> {
+pub fn presenter(site: &State, event: &Event) -> Option<PersonId> {
     if event.data.get("credentialId").is_some() {
         return own_holder(site, event);
     }

@@ -19,7 +19,7 @@ use crate::state::provenance::planning::Fact;
 use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -40,7 +40,7 @@ pub struct Draft {
 }
 
 impl Draft {
-    pub fn new(state: &State, id: &Arc<str>, source: Source) -> Self {
+    pub fn new(state: &State, id: &PersonId, source: Source) -> Self {
         let (before, departures) = (state.people.get(id).cloned(), provenance::departures(state, id));
         let new = || Person { id: id.clone(), active: (!departures.is_empty()).then_some(false), ..Person::default() };
         let person = before.clone().unwrap_or_else(new);
@@ -313,7 +313,7 @@ impl Draft {
             Field::differences(before, &self.person).into_iter().partition(|(field, _)| matches!(field, Field::AccessGroup(_)));
         for (action, has_joined) in [(AuditAction::AccessGroupJoined, true), (AuditAction::AccessGroupLeft, false)] {
             for group in groups.iter().filter(|(_, value)| value.is_some() == has_joined).filter_map(|(field, _)| field.key()) {
-                context.audit(by.clone(), action, group, Value::object([("person", Value::String(self.person.id.clone()))]));
+                context.audit(by.clone(), action, group, Value::object([("person", Value::String(self.person.id.to_text()))]));
             }
         }
         if matches!(self.source, Source::Manual | Source::Feed(_) | Source::Scim) && (self.before.is_none() || !others.is_empty()) {
@@ -341,12 +341,12 @@ impl Draft {
 }
 
 /// Deactivates the other entries of the human `id`, except that of whoever does it. `is_missing`: see [`Departure::is_missing`].
-pub(super) fn deactivate_duplicates(context: &mut ApplyContext, id: &Arc<str>, source: &Source, is_missing: bool, by: &Actor) {
+pub(super) fn deactivate_duplicates(context: &mut ApplyContext, id: &PersonId, source: &Source, is_missing: bool, by: &Actor) {
     let others = inquiry::ask_for_people(context, Question::Duplicates { id, source, is_missing });
     deactivate_others(context, id, others, source, is_missing, by);
 }
 
-fn deactivate_others(context: &mut ApplyContext, id: &Arc<str>, others: Vec<Arc<str>>, source: &Source, is_missing: bool, by: &Actor) {
+fn deactivate_others(context: &mut ApplyContext, id: &PersonId, others: Vec<PersonId>, source: &Source, is_missing: bool, by: &Actor) {
     for other in others {
         if other != *id && Actor::user(&other) != *by && context.state.people.contains_key(&other) {
             let mut duplicate = Draft::new(context.state, &other, source.clone());
@@ -367,7 +367,7 @@ pub(crate) fn take_from_leavers(context: &mut ApplyContext, card: &str, by: &Act
 }
 
 /// Sets the timer, or deactivates the person if it is due.
-pub(super) fn await_last_day(context: &mut ApplyContext, id: &Arc<str>, timer: Timer) {
+pub(super) fn await_last_day(context: &mut ApplyContext, id: &PersonId, timer: Timer) {
     if timer.due > context.now {
         context.state.timers.insert(timer);
     } else {

@@ -12,7 +12,7 @@ use crate::command::{Accepted, IdentityCommand, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::identity::{LoginCode, MachineLoginAnswer, SigningKey};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::{Actor, NodeId};
+use spalla_shared::id::{Actor, NodeId, PersonId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -125,7 +125,7 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
 
 /// Ends everything with which the person could log in or act: sessions, password, passkeys, machine logins, personal tokens, and the login
 /// codes that are for them or from them. For a person who leaves, and for the removal of a login.
-pub(crate) fn end_logins(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) {
+pub(crate) fn end_logins(context: &mut ApplyContext, person: &PersonId, by: &Actor) {
     tokens::remove_personal(context, person, by);
     let (known, actor) = (context.state.people.get(person), Actor::user(person));
     let is_own_name = |name: &str| known.map_or(person.eq_ignore_ascii_case(name), |known| crate::core::standing::is_named(known, name));
@@ -220,7 +220,7 @@ fn use_login_code(context: &mut ApplyContext, code: &Arc<str>, password_hash: Op
 }
 
 /// The account that the setup code of a new mesh creates.
-fn add_first_operator(context: &mut ApplyContext, person: &Arc<str>, password_hash: &Arc<str>) -> Reply {
+fn add_first_operator(context: &mut ApplyContext, person: &PersonId, password_hash: &Arc<str>) -> Reply {
     if !context.state.identity.accounts.is_empty() {
         return Err(Rejection::new(
             "forbidden",
@@ -238,7 +238,7 @@ fn add_first_operator(context: &mut ApplyContext, person: &Arc<str>, password_ha
 }
 
 /// Ends all sessions of the person.
-fn set_password(context: &mut ApplyContext, person: &Arc<str>, password_hash: Option<&Arc<str>>, by: &Actor) -> Reply {
+fn set_password(context: &mut ApplyContext, person: &PersonId, password_hash: Option<&Arc<str>>, by: &Actor) -> Reply {
     if password_hash.is_none() && context.state.rules().removes_whole_logins() && context.state.people.contains_key(person) {
         return Ok(remove_login(context, person, by));
     }
@@ -261,7 +261,7 @@ fn set_password(context: &mut ApplyContext, person: &Arc<str>, password_hash: Op
     Ok(Accepted::Account { person: person.clone(), epoch })
 }
 
-fn remove_login(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) -> Accepted {
+fn remove_login(context: &mut ApplyContext, person: &PersonId, by: &Actor) -> Accepted {
     // Also creates the account, whose block stops a first login with the identity provider.
     context.state.identity.account_mut(person).provider = None;
     end_logins(context, person, by);
@@ -269,7 +269,7 @@ fn remove_login(context: &mut ApplyContext, person: &Arc<str>, by: &Actor) -> Ac
     Accepted::Account { person: person.clone(), epoch: context.state.identity.account_mut(person).epoch }
 }
 
-fn end_session(context: &mut ApplyContext, session: &Arc<str>, person: &Arc<str>, until: Timestamp) -> Reply {
+fn end_session(context: &mut ApplyContext, session: &Arc<str>, person: &PersonId, until: Timestamp) -> Reply {
     let identity = &mut context.state.identity;
     if identity.ended_sessions.len() >= ENDED_SESSIONS_MAX {
         identity.account_mut(person).epoch += 1;
@@ -279,7 +279,7 @@ fn end_session(context: &mut ApplyContext, session: &Arc<str>, person: &Arc<str>
     Ok(Accepted::Applied)
 }
 
-fn require_person(context: &ApplyContext, person: &Arc<str>) -> Result<(), Rejection> {
+fn require_person(context: &ApplyContext, person: &PersonId) -> Result<(), Rejection> {
     match context.state.people.get(person) {
         Some(known) if !known.is_active() => {
             let has_command = context.state.rules().reactivates_by_command();

@@ -12,8 +12,8 @@ use crate::core::findings::{Findings, Occasion, Question};
 use crate::legacy::v3;
 use crate::state::State;
 use crate::state::provenance::planning::{Fact, Finding};
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
-use std::sync::Arc;
 
 /// For a question that cannot wait, and opens no task.
 pub(crate) fn find(state: &State, findings: &mut Findings, question: Question) -> Finding {
@@ -37,7 +37,7 @@ pub(crate) fn ask(context: &mut ApplyContext, question: Question) -> Option<Fact
     finding.fact
 }
 
-pub(crate) fn ask_for_people(context: &mut ApplyContext, question: Question) -> Vec<Arc<str>> {
+pub(crate) fn ask_for_people(context: &mut ApplyContext, question: Question) -> Vec<PersonId> {
     if let Some(Fact::People(ids)) = ask(context, question) { ids } else { Vec::new() }
 }
 
@@ -72,7 +72,7 @@ pub(super) fn has_new_card(before: Option<&Person>, person: &Person) -> bool {
 }
 
 /// Whom the question is about, if it can wait.
-fn leaver_of(question: Question<'_>) -> Option<&Arc<str>> {
+fn leaver_of(question: Question<'_>) -> Option<&PersonId> {
     match question {
         Question::Duplicates { id, .. } | Question::Relatives { id } | Question::Traits { id, occasion: Occasion::Change } => Some(id),
         _ => None,

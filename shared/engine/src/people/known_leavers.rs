@@ -5,6 +5,7 @@ use crate::core::context::ApplyContext;
 use crate::core::findings::{Occasion, Question};
 use crate::state::State;
 use crate::state::provenance;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ pub(super) fn note_former_cards(state: &State, before: &Person, person: &Person,
 }
 
 /// Stores the deactivations of a leaver under their traits: after each change, and before the deletion.
-pub(super) fn remember(context: &mut ApplyContext, id: &Arc<str>, occasion: Occasion) {
+pub(super) fn remember(context: &mut ApplyContext, id: &PersonId, occasion: Occasion) {
     for digest in inquiry::ask_for_digests(context, Question::Traits { id, occasion }) {
         let departures = provenance::departures(context.state, id);
         context.state.provenance.remember(digest, departures, false, context.index);
@@ -33,7 +34,7 @@ pub(super) fn remember(context: &mut ApplyContext, id: &Arc<str>, occasion: Occa
 }
 
 /// Called after a leaver has returned.
-pub(super) fn forget(context: &mut ApplyContext, id: &Arc<str>) {
+pub(super) fn forget(context: &mut ApplyContext, id: &PersonId) {
     for digest in inquiry::ask_for_digests(context, Question::Traits { id, occasion: Occasion::Return }) {
         context.state.provenance.forget(digest);
     }

@@ -5,6 +5,7 @@ use crate::state::block::Revoked;
 use crate::state::pending_change::Change;
 use crate::state::provenance::{self, Source};
 use crate::state::retention::DAY_MS;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Resource;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ pub enum Obstacle {
 }
 
 /// Whether the person is to be deleted. As any deletion, it can still be refused because something refers to them.
-pub fn is_expired(state: &State, id: &Arc<str>, now: Timestamp) -> bool {
+pub fn is_expired(state: &State, id: &PersonId, now: Timestamp) -> bool {
     due_at(state, id).is_some_and(|due| due <= now) && obstacle(state, id).is_none()
 }
 
@@ -34,7 +35,7 @@ pub fn due_at(state: &State, id: &str) -> Option<Timestamp> {
     Some(left_at.max(sources.redeclared_at.unwrap_or(left_at)).plus(u64::from(days) * DAY_MS))
 }
 
-pub fn obstacle(state: &State, id: &Arc<str>) -> Option<Obstacle> {
+pub fn obstacle(state: &State, id: &PersonId) -> Option<Obstacle> {
     let is_denial = |name: &Arc<str>| state.access_rules.rules.get(name).is_some_and(|rule| rule.deny);
     if provenance::is_from_scim(state, id) && provenance::departures(state, id).iter().all(|departure| departure.source != Source::Scim) {
         Some(Obstacle::Provider)
@@ -47,7 +48,7 @@ pub fn obstacle(state: &State, id: &Arc<str>) -> Option<Obstacle> {
     }
 }
 
-fn changes(change: &Change, id: &Arc<str>) -> bool {
+fn changes(change: &Change, id: &PersonId) -> bool {
     match change {
         Change::Person(change) => change.edits.iter().any(|edit| edit.id == *id),
         Change::Resources(resources) => resources.iter().any(|resource| matches!(resource, Resource::Person(person) if person.id == *id)),

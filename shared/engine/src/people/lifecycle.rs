@@ -16,7 +16,7 @@ use crate::state::changes::Topic;
 pub use crate::state::provenance::has_left;
 use crate::state::provenance::{self, Source};
 use crate::state::work_item::WorkItemKind;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, PersonId, WorkItemId};
 use spalla_shared::resource::Person;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -47,7 +47,7 @@ pub(crate) fn declare(context: &mut ApplyContext, person: &Person, by: &Actor) -
 
 /// Removes the person's account with everything that belongs to it. The last known position remains: whoever is inside must be on the list for
 /// an evacuation. So do the deactivations, under digests of the names.
-pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
+pub(crate) fn delete(context: &mut ApplyContext, id: &PersonId, by: &Actor) {
     let Some(person) = context.state.people.get(id) else { return };
     context.people.leavers.insert(id.clone(), (person.roles.first().cloned(), by.clone()));
     end_access(context, Some(id));
@@ -63,10 +63,10 @@ pub(crate) fn delete(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
     context.state.identity.remove_account(id);
     context.reactions.person_deleted(context, id, by);
     badges::remove_holder(context.state, id);
-    for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id) || !feed.keys.is_empty()) {
-        Arc::make_mut(&mut feed.records).remove(id);
+    for feed in context.state.feeds.values_mut().filter(|feed| feed.records.contains_key(id.as_str()) || !feed.keys.is_empty()) {
+        Arc::make_mut(&mut feed.records).remove(id.as_str());
         Arc::make_mut(&mut feed.keys).remove_person(id);
-        feed.missing.remove(id);
+        feed.missing.remove(id.as_str());
         feed.losses.remove(id);
         feed.wanted_cards.remove(id);
     }
@@ -107,7 +107,7 @@ pub(crate) fn end_access_of_leavers(context: &mut ApplyContext) {
 }
 
 /// No task names `deleted`, because the deletion can be part of an erasure.
-fn end_access(context: &mut ApplyContext, deleted: Option<&Arc<str>>) {
+fn end_access(context: &mut ApplyContext, deleted: Option<&PersonId>) {
     let leavers = std::mem::take(&mut context.people.leavers);
     if leavers.is_empty() {
         return;

@@ -3,6 +3,7 @@
 
 use super::badges::lookup;
 use crate::state::State;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::{BadgeKind, Person};
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ pub(super) fn declared_for(state: &State, leaver: &str) -> Vec<Arc<str>> {
 }
 
 /// The leavers who still have the card with this id.
-pub(crate) fn former_holders(state: &State, id: &str) -> Vec<Arc<str>> {
+pub(crate) fn former_holders(state: &State, id: &str) -> Vec<PersonId> {
     let declared = state.badges.declared.get(id).and_then(|badge| state.people.get(&badge.holder));
     lookup::listing(state, id).chain(declared).filter(|person| !person.is_active()).map(|person| person.id.clone()).collect()
 }

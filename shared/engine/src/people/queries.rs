@@ -7,7 +7,7 @@ use crate::state::credential::Credential;
 use crate::state::identity::{Account, ApiToken, LoginCode, MachineLogin, ProviderLink, SigningKey, TokenKind};
 use crate::state::person_change::Field;
 use crate::state::provenance::{ProvidedGroup, Source};
-use spalla_shared::id::{Actor, CredentialId, SiteId};
+use spalla_shared::id::{Actor, CredentialId, PersonId, RoleName, SiteId};
 use spalla_shared::resource::{Badge, Person, Role};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -95,12 +95,12 @@ impl State {
     }
 
     /// The roles that people have, declared or not.
-    pub fn roles_in_use(&self) -> BTreeSet<&Arc<str>> {
+    pub fn roles_in_use(&self) -> BTreeSet<&RoleName> {
         self.all_people().flat_map(|person| &person.roles).collect()
     }
 
     /// The roles of an active person. A deactivated one has none.
-    pub fn roles_in_force(&self, person: &str) -> &[Arc<str>] {
+    pub fn roles_in_force(&self, person: &str) -> &[RoleName] {
         self.person(person).filter(|person| person.is_active()).map_or(&[], |person| &person.roles)
     }
 
@@ -143,7 +143,7 @@ impl State {
     }
 
     /// The ids of the people who have a field from a feed or from SCIM.
-    pub fn people_kept_by_systems(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub fn people_kept_by_systems(&self) -> impl Iterator<Item = &PersonId> {
         let is_system = |source: &Source| matches!(source, Source::Feed(_) | Source::Scim);
         let kept = self.provenance.people.iter().filter(move |(_, sources)| sources.fields.iter().any(|(source, _)| is_system(source)));
         kept.map(|(id, _)| id)
@@ -155,7 +155,7 @@ impl State {
     }
 
     /// The ids of the leavers whose records are due for deletion.
-    pub fn expired_leavers(&self, now: Timestamp) -> Vec<Arc<str>> {
+    pub fn expired_leavers(&self, now: Timestamp) -> Vec<PersonId> {
         self.provenance.people.keys().filter(|id| super::leaver_expiry::is_expired(self, id, now)).cloned().collect()
     }
 
@@ -165,7 +165,7 @@ impl State {
     }
 
     /// The groups of the identity provider, each after the role that it gives.
-    pub fn provided_groups(&self) -> impl Iterator<Item = (&Arc<str>, &ProvidedGroup)> {
+    pub fn provided_groups(&self) -> impl Iterator<Item = (&RoleName, &ProvidedGroup)> {
         self.provenance.groups.iter()
     }
 }
@@ -181,7 +181,7 @@ impl State {
     }
 
     /// The person whose account is linked to `subject` at the identity provider.
-    pub fn find_provider_link(&self, subject: &str) -> Option<(&Arc<str>, &ProviderLink)> {
+    pub fn find_provider_link(&self, subject: &str) -> Option<(&PersonId, &ProviderLink)> {
         let mut links = self.identity.accounts.iter().filter_map(|(id, account)| Some((id, account.provider.as_deref()?)));
         links.find(|(_, link)| *link.subject == *subject)
     }
@@ -280,7 +280,7 @@ impl State {
     }
 
     /// The holder of a credential, also of the pass of a visit that this group has only as a copy.
-    pub fn holder_of_credential(&self, id: &CredentialId) -> Option<Arc<str>> {
+    pub fn holder_of_credential(&self, id: &CredentialId) -> Option<PersonId> {
         let of_visit = || Some(self.visit_of_pass(id)?.1.journey.as_ref()?.visitor_id.clone());
         self.credential(id).map(|credential| credential.holder.clone()).or_else(of_visit)
     }

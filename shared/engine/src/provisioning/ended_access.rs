@@ -52,7 +52,9 @@ fn entrant(context: &ApplyContext, door: &DeviceId, event: &Event) -> Option<(&'
         let claim = lookup::find(state, &card, event.time)?;
         Some(state.people.get(claim.holder.as_ref()?)?.id.clone())
     });
-    person.map(|person| ("holder", Value::String(person))).or_else(|| Some(("credentialId", event.data.get("credentialId")?.clone())))
+    person
+        .map(|person| ("holder", Value::String(person.to_text())))
+        .or_else(|| Some(("credentialId", event.data.get("credentialId")?.clone())))
 }
 
 /// The state does not know since when a person has left or a card is lost, so these count whenever the entry was. It knows a last day.

@@ -71,7 +71,7 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
                 _ => return Ok(()),
             };
             let holder = match &record.holder {
-                Holder::Person(person) => Some(("holder", Value::String(person.clone()))),
+                Holder::Person(person) => Some(("holder", Value::String(person.to_text()))),
                 Holder::Pass(credential) => Some(("credentialId", Value::from(credential.as_str()))),
                 Holder::Erased(_) => None,
             };

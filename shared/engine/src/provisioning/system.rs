@@ -27,7 +27,7 @@ impl System {
         let doors: BTreeSet<DeviceId> = doors_of(state, name).filter(|door| door.site() == site).cloned().collect();
         let mut levels: BTreeMap<Arc<str>, BTreeSet<DeviceId>> = BTreeMap::new();
         for (place, level) in connection.access.iter().flat_map(|access| &access.levels) {
-            let of_area = state.areas.get(place).into_iter().flat_map(|area| area.doors.iter().cloned());
+            let of_area = state.areas.get(&**place).into_iter().flat_map(|area| area.doors.iter().cloned());
             for door in of_area.chain([DeviceId::new(place)]).filter(|door| doors.contains(door)) {
                 levels.entry(level.clone()).or_default().insert(door);
             }

@@ -15,7 +15,7 @@ use crate::state::ledger::{Content, Holder, OwnRecord};
 use crate::state::provenance::has_left;
 use sha2::{Digest, Sha256};
 use spalla_shared::connector::AccessCapabilities;
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, RoleName};
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::resource::Person;
 use spalla_shared::resource::policy::PolicyMode;
@@ -74,7 +74,7 @@ pub struct Planner {
 }
 
 /// Names of rules, roles, and certificates.
-type Likeness = (Vec<Arc<str>>, Vec<Arc<str>>, BTreeMap<Arc<str>, Arc<str>>);
+type Likeness = (Vec<Arc<str>>, Vec<RoleName>, BTreeMap<Arc<str>, Arc<str>>);
 
 /// Where and when.
 #[derive(Clone, Default)]

@@ -1,7 +1,7 @@
 //! Access rules with the schedules, calendars and groups that they name, and their index. `doors::rules` decides with them.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{AreaName, DeviceId, PersonId};
 use spalla_shared::resource::{AccessGroup, AccessRule, Area, HolidayCalendar, Person, Schedule};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,21 +19,21 @@ pub struct AccessRules {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct MembersChange {
     pub group: Arc<str>,
-    pub add: BTreeSet<Arc<str>>,
-    pub remove: BTreeSet<Arc<str>>,
+    pub add: BTreeSet<PersonId>,
+    pub remove: BTreeSet<PersonId>,
 }
 
 /// Finds the rules of a person and the areas of a door. Empty while there is no rule.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RuleIndex {
     rules: BTreeMap<Who, BTreeSet<Arc<str>>>,
-    areas: BTreeMap<DeviceId, BTreeSet<Arc<str>>>,
+    areas: BTreeMap<DeviceId, BTreeSet<AreaName>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Who {
     Everybody,
-    Person(Arc<str>),
+    Person(PersonId),
     Group(Arc<str>),
     /// In lower case.
     Department(String),
@@ -57,7 +57,7 @@ impl MembersChange {
         changed
     }
 
-    pub fn people(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub fn people(&self) -> impl Iterator<Item = &PersonId> {
         self.add.iter().chain(&self.remove)
     }
 }
@@ -77,11 +77,11 @@ impl RuleIndex {
         keys.chain(person.groups().cloned().map(Who::Group)).filter_map(|who| self.rules.get(&who)).flatten().collect()
     }
 
-    pub fn rules_naming(&self, person: &Arc<str>) -> Vec<Arc<str>> {
+    pub fn rules_naming(&self, person: &PersonId) -> Vec<Arc<str>> {
         self.rules.get(&Who::Person(person.clone())).into_iter().flatten().cloned().collect()
     }
 
-    pub fn areas_of(&self, door: &DeviceId) -> impl Iterator<Item = &Arc<str>> + use<'_> {
+    pub fn areas_of(&self, door: &DeviceId) -> impl Iterator<Item = &AreaName> + use<'_> {
         self.areas.get(door).into_iter().flatten()
     }
 
@@ -124,7 +124,7 @@ fn keys(rule: &AccessRule) -> impl Iterator<Item = Who> {
     rule.everybody.then_some(Who::Everybody).into_iter().chain(named).chain(departments)
 }
 
-fn remove<K: Ord>(all: &mut BTreeMap<K, BTreeSet<Arc<str>>>, key: &K, name: &str) {
+fn remove<K: Ord, N: Ord>(all: &mut BTreeMap<K, BTreeSet<N>>, key: &K, name: &N) {
     if let Some(names) = all.get_mut(key) {
         names.remove(name);
         if names.is_empty() {

@@ -1,7 +1,7 @@
 //! Decided approvals, and what they were used for. `flows::policy::approvals` has the rules.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, InstanceId, SiteId, WorkItemId};
+use spalla_shared::id::{Actor, InstanceId, RoleName, SiteId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,7 +50,7 @@ pub struct DecidedApproval {
     /// Digest of its text and its data.
     pub question: Arc<str>,
     /// The role that was asked, and the building for which it is needed. `None`: a person was asked.
-    pub role: Option<(Arc<str>, Option<SiteId>)>,
+    pub role: Option<(RoleName, Option<SiteId>)>,
     pub choice: Arc<str>,
     /// The votes for `choice`.
     pub votes: Vec<Approval>,

@@ -2,7 +2,7 @@
 
 use super::declared_people::DeclaredPeople;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{CredentialId, DeviceId};
+use spalla_shared::id::{CredentialId, DeviceId, PersonId};
 use spalla_shared::resource::{Badge, BadgeKind, Person, without_separators};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +46,7 @@ pub struct Keypad {
 /// A card that waits for the PIN of its holder.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FirstHalf {
-    pub holder: Arc<str>,
+    pub holder: PersonId,
     /// The id of the badge. A short code has none.
     pub badge: Option<Arc<str>>,
     /// The credential that the number stands for, if it is no badge of a person.
@@ -118,13 +118,13 @@ impl BadgeIndex {
     pub(crate) fn set_person(&mut self, person: &Person, is_present: bool) {
         for card in &person.cards {
             for id in BadgeKind::Card.id_of(card).into_iter().chain([BadgeKind::Card.id(&without_separators(card))]) {
-                self.listed.set(id, person.id.clone(), is_present);
+                self.listed.set(id, person.id.to_text(), is_present);
             }
         }
     }
 
     pub(crate) fn set_badge(&mut self, id: &Arc<str>, badge: &Badge, is_present: bool) {
-        self.held.set(badge.holder.clone(), id.clone(), is_present);
+        self.held.set(badge.holder.to_text(), id.clone(), is_present);
         if let Some(hash) = badge.pin_hash.as_ref().filter(|_| badge.alone) {
             self.pins.set(hash.clone(), id.clone(), is_present);
         }

@@ -1,7 +1,7 @@
 //! Blocks, and which sites have confirmed a revocation.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::id::{Actor, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub struct Block {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum BlockTarget {
     /// A declared person, or any other holder of credentials, such as a visitor.
-    Person(Arc<str>),
+    Person(PersonId),
     /// A badge, or a credential that a flow has issued.
     Medium(Arc<str>),
 }
@@ -59,7 +59,7 @@ pub struct Revocations {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Revoked {
     /// The person was deactivated.
-    Person(Arc<str>),
+    Person(PersonId),
     /// The badge is no longer active.
     Badge(Arc<str>),
     Block(Arc<str>),
@@ -108,8 +108,10 @@ impl BlockTarget {
     }
 
     pub fn id(&self) -> &Arc<str> {
-        let (Self::Person(id) | Self::Medium(id)) = self;
-        id
+        match self {
+            Self::Person(person) => person.as_text(),
+            Self::Medium(id) => id,
+        }
     }
 }
 

@@ -2,12 +2,12 @@
 
 use super::State;
 use super::person_change::Field;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId, RoleName};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// By id: the first role of the person, and who has ended their access.
-pub type Leavers = BTreeMap<Arc<str>, (Option<Arc<str>>, Actor)>;
+pub type Leavers = BTreeMap<PersonId, (Option<RoleName>, Actor)>;
 
 #[derive(Debug, Default)]
 pub struct ChangedPeople {
@@ -16,13 +16,13 @@ pub struct ChangedPeople {
     /// The changes that were waiting when the entry first changed a person.
     pub waiting: Vec<Arc<str>>,
     /// By id: the fields that the entry has decided. Empty while no change waits.
-    pub fields: BTreeMap<Arc<str>, BTreeSet<Field>>,
+    pub fields: BTreeMap<PersonId, BTreeSet<Field>>,
     /// Whom the entry has deactivated or deleted. Empty while no change waits.
-    pub ended: BTreeSet<Arc<str>>,
+    pub ended: BTreeSet<PersonId>,
 }
 
 impl ChangedPeople {
-    pub fn note(&mut self, state: &State, id: &Arc<str>, fields: BTreeSet<Field>, is_ended: bool) {
+    pub fn note(&mut self, state: &State, id: &PersonId, fields: BTreeSet<Field>, is_ended: bool) {
         if self.waiting.is_empty() {
             self.waiting = state.pending_changes.iter().filter(|(_, pending)| !pending.is_in_effect).map(|(id, _)| id.clone()).collect();
         }

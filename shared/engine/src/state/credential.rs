@@ -5,7 +5,7 @@ use super::effect::Owner;
 use super::precedence::Priority;
 use crate::legacy::Rules;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{CredentialId, DeviceId, GrantId};
+use spalla_shared::id::{AreaName, CredentialId, DeviceId, GrantId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ pub struct Credential {
     pub id: CredentialId,
     pub owner: Owner,
     /// The person who carries it.
-    pub holder: Arc<str>,
+    pub holder: PersonId,
     /// `qr`, `card` or `pin`.
     pub kind: Arc<str>,
     pub valid_from: Timestamp,
@@ -30,7 +30,7 @@ pub struct Grant {
     pub owner: Owner,
     pub credential: CredentialId,
     /// Name of the area, if the grant is for an area. The area's current doors then apply instead of `doors`.
-    pub area: Option<Arc<str>>,
+    pub area: Option<AreaName>,
     pub doors: Vec<DeviceId>,
     pub from: Timestamp,
     pub until: Timestamp,

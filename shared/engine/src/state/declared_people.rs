@@ -4,6 +4,7 @@
 
 use super::person_names::{NameIndex, fold, has_name, is_same};
 use serde::{Deserialize, Deserializer, Serialize};
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::resource::Person;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -19,12 +20,12 @@ static SHARED: Mutex<Shared> = Mutex::new(Shared { people: BTreeMap::new(), swee
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
 pub struct DeclaredPeople {
-    by_id: BTreeMap<Arc<str>, Arc<Person>>,
+    by_id: BTreeMap<PersonId, Arc<Person>>,
     #[serde(skip)]
     names: NameIndex,
     /// How often each entry occurs in the roles of active people.
     #[serde(skip)]
-    roles: BTreeMap<Arc<str>, usize>,
+    roles: BTreeMap<RoleName, usize>,
 }
 
 impl PartialEq for DeclaredPeople {
@@ -62,19 +63,19 @@ impl DeclaredPeople {
 
     pub fn get<Q: Ord + ?Sized>(&self, id: &Q) -> Option<&Person>
     where
-        Arc<str>: Borrow<Q>,
+        PersonId: Borrow<Q>,
     {
         self.by_id.get(id).map(Arc::as_ref)
     }
 
     /// The entries in the roles of active people, each once.
-    pub(crate) fn held_roles(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub(crate) fn held_roles(&self) -> impl Iterator<Item = &RoleName> {
         self.roles.keys()
     }
 
     pub fn contains_key<Q: Ord + ?Sized>(&self, id: &Q) -> bool
     where
-        Arc<str>: Borrow<Q>,
+        PersonId: Borrow<Q>,
     {
         self.by_id.contains_key(id)
     }
@@ -87,7 +88,7 @@ impl DeclaredPeople {
         self.by_id.is_empty()
     }
 
-    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &Arc<str>> + ExactSizeIterator + Clone {
+    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &PersonId> + ExactSizeIterator + Clone {
         self.by_id.keys()
     }
 
@@ -95,18 +96,18 @@ impl DeclaredPeople {
         self.by_id.values().map(Arc::as_ref)
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&Arc<str>, &Person)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&PersonId, &Person)> {
         self.by_id.iter().map(|(id, person)| (id, &**person))
     }
 
-    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, ids: R) -> impl Iterator<Item = (&Arc<str>, &Person)>
+    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, ids: R) -> impl Iterator<Item = (&PersonId, &Person)>
     where
-        Arc<str>: Borrow<Q>,
+        PersonId: Borrow<Q>,
     {
         self.by_id.range(ids).map(|(id, person)| (id, &**person))
     }
 
-    pub fn insert(&mut self, id: Arc<str>, person: Person) {
+    pub fn insert(&mut self, id: PersonId, person: Person) {
         let person = SHARED.lock().unwrap_or_else(PoisonError::into_inner).share(person);
         self.remove(&id);
         self.names.add(&person);
@@ -140,7 +141,7 @@ impl DeclaredPeople {
 
 impl<Q: Ord + ?Sized> Index<&Q> for DeclaredPeople
 where
-    Arc<str>: Borrow<Q>,
+    PersonId: Borrow<Q>,
 {
     type Output = Person;
 
@@ -152,7 +153,7 @@ where
 impl<'de> Deserialize<'de> for DeclaredPeople {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut people = Self::default();
-        BTreeMap::<Arc<str>, Person>::deserialize(deserializer)?.into_iter().for_each(|(id, person)| people.insert(id, person));
+        BTreeMap::<PersonId, Person>::deserialize(deserializer)?.into_iter().for_each(|(id, person)| people.insert(id, person));
         Ok(people)
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, DeviceId, EffectId, InstanceId, SiteId, WorkItemId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, EffectId, InstanceId, SiteId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +87,7 @@ pub struct Lockdowns {
 /// The part of a [`ModeOrder`] that names no person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedLockdown {
-    pub area: Option<Arc<str>>,
+    pub area: Option<AreaName>,
     pub area_doors: BTreeSet<DeviceId>,
     pub since: Timestamp,
     pub until: Option<Timestamp>,
@@ -112,7 +112,7 @@ pub struct ModeOrder {
     pub mode: DoorMode,
     pub site: SiteId,
     /// `None`: the whole building.
-    pub area: Option<Arc<str>>,
+    pub area: Option<AreaName>,
     /// Every door that the area has had since the order began: changing or deleting the area ends no lockdown.
     pub area_doors: BTreeSet<DeviceId>,
     pub since: Timestamp,

@@ -6,7 +6,7 @@ use super::precedence::Priority;
 use serde::{Deserialize, Serialize};
 use spalla_shared::device::{AckSpec, CommandClass, CommandSpec};
 use spalla_shared::flow::plan::{Authentication, HttpOutput};
-use spalla_shared::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId};
+use spalla_shared::id::{AreaName, CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -104,7 +104,7 @@ pub enum Request {
     /// Output: `{credentialId, token}`.
     SignCredential {
         credential: CredentialId,
-        holder: Arc<str>,
+        holder: PersonId,
         kind: Arc<str>,
         valid_from: Timestamp,
         valid_until: Timestamp,
@@ -136,9 +136,9 @@ pub enum Request {
     },
     /// Searches the audit trail for the last admission of each person at one of the doors. Output: `{times}`.
     LastUse {
-        area: Arc<str>,
+        area: AreaName,
         doors: Vec<DeviceId>,
-        people: Vec<Arc<str>>,
+        people: Vec<PersonId>,
         since: Timestamp,
     },
     /// Waits until other access control systems have confirmed a grant at these doors. Output: `{grantId, unconfirmed}`.

@@ -4,6 +4,7 @@ use super::State;
 use super::record_keys::RecordKeys;
 use serde::{Deserialize, Serialize};
 use spalla_shared::connector::RecordKind;
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,10 +66,10 @@ pub struct FeedState {
     pub problem: Option<(Timestamp, Arc<str>)>,
     /// By id: what the feed takes from people when its run ends, or when a person confirms it. Since semantics version 3.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub losses: BTreeMap<Arc<str>, Vec<PendingLoss>>,
+    pub losses: BTreeMap<PersonId, Vec<PendingLoss>>,
     /// By id: reported cards that somebody else still has, until the losses are applied.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub wanted_cards: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    pub wanted_cards: BTreeMap<PersonId, Vec<Arc<str>>>,
     /// Shared with snapshots.
     #[serde(default, skip_serializing_if = "RecordKeys::is_empty")]
     pub keys: Arc<RecordKeys>,
@@ -97,7 +98,7 @@ pub struct KnownRecord {
     pub is_missing: bool,
     /// Roles that the person has from this record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub roles: Vec<Arc<str>>,
+    pub roles: Vec<RoleName>,
     /// It was deleted, and returns if a later run finds it again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_deleted: bool,
@@ -120,7 +121,7 @@ pub struct PendingLoss {
 pub enum Loss {
     /// The person is deactivated.
     Access,
-    Role(Arc<str>),
+    Role(RoleName),
     Card(Arc<str>),
     /// An access rule names `from`.
     Department {
@@ -133,7 +134,7 @@ pub enum Loss {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LossKind {
     Access,
-    Role(Arc<str>),
+    Role(RoleName),
     Cards,
     Department(Arc<str>),
 }
@@ -162,7 +163,8 @@ impl LossKind {
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Access | Self::Cards => None,
-            Self::Role(name) | Self::Department(name) => Some(name),
+            Self::Role(role) => Some(role),
+            Self::Department(name) => Some(name),
         }
     }
 }
@@ -206,8 +208,8 @@ impl FeedState {
     }
 
     /// What waits for a confirmation, and who would lose it.
-    pub fn held_losses(&self) -> BTreeMap<LossKind, BTreeSet<&Arc<str>>> {
-        let mut held: BTreeMap<LossKind, BTreeSet<&Arc<str>>> = BTreeMap::new();
+    pub fn held_losses(&self) -> BTreeMap<LossKind, BTreeSet<&PersonId>> {
+        let mut held: BTreeMap<LossKind, BTreeSet<&PersonId>> = BTreeMap::new();
         for (id, losses) in &self.losses {
             losses.iter().filter(|pending| pending.is_held).for_each(|pending| _ = held.entry(pending.loss.kind()).or_default().insert(id));
         }
@@ -218,7 +220,7 @@ impl FeedState {
     pub(crate) fn skip(&mut self, name: &Arc<str>, problem: &Arc<str>) {
         let mut id = name.clone();
         if let Some(mut keyed) = self.keys.get(name).cloned() {
-            (id, keyed.run, keyed.is_missing) = (keyed.person.clone(), self.run, false);
+            (id, keyed.run, keyed.is_missing) = (keyed.person.to_text(), self.run, false);
             Arc::make_mut(&mut self.keys).insert(name, keyed);
         }
         if let Some(known) = Arc::make_mut(&mut self.records).get_mut(&id) {

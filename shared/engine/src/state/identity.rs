@@ -1,7 +1,7 @@
 //! Logins of people, API tokens, and the public keys of the gateways. Contains no secrets: passwords and tokens are stored as hashes.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, NodeId, WorkItemId};
+use spalla_shared::id::{Actor, NodeId, PersonId, RoleName, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +23,7 @@ pub struct Identity {
     pub signing_keys: BTreeMap<Arc<str>, SigningKey>,
     /// By person.
     #[serde(default)]
-    pub accounts: BTreeMap<Arc<str>, Account>,
+    pub accounts: BTreeMap<PersonId, Account>,
     /// One-time codes with which a person logs in and sets a password, by the SHA-256 of the code, lower-case hex.
     #[serde(default)]
     pub login_codes: BTreeMap<Arc<str>, LoginCode>,
@@ -58,7 +58,7 @@ impl Identity {
     }
 
     /// The account of a person; a new one if there is none.
-    pub(crate) fn account_mut(&mut self, person: &Arc<str>) -> &mut Account {
+    pub(crate) fn account_mut(&mut self, person: &PersonId) -> &mut Account {
         let first = Account { epoch: self.first_epoch, ..Account::default() };
         self.accounts.entry(person.clone()).or_insert(first)
     }
@@ -94,13 +94,13 @@ impl Identity {
         let first = std::iter::successors(Some(token), parent).take(TOKEN_CHAIN_MAX).last().unwrap_or(token);
         let kind = first.kind.clone().unwrap_or_else(|| match first.by.as_str().strip_prefix("user:") {
             Some(owner) => TokenKind::Personal { owner: owner.into() },
-            None => TokenKind::Service { known_to: first.by.as_str().strip_prefix("cloud:").map(Arc::from).into_iter().collect() },
+            None => TokenKind::Service { known_to: first.by.as_str().strip_prefix("cloud:").map(PersonId::from).into_iter().collect() },
         });
         if *token.name == *CLOUD_TOKEN { TokenKind::Service { known_to: kind.people() } } else { kind }
     }
 
     /// Replaces the id of an erased person in what others still use.
-    pub fn rename_person(&mut self, person: &str, pseudonym: &Arc<str>) {
+    pub fn rename_person(&mut self, person: &str, pseudonym: &PersonId) {
         let is_person = |actor: &Actor| matches!(actor.as_str().split_once(':'), Some(("user" | "cloud", id)) if id == person);
         for token in self.api_tokens.values_mut() {
             if is_person(&token.by) {
@@ -146,7 +146,7 @@ pub struct Account {
     pub passkeys: Vec<Passkey>,
     /// Who has held its login code under four-eyes control, and so could have chosen its password.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub known_to: BTreeSet<Arc<str>>,
+    pub known_to: BTreeSet<PersonId>,
 }
 
 /// A key pair on a device of a person. The private key never leaves the device.
@@ -171,12 +171,12 @@ pub struct ProviderLink {
     /// The issuer, and the id of the person there.
     pub subject: Arc<str>,
     /// From the groups of the person.
-    pub roles: Vec<Arc<str>>,
+    pub roles: Vec<RoleName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoginCode {
-    pub person: Arc<str>,
+    pub person: PersonId,
     pub expires_at: Timestamp,
     pub by: Actor,
     /// It was sent to the person, and `by` has not seen it.
@@ -221,18 +221,18 @@ impl ApiToken {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TokenKind {
     /// Allows no more than its owner may do at that moment, and ends with their login.
-    Personal { owner: Arc<str> },
+    Personal { owner: PersonId },
     /// Belongs to the organisation, and outlasts those who made it. `known_to`: the people who have received its secret.
-    Service { known_to: BTreeSet<Arc<str>> },
+    Service { known_to: BTreeSet<PersonId> },
 }
 
 impl TokenKind {
-    pub fn owner(&self) -> Option<&Arc<str>> {
+    pub fn owner(&self) -> Option<&PersonId> {
         if let Self::Personal { owner } = self { Some(owner) } else { None }
     }
 
     /// Who can act with the token.
-    pub fn people(&self) -> BTreeSet<Arc<str>> {
+    pub fn people(&self) -> BTreeSet<PersonId> {
         match self {
             Self::Personal { owner } => BTreeSet::from([owner.clone()]),
             Self::Service { known_to } => known_to.clone(),
@@ -297,7 +297,7 @@ pub enum MachineLoginAnswer {
     Refused,
     /// `epoch`: of the person's account at that time. Ending their sessions also ends this.
     Allowed {
-        person: Arc<str>,
+        person: PersonId,
         epoch: u64,
     },
 }

@@ -1,7 +1,7 @@
 //! What the register knows about a visit that it manages: the booking, the checks at the arrival, the pass, and each step so far.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, DeviceId, InstanceId};
+use spalla_shared::id::{Actor, DeviceId, InstanceId, PersonId};
 use spalla_shared::time::Timestamp;
 pub use spalla_shared::visit_step::StepKind;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ pub struct Journey {
     /// The id of the visit in the system that has booked it.
     pub reference: Option<Arc<str>>,
     /// The same for all visits of one visitor. The holder of the pass.
-    pub visitor_id: Arc<str>,
+    pub visitor_id: PersonId,
     /// The name in the form in which names are compared.
     pub name_key: Arc<str>,
     pub kind: VisitKind,
@@ -203,7 +203,7 @@ pub struct Terms {
 /// What earlier visits say about a visitor.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct KnownVisitor {
-    pub id: Arc<str>,
+    pub id: PersonId,
     pub cleared: Vec<Arc<str>>,
     pub signature: Option<Signature>,
 }
@@ -214,7 +214,7 @@ pub enum VisitAction {
     /// The plate is one of the terms, and stays as it is.
     Correct {
         visitor: Visitor,
-        host: Option<Arc<str>>,
+        host: Option<PersonId>,
     },
     Cancel {
         reason: Option<Arc<str>>,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{CredentialId, WorkItemId};
+use spalla_shared::id::{CredentialId, PersonId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub struct Ledger {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Holder {
     /// A declared person, with all their cards.
-    Person(Arc<str>),
+    Person(PersonId),
     /// A credential with a number of its own.
     Pass(CredentialId),
     /// By the id of the record: its holder was erased, or has moved to another id.

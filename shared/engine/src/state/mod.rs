@@ -107,7 +107,9 @@ use spalla_shared::envelope::{self, DecodeError};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{FlowKey, Plan};
-use spalla_shared::id::{CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, SiteId, WorkItemId};
+use spalla_shared::id::{
+    AreaName, CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, PersonId, RoleName, SiteId, WorkItemId,
+};
 use spalla_shared::resource::{Area, Client, FlowSettings, Organisation, Policy, Printer, Role, Site};
 use spalla_shared::semantics;
 use spalla_shared::time::Timestamp;
@@ -163,7 +165,7 @@ pub struct State {
     pub(crate) index: Index,
     pub profiles: BTreeMap<Arc<str>, Arc<Profile>>,
     pub devices: BTreeMap<DeviceId, DeviceState>,
-    pub areas: BTreeMap<Arc<str>, Area>,
+    pub areas: BTreeMap<AreaName, Area>,
     pub people: DeclaredPeople,
     /// The sources of the fields of people, and who has left.
     #[serde(default, skip_serializing_if = "Provenance::is_empty")]
@@ -184,7 +186,7 @@ pub struct State {
     pub secrets: Secrets,
     /// Declared roles, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub roles: BTreeMap<Arc<str>, Role>,
+    pub roles: BTreeMap<RoleName, Role>,
     /// Rules above all flows, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub policies: BTreeMap<Arc<str>, Arc<Policy>>,
@@ -254,7 +256,7 @@ pub struct State {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub site_lockdowns: BTreeMap<SiteId, Lockdowns>,
     /// The last passage of each person, by credential holder.
-    pub presence: BTreeMap<Arc<str>, LastSeen>,
+    pub presence: BTreeMap<PersonId, LastSeen>,
     /// When the last alarm was raised because `presence` is full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presence_full_at: Option<Timestamp>,

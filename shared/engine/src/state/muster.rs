@@ -1,7 +1,7 @@
 //! The roll call of a site after an evacuation: whom the fire wardens have found.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, SiteId};
+use spalla_shared::id::{Actor, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -84,10 +84,10 @@ pub struct EvacuationMessage {
     /// The doors do not show who is inside, so it went to everybody.
     pub is_to_everybody: bool,
     /// By person, as in [`State::presence`](super::State::presence). A long list is committed in parts.
-    pub not_reached: BTreeMap<Arc<str>, NotReached>,
+    pub not_reached: BTreeMap<PersonId, NotReached>,
     /// Whom it has reached, except for staff if it went to everybody. In parts, too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub sent_to: BTreeSet<Arc<str>>,
+    pub sent_to: BTreeSet<PersonId>,
     /// Its subject said so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_drill: bool,
@@ -98,7 +98,7 @@ pub struct EvacuationMessage {
 pub struct NotSeen {
     pub count: u32,
     /// At most 1,000 of them.
-    pub people: Vec<Arc<str>>,
+    pub people: Vec<PersonId>,
 }
 
 /// The outcome of a warden's message, which has a link with which each person marks themselves.
@@ -115,7 +115,7 @@ pub struct RollCall {
     /// `None`: no roll call is in progress.
     pub started_at: Option<Timestamp>,
     /// By person, as in [`State::presence`](super::State::presence).
-    pub marks: BTreeMap<Arc<str>, Mark>,
+    pub marks: BTreeMap<PersonId, Mark>,
     /// When it ends without a further mark.
     pub expires_at: Option<Timestamp>,
     /// The end of the previous roll call. Marks from before that time do not count any more.

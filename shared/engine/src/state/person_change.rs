@@ -3,6 +3,7 @@
 pub use super::person_field::Field;
 use super::provenance::Source;
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::outside_text::{Edit, Texts};
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ pub struct PeopleChange {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PersonEdit {
-    pub id: Arc<str>,
+    pub id: PersonId,
     /// Creates the person, who must not exist. Otherwise they must exist.
     pub is_new: bool,
     /// The version that the person must have. Not compared if the edit only takes something away.
@@ -35,8 +36,8 @@ impl PersonEdit {
         Self { active: Some(false), ..Self::of(id) }
     }
 
-    pub fn role(id: &str, role: &Arc<str>, is_given: bool) -> Self {
-        Self { values: vec![(Field::Role(role.clone()), is_given.then(|| role.clone()))], ..Self::of(id) }
+    pub fn role(id: &str, role: &RoleName, is_given: bool) -> Self {
+        Self { values: vec![(Field::Role(role.clone()), is_given.then(|| role.to_text()))], ..Self::of(id) }
     }
 
     pub fn is_empty(&self) -> bool {

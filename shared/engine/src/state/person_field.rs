@@ -1,6 +1,7 @@
 //! The fields of a person, each of which can be read and written by itself.
 
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::RoleName;
 use spalla_shared::resource::Person;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ pub enum Field {
     Name,
     Contact(Arc<str>),
     Department,
-    Role(Arc<str>),
+    Role(RoleName),
     Card(Arc<str>),
     AccessGroup(Arc<str>),
     Certificate(Arc<str>),
@@ -54,7 +55,8 @@ impl Field {
     pub fn key(&self) -> Option<&Arc<str>> {
         match self {
             Self::Name | Self::Department | Self::LastDay => None,
-            Self::Contact(key) | Self::Role(key) | Self::Card(key) | Self::AccessGroup(key) | Self::Certificate(key) => Some(key),
+            Self::Role(role) => Some(role.as_text()),
+            Self::Contact(key) | Self::Card(key) | Self::AccessGroup(key) | Self::Certificate(key) => Some(key),
         }
     }
 
@@ -73,7 +75,7 @@ impl Field {
             Self::Name => Some(&person.name).filter(|name| !name.is_empty()),
             Self::Contact(key) => person.contact.get(key),
             Self::Department => person.department.as_ref().filter(|_| person.department().is_some()),
-            Self::Role(role) => person.roles.iter().find(|own| *own == role),
+            Self::Role(role) => person.roles.iter().find(|own| *own == role).map(RoleName::as_text),
             Self::Card(card) => person.cards.iter().find(|own| *own == card),
             Self::AccessGroup(group) => person.access_groups.as_ref()?.get(group),
             Self::Certificate(key) => person.certificates.get(key),

@@ -1,13 +1,13 @@
 //! The names by which other systems know a person: the id in any case, the user name at the identity provider, and the e-mail address.
 
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::Arc;
 
 /// Ids by a hash of their other names. Somebody whose only name is their id in lower case takes no room here.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NameIndex(BTreeSet<(u64, Arc<str>)>);
+pub(super) struct NameIndex(BTreeSet<(u64, PersonId)>);
 
 impl NameIndex {
     pub fn add(&mut self, person: &Person) {
@@ -19,9 +19,9 @@ impl NameIndex {
     }
 
     /// In the order of the ids. Hashes can collide, and differ between builds: check each with [`has_name`].
-    pub fn ids(&self, folded: &str) -> impl Iterator<Item = &Arc<str>> + use<'_> {
+    pub fn ids(&self, folded: &str) -> impl Iterator<Item = &PersonId> + use<'_> {
         let wanted = hash(folded);
-        self.0.range((wanted, Arc::<str>::default())..).take_while(move |(own, _)| *own == wanted).map(|(_, id)| id)
+        self.0.range((wanted, PersonId::default())..).take_while(move |(own, _)| *own == wanted).map(|(_, id)| id)
     }
 }
 
@@ -44,7 +44,7 @@ fn names(person: &Person) -> impl Iterator<Item = &str> {
     [Some(&*person.id), person.contact.get(Person::USER_NAME).map(|name| &**name), person.email()].into_iter().flatten()
 }
 
-fn entries(person: &Person) -> impl Iterator<Item = (u64, Arc<str>)> {
+fn entries(person: &Person) -> impl Iterator<Item = (u64, PersonId)> {
     names(person).map(fold).filter(|name| **name != *person.id).map(|name| (hash(&name), person.id.clone()))
 }
 

@@ -1,7 +1,7 @@
 //! Where people were seen last, and who is inside the areas with an anti-passback rule.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{CredentialId, DeviceId, SiteId};
+use spalla_shared::id::{AreaName, CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::AntiPassback;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,10 +31,10 @@ impl LastSeen {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct AntiPassbackState {
     /// Last passage, by area and person.
-    pub passages: BTreeMap<Arc<str>, BTreeMap<Arc<str>, Passage>>,
+    pub passages: BTreeMap<AreaName, BTreeMap<PersonId, Passage>>,
     /// When all people of an area were forgiven, by area. Passages before that time are ignored, even if they arrive later.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub forgiven: BTreeMap<Arc<str>, Timestamp>,
+    pub forgiven: BTreeMap<AreaName, Timestamp>,
     /// Doors that were opened for an entry. Each counts as the entry until the passage is reported or its time is over.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub openings: Vec<Opening>,
@@ -48,19 +48,19 @@ impl AntiPassbackState {
     }
 
     /// The last passage of a person, or when the person or the whole area was forgiven, whichever is later.
-    pub(crate) fn last_passage(&self, area: &Arc<str>, person: &Arc<str>) -> Option<Passage> {
+    pub(crate) fn last_passage(&self, area: &AreaName, person: &PersonId) -> Option<Passage> {
         let passage = self.passages.get(area).and_then(|people| people.get(person)).copied();
         let forgiven = self.forgiven.get(area).map(|at| Passage { inside: None, at: *at });
         passage.into_iter().chain(forgiven).max_by_key(|passage| passage.at)
     }
 
     /// The door that was opened for a person to enter the area, if the passage is still awaited.
-    pub(crate) fn awaited_entry(&self, area: &Arc<str>, person: &Arc<str>, now: Timestamp) -> Option<&Opening> {
+    pub(crate) fn awaited_entry(&self, area: &AreaName, person: &PersonId, now: Timestamp) -> Option<&Opening> {
         self.openings.iter().find(|opening| opening.area == *area && opening.person == *person && now < opening.until)
     }
 
     /// People inside the area, with their last passages.
-    pub fn inside(&self, area: &Arc<str>) -> impl Iterator<Item = (&Arc<str>, &Passage)> {
+    pub fn inside(&self, area: &AreaName) -> impl Iterator<Item = (&PersonId, &Passage)> {
         self.passages.get(area).into_iter().flatten().filter(|(_, passage)| passage.inside == Some(true))
     }
 }
@@ -76,8 +76,8 @@ pub struct Passage {
 /// A door that was opened for a person to enter an area.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Opening {
-    pub area: Arc<str>,
-    pub person: Arc<str>,
+    pub area: AreaName,
+    pub person: PersonId,
     pub credential: CredentialId,
     pub door: DeviceId,
     /// The door is closed again by then.
@@ -87,7 +87,7 @@ pub struct Opening {
 /// The state of an area in the mesh group, for a site group that decides about one of its doors.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AreaSnapshot {
-    pub name: Arc<str>,
+    pub name: AreaName,
     pub rule: AntiPassback,
     pub passage: Option<Passage>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

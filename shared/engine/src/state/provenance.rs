@@ -9,7 +9,7 @@ use planning::Planning;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, PersonId, RoleName, WorkItemId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,12 +21,12 @@ pub const ABSENT_MAX: usize = 200_000;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Provenance {
     /// By id. Used in the mesh group only.
-    pub people: BTreeMap<Arc<str>, Arc<PersonSources>>,
+    pub people: BTreeMap<PersonId, Arc<PersonSources>>,
     /// By a digest of the id, so that no name remains of a deleted person.
     absent: BTreeMap<u64, Absent>,
     /// By the name of their role.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub groups: BTreeMap<Arc<str>, ProvidedGroup>,
+    pub groups: BTreeMap<RoleName, ProvidedGroup>,
     /// Digests of what operators were asked about the records of feeds.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) asked: BTreeSet<u64>,
@@ -112,7 +112,7 @@ pub fn has_left(state: &State, id: &str) -> bool {
 
 /// What flows call a person when they issue a credential, in lower case: the id, and the e-mail address.
 pub fn names_of(person: &Person) -> impl Iterator<Item = String> {
-    [Some(&person.id), person.contact.get("email")].into_iter().flatten().map(|name| name.trim().to_ascii_lowercase())
+    [Some(person.id.as_text()), person.contact.get("email")].into_iter().flatten().map(|name| name.trim().to_ascii_lowercase())
 }
 
 /// As [`has_left`], but `holder` can also be one of [`names_of`] that no active person has. Reads all people unless it is an id.
@@ -122,7 +122,8 @@ pub fn is_name_of_leaver(state: &State, holder: &str) -> bool {
         return has_left(state, name);
     }
     let is_it = |own: &Arc<str>| own.trim().eq_ignore_ascii_case(name);
-    let mut named = state.people.values().filter(|person| is_it(&person.id) || person.contact.get("email").is_some_and(is_it)).peekable();
+    let mut named =
+        state.people.values().filter(|person| is_it(person.id.as_text()) || person.contact.get("email").is_some_and(is_it)).peekable();
     has_left(state, name) || named.peek().is_some() && !named.any(Person::is_active)
 }
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::connector::RECORDS_MAX;
+use spalla_shared::id::PersonId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ pub(crate) const RENAMED: &str = "#renamed/";
 pub struct RecordKeys {
     by_key: BTreeMap<Arc<str>, KeyedRecord>,
     /// The keys of each person, the oldest first.
-    by_person: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    by_person: BTreeMap<PersonId, Vec<Arc<str>>>,
     /// By key: the records with which people have left or gone missing. A key outlasts an outage, and finds a rehire under any address.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     former: BTreeMap<Arc<str>, KeyedRecord>,
@@ -23,9 +24,9 @@ pub struct RecordKeys {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct KeyedRecord {
-    pub person: Arc<str>,
+    pub person: PersonId,
     /// The id that the record has now, which differs from `person` after a change of the name.
-    pub id: Arc<str>,
+    pub id: PersonId,
     /// The last run that found it.
     pub run: u64,
     /// The last full run did not find it.
@@ -60,14 +61,14 @@ impl RecordKeys {
         self.doubted.get(key).filter(|record| self.of(&record.person).is_empty())
     }
 
-    pub(crate) fn doubt(&mut self, key: &Arc<str>, person: &Arc<str>, run: u64) {
+    pub(crate) fn doubt(&mut self, key: &Arc<str>, person: &PersonId, run: u64) {
         if self.doubted.len() < RECORDS_MAX || self.doubted.contains_key(key) {
             self.doubted.insert(key.clone(), KeyedRecord { person: person.clone(), id: person.clone(), run, is_missing: false });
         }
     }
 
     /// After a full run: forgets the doubts that two of them have not repeated, and returns their people.
-    pub(crate) fn end_doubts(&mut self, run: u64) -> Vec<Arc<str>> {
+    pub(crate) fn end_doubts(&mut self, run: u64) -> Vec<PersonId> {
         let mut people = Vec::new();
         self.doubted.retain(|_, record| {
             let is_gone = record.run != run && std::mem::replace(&mut record.is_missing, true);
@@ -87,7 +88,7 @@ impl RecordKeys {
     }
 
     /// Returns whose it was.
-    pub(crate) fn remove(&mut self, key: &str) -> Option<Arc<str>> {
+    pub(crate) fn remove(&mut self, key: &str) -> Option<PersonId> {
         let record = self.by_key.remove(key)?;
         let person = record.person.clone();
         let keys = self.by_person.get_mut(&person)?;

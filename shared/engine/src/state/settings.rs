@@ -7,7 +7,7 @@
 use super::State;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::flow::settings::{Setting, is_empty};
-use spalla_shared::id::{DeviceId, InstanceId, SiteId};
+use spalla_shared::id::{DeviceId, InstanceId, RoleName, SiteId};
 use spalla_shared::resource::FlowSettings;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -32,7 +32,7 @@ impl State {
     }
 
     /// The roles and tokens that may start the flow by hand in a building. Empty: whoever has its permission.
-    pub fn starters(&self, flow: &FlowKey, site: Option<&SiteId>) -> &[Arc<str>] {
+    pub fn starters(&self, flow: &FlowKey, site: Option<&SiteId>) -> &[RoleName] {
         let mut lists = self.declared_settings(flow, site).into_iter().flatten().map(|settings| settings.starters.as_slice());
         lists.find(|starters| !starters.is_empty()).unwrap_or_default()
     }

@@ -6,7 +6,7 @@ pub use super::journey::Visitor;
 use super::journey::{Journey, KnownVisitor, StepKind, Terms, VisitKind};
 use super::presence::LastSeen;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{CredentialId, InstanceId, SiteId};
+use spalla_shared::id::{CredentialId, InstanceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -72,7 +72,7 @@ pub struct Visit {
     pub site: Option<SiteId>,
     pub visitor: Visitor,
     /// Id of a person.
-    pub host: Option<Arc<str>>,
+    pub host: Option<PersonId>,
     pub room: Option<Arc<str>>,
     pub from: Option<Timestamp>,
     pub until: Option<Timestamp>,
@@ -100,7 +100,7 @@ pub struct Booking {
     pub reference: Option<Arc<str>>,
     pub visitor: Visitor,
     pub known: Option<KnownVisitor>,
-    pub host: Option<Arc<str>>,
+    pub host: Option<PersonId>,
     pub code: Option<Arc<str>>,
     pub note: Option<Arc<str>>,
     pub terms: Terms,
@@ -108,7 +108,7 @@ pub struct Booking {
 
 impl Visit {
     /// `id`: of this visit. Without a journey, each visit has a visitor of its own.
-    pub fn visitor_id(&self, id: &InstanceId) -> Arc<str> {
+    pub fn visitor_id(&self, id: &InstanceId) -> PersonId {
         self.journey.as_ref().map_or_else(|| format!("visitor-{id}").into(), |journey| journey.visitor_id.clone())
     }
 

@@ -3,7 +3,7 @@
 use super::approval::Via;
 use super::effect::Owner;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, PersonId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub struct WorkItem {
     pub votes: Vec<Vote>,
     /// The people whose link a program has received, each with the first such program.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub handed_links: Vec<(Arc<str>, Actor)>,
+    pub handed_links: Vec<(PersonId, Actor)>,
     #[serde(default, skip_serializing_if = "AlarmHandling::is_empty")]
     pub handling: AlarmHandling,
 }

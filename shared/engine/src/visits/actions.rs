@@ -13,7 +13,7 @@ use crate::state::journey::{IdCheck, IdDocument, Journey, Pass, Proof, Step, Ste
 use crate::state::relay::RelayPayload;
 use crate::state::visit::name_key;
 use crate::state::visit::{Visit, VisitState, Visitor};
-use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -251,7 +251,7 @@ impl Change<'_> {
     }
 
     /// Counts as a change, so the flow compares the visitor with the watch list again.
-    fn correct(&mut self, visitor: &Visitor, host: Option<&Arc<str>>) -> Result<Vec<Step>, Rejection> {
+    fn correct(&mut self, visitor: &Visitor, host: Option<&PersonId>) -> Result<Vec<Step>, Rejection> {
         if self.journey.kind == VisitKind::Delivery {
             return Err(conflict("a delivery cannot be corrected; end it, and enter a new one"));
         }

@@ -12,7 +12,7 @@ use crate::state::visit::name_key;
 use crate::state::visit::{Visit, VisitState};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -124,6 +124,6 @@ fn visit_of_document(state: &State, now: Timestamp, data: &Value) -> Option<Inst
         let named = state.open_journeys().filter(|(_, _, journey)| is_named(&journey.name_key));
         named.filter(|(_, visit, _)| Hours::of(state, visit).is_on_day_of(now))
     };
-    let visitors: BTreeSet<&Arc<str>> = today().map(|(_, _, journey)| &journey.visitor_id).collect();
+    let visitors: BTreeSet<&PersonId> = today().map(|(_, _, journey)| &journey.visitor_id).collect();
     due_visit(state, today().map(|(id, visit, _)| (id, visit)), now).filter(|_| visitors.len() == 1).map(|(id, _)| id.clone())
 }

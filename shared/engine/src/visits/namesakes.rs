@@ -54,8 +54,9 @@ pub(super) fn catch_up(context: &mut ApplyContext, name: &str, since: Timestamp)
 fn screen_again(context: &mut ApplyContext, name: &str, block: &Block) {
     let entry = entry(block);
     // A flow that has not started will find the block by itself.
-    let is_concerned =
-        |journey: &Journey| journey.instance.is_some() && journey.visitor_id != *block.target.id() && !journey.cleared.contains(&entry);
+    let is_concerned = |journey: &Journey| {
+        journey.instance.is_some() && journey.visitor_id.as_text() != block.target.id() && !journey.cleared.contains(&entry)
+    };
     let open = context.state.journeys_named(name).filter(|(_, visit, journey)| !visit.state.has_ended() && is_concerned(journey));
     let open: Vec<_> = open.map(|(id, visit, _)| (id.clone(), visit.clone())).collect();
     let request = VisitRequest { action: VisitAction::ScreenAgain, by: block.by.clone(), at: block.at, is_quiet: false };

@@ -15,7 +15,7 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
     let text = |text: &Option<Arc<str>>| text.clone().map_or(Value::Null, Value::String);
     let time = |at: Option<Timestamp>| at.map_or(Value::Null, |at| Value::from(at.to_rfc3339()));
     let visitor = [
-        ("id", Value::String(journey.visitor_id.clone())),
+        ("id", Value::String(journey.visitor_id.to_text())),
         ("name", Value::String(visit.visitor.name.clone())),
         ("company", text(&visit.visitor.company)),
         ("email", text(&visit.visitor.email)),
@@ -35,7 +35,7 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
         ("ended", Value::Bool(visit.state.has_ended())),
         ("reason", text(&visit.reason)),
         ("visitor", Value::object(visitor)),
-        ("host", text(&visit.host)),
+        ("host", visit.host.clone().map_or(Value::Null, Value::from)),
         ("room", text(&visit.room)),
         ("from", time(visit.from)),
         ("until", time(visit.until)),

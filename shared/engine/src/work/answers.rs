@@ -13,7 +13,7 @@ use crate::state::approval::Via;
 use crate::state::work_item::{Vote, WorkItemKind};
 use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::event::DATA_SIZE_MAX;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, PersonId, WorkItemId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -110,7 +110,7 @@ fn is_vote(action: &WorkItemAction) -> bool {
     matches!(action, WorkItemAction::Choose { .. } | WorkItemAction::ChooseByLink { .. })
 }
 
-fn record_links(context: &mut ApplyContext, id: &WorkItemId, people: &[Arc<str>], is_handed: bool, by: &Actor) -> Reply {
+fn record_links(context: &mut ApplyContext, id: &WorkItemId, people: &[PersonId], is_handed: bool, by: &Actor) -> Reply {
     let state = &*context.state;
     if let Some(item) = state.work_items.get(id)
         && let Some(person) = people.iter().find(|person| !is_assigned(state, item, person))

@@ -13,7 +13,7 @@ use spalla_engine::core::local_time;
 use spalla_engine::doors::blocks;
 use spalla_engine::doors::rules::policies::is_granted;
 use spalla_engine::doors::rules::{self, Decision};
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::verb::Verb;
@@ -22,13 +22,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// When passes open, by holder and door.
-type Passes = BTreeMap<(Arc<str>, DeviceId), Vec<Range<Timestamp>>>;
+type Passes = BTreeMap<(PersonId, DeviceId), Vec<Range<Timestamp>>>;
 
 /// What holds for one person at one door. Only the rows of a page get their titles.
 struct Found {
     /// What the rows differ in: the person, or the door.
     listed: Titled,
-    person: Arc<str>,
+    person: PersonId,
     door: DeviceId,
     verdict: AccessVerdict,
     rule: Option<Arc<str>>,
@@ -124,7 +124,7 @@ fn passes(app: &App, is_wanted: impl Fn(&str, &DeviceId) -> bool) -> Passes {
 /// `None`: neither a rule nor a pass is about the person and the door.
 fn find(
     passes: &Passes,
-    (person, door): (&Arc<str>, &DeviceId),
+    (person, door): (&PersonId, &DeviceId),
     decision: Decision,
     at: Timestamp,
     listed: impl FnOnce() -> Titled,

@@ -20,10 +20,9 @@ use spalla_engine::emergencies::roll_call::Entry;
 use spalla_engine::state::muster::{MarkState, NotSeen};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::freshness::Freshness;
-use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId};
+use spalla_shared::id::{Actor, DeviceId, GroupId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 /// People in one response. More than in other lists, because wardens keep the whole list on their phones.
 const PEOPLE_LEN_MAX: usize = 5_000;
@@ -118,7 +117,7 @@ fn list_of_mesh(app: &App, site: &SiteId) -> Option<Read<MusterList>> {
 
 /// The row of one person, also if they have left. Thousands ask for theirs at once, so it does not build the list. `None`: nothing is
 /// known about them, as after their erasure.
-pub(super) fn own_row(app: &App, site: &SiteId, person: &Arc<str>) -> Result<Option<MusterPerson>, ApiError> {
+pub(super) fn own_row(app: &App, site: &SiteId, person: &PersonId) -> Result<Option<MusterPerson>, ApiError> {
     let group = app.local_group(&GroupId::of_site(site))?;
     let of_site = group.state().read().site_roll_call_of(site, person);
     let offset = offset_between(&group, &app.group);

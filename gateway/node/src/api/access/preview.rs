@@ -14,6 +14,7 @@ use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::{references, validation};
 use spalla_engine::doors::rules::preview::{self, Difference, Doors};
 use spalla_engine::state::pending_change::Change;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind};
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,7 +66,7 @@ fn answer(mesh: &State, change: &Change, query: &AccessPreviewQuery) -> Result<A
     let differences = preview::differences(mesh, change);
     let count = |doors: fn(&Difference) -> &Doors| differences.values().filter(|difference| doors(difference).total > 0).count();
     let declared = if let Change::Resources(resources) = change { resources.as_slice() } else { &[] };
-    let names: BTreeMap<&Arc<str>, &str> = declared
+    let names: BTreeMap<&PersonId, &str> = declared
         .iter()
         .filter_map(|resource| if let Resource::Person(one) = resource { Some((&one.id, &*one.name)) } else { None })
         .collect();

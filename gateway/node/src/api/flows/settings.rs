@@ -15,7 +15,7 @@ use spalla_engine::declare::validation::settings::{SettingError, SettingsCheck};
 use spalla_library::{self as library, Kind};
 use spalla_shared::flow::plan::{AttributeMatch, Plan, Schedule};
 use spalla_shared::flow::settings::{Reference, Setting, SettingKind};
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, RoleName, SiteId};
 use spalla_shared::resource::{FlowSettings, Resource};
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
@@ -105,7 +105,7 @@ fn changed(mut settings: FlowSettings, plan: &Plan, change: &SettingsChange) -> 
     settings.values.extend(change.values.iter().map(|(name, value)| (Arc::from(&**name), Value::from(value))));
     settings.enabled = change.enabled.or(settings.enabled);
     if let Some(starters) = &change.starters {
-        settings.starters = starters.iter().map(|starter| Arc::from(starter.trim())).collect::<BTreeSet<_>>().into_iter().collect();
+        settings.starters = starters.iter().map(|starter| RoleName::from(starter.trim())).collect::<BTreeSet<_>>().into_iter().collect();
     }
     Ok(settings)
 }

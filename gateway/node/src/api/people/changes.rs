@@ -17,7 +17,7 @@ use spalla_engine::people::edits;
 use spalla_engine::people::leaver_expiry::{self, Obstacle};
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::provenance::{self, Departure, Source};
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::{self, Person, Resource, ResourceKey, ResourceKind, Variant};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -154,7 +154,7 @@ async fn sources(app: App, ShowPersonSources { person }: ShowPersonSources) -> R
     Ok(app.read(data))
 }
 
-fn planned_deletion(state: &State, id: &Arc<str>) -> PlannedDeletion {
+fn planned_deletion(state: &State, id: &PersonId) -> PlannedDeletion {
     let obstacle = match leaver_expiry::obstacle(state, id) {
         Some(Obstacle::Provider) => Some("provider"),
         Some(Obstacle::Denial) => Some("denial"),

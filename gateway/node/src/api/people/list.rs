@@ -8,11 +8,11 @@ use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::identity::Account;
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(held_roles)
@@ -32,7 +32,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
             let email = person.contact.get("email").filter(|_| sees_logins);
             search
                 .as_ref()
-                .is_none_or(|search| [&person.id, &person.name].into_iter().chain(email).any(|text| folded(text).contains(search)))
+                .is_none_or(|search| [person.id.as_text(), &person.name].into_iter().chain(email).any(|text| folded(text).contains(search)))
                 && query.role.as_deref().is_none_or(|role| permission::holds_anywhere(&state, person, role))
                 && query.active.is_none_or(|active| person.is_active() == active)
                 && query.awaits_login.is_none_or(|awaits| awaits_login(&state, &links, person) == awaits)
@@ -50,7 +50,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
         let found: Vec<(String, &Person)> = found.into_iter().map(|person| (person.id.to_string(), person)).collect();
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-        let has_login = |id: &Arc<str>| state.has_password(id);
+        let has_login = |id: &PersonId| state.has_password(id);
         let row = |person: &&Person| PersonRow {
             id: person.id.to_string(),
             name: person.name.to_string(),
@@ -74,7 +74,7 @@ pub(crate) fn awaits_login(state: &State, links: &BTreeMap<&str, Timestamp>, per
     person.is_active()
         && !person.roles.is_empty()
         && !links.contains_key(&*person.id)
-        && person.contact.get("email").unwrap_or(&person.id).contains('@')
+        && person.contact.get("email").unwrap_or(person.id.as_text()).contains('@')
         && !state.account_of(&person.id).is_some_and(has_had_login)
 }
 
@@ -92,7 +92,7 @@ fn called<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
 }
 
 async fn held_roles(app: App, ListHeldRoles { query }: ListHeldRoles) -> Result<Page<HeldRole>, ApiError> {
-    let mut holders: BTreeMap<Arc<str>, usize> = BTreeMap::new();
+    let mut holders: BTreeMap<RoleName, usize> = BTreeMap::new();
     for role in app.group.state().read().all_people().flat_map(|person| &person.roles) {
         *holders.entry(role.clone()).or_default() += 1;
     }

@@ -32,8 +32,8 @@ use spalla_engine::people::guesses::people::holds_access;
 use spalla_engine::state::person_change::{Field, PeopleChange, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::Source;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::{Person, ResourceKey, ResourceKind};
-use std::sync::Arc;
 use syntax::{CONDITIONS_MAX, Condition, ENTERPRISE, GROUP, USER};
 
 const CONTENT_TYPE: &str = "application/scim+json";
@@ -237,7 +237,7 @@ fn person_for(state: &spalla_engine::State, sent: &Person) -> Result<(Person, bo
         return Ok((known.clone(), false));
     }
     // Whoever gets the former name of somebody else does not get their cards.
-    let id = free_id(&name.to_lowercase(), |id| state.find_person_by_id(id).is_none());
+    let id = PersonId::from(free_id(&name.to_lowercase(), |id| state.find_person_by_id(id).is_none()));
     Ok((Person { id, ..Person::default() }, true))
 }
 
@@ -249,12 +249,12 @@ fn check_free(state: &spalla_engine::State, user_name: &str) -> Result<(), Refus
 }
 
 /// `name` as the id of a person or a role, with `~2`, `~3` and so on if it is taken.
-fn free_id(name: &str, is_free: impl Fn(&str) -> bool) -> Arc<str> {
+fn free_id(name: &str, is_free: impl Fn(&str) -> bool) -> String {
     let plain = name.replace(|letter: char| letter.is_whitespace() || letter == ':', "-");
     // Before the domain, so that a search for the first id, or its erasure, does not find this one.
     let (local, domain) = plain.split_at(plain.find('@').unwrap_or(plain.len()));
     let numbered = (2..=usize::MAX).map(|number| format!("{local}~{number}{domain}"));
-    std::iter::once(plain.clone()).chain(numbered).find(|id| is_free(id)).unwrap_or_default().into()
+    std::iter::once(plain.clone()).chain(numbered).find(|id| is_free(id)).unwrap_or_default()
 }
 
 async fn replace_user(State(app): State<App>, principal: Principal, Path(id): Path<String>, body: Bytes) -> Outcome {

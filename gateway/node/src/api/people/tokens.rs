@@ -13,6 +13,7 @@ use spalla_engine::state::identity::{ApiToken, TOKEN_NOTICE_MS, TokenChange, Tok
 use spalla_engine::state::provenance::has_left;
 use spalla_engine::{Command, State};
 use spalla_service::random_secret::{hash_secret, new_secret};
+use spalla_shared::id::PersonId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_shared::verb::Verb;
@@ -37,7 +38,7 @@ async fn list(app: App, ListTokens { query }: ListTokens) -> Result<Page<TokenRo
 
 fn row(state: &State, token: &ApiToken, now: Timestamp) -> TokenRow {
     let owner = state.kind_of_token(token).owner().cloned();
-    let name_of = |id: &Arc<str>| state.known_name(id).map(str::to_owned);
+    let name_of = |id: &PersonId| state.known_name(id).map(str::to_owned);
     TokenRow {
         name: token.name.to_string(),
         allows: token.allows.clone(),
@@ -57,7 +58,7 @@ pub(in crate::api) fn warnings(state: &State, token: &ApiToken, now: Timestamp) 
         return token.needs_renewal(now).then_some(TokenWarning::Expired).into_iter().collect();
     }
     // An operator of the control plane need not be a person here.
-    let is_gone = |person: &Arc<str>| has_left(state, person) || state.has_person(person) && !may_log_in(state, person);
+    let is_gone = |person: &PersonId| has_left(state, person) || state.has_person(person) && !may_log_in(state, person);
     let kind = state.kind_of_token(token);
     let ends_soon = token.needs_renewal(now) || kind.owner().is_none() && token.before_end(TOKEN_NOTICE_MS) <= now;
     let concern = match kind {

@@ -9,6 +9,7 @@ use spalla_api::records::names::{AuditName, ListAuditNames, id_in};
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_engine::core::permission::{self, Place};
+use spalla_shared::id::PersonId;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,7 +80,7 @@ fn select(
     let visits = app.visits().select(|id, visit| {
         // Several visits can have one visitor, whom a list would then repeat.
         let visitor = ids.and(visit.journey.as_ref()).map(|journey| &journey.visitor_id);
-        let own = visit.passes().chain(visitor).map(|id| &**id).chain([id.as_str()]);
+        let own = visit.passes().chain(visitor.map(PersonId::as_text)).map(|id| &**id).chain([id.as_str()]);
         let names: Vec<AuditName> = own.filter_map(|id| named(id, &visit.visitor.name)).collect();
         (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
     });

@@ -34,7 +34,7 @@ use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::flow::{Diagnostic, find_hidden_effects};
-use spalla_shared::id::{DeviceId, InstanceId, SiteId};
+use spalla_shared::id::{DeviceId, InstanceId, RoleName, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
 use spalla_shared::time::Timestamp;
@@ -278,9 +278,9 @@ fn check_flows(state: &spalla_engine::State, resources: &[Resource], plans: &[Pl
 
 /// Roles such as `guard@hg`, which allow nothing until the mesh has this building.
 fn roles_without_building(state: &spalla_engine::State, resources: &[Resource]) -> Vec<String> {
-    let given: BTreeSet<&Arc<str>> = resources.iter().filter_map(Person::of).flat_map(|person| &person.roles).collect();
+    let given: BTreeSet<&RoleName> = resources.iter().filter_map(Person::of).flat_map(|person| &person.roles).collect();
     let is_new = |name: &str| resources.iter().filter_map(Site::of).any(|site| *site.name == *name);
-    let finding = |role: &Arc<str>| {
+    let finding = |role: &RoleName| {
         let site = permission::assignment(role).1?;
         let is_missing = *permission::role(state, role).sites == [Arc::from(site)] && !state.has_site(&SiteId::new(site)) && !is_new(site);
         is_missing.then(|| format!("the role `{role}` allows nothing, because there is no building `{site}`; `spalla site list` shows all"))

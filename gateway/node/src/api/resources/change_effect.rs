@@ -9,10 +9,9 @@ use spalla_engine::declare::gains;
 use spalla_engine::declare::proposal::{self, NAMED_MAX};
 use spalla_engine::state::gain::{Gain, GainKind, Named};
 use spalla_engine::state::pending_change::{Change, PendingChange};
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::resource::Resource;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// Gains in a response. People with equal gains are one.
 const GAINS_MAX: usize = 200;
@@ -142,7 +141,7 @@ impl<'a> Titles<'a> {
     }
 
     /// `Cleaners (7: Ann, Ben, Cem, Dora, Eve, …)`.
-    fn with_members(&self, named: &Named, ids: &[&Arc<str>]) -> Titled {
+    fn with_members(&self, named: &Named, ids: &[&PersonId]) -> Titled {
         let known = self.of(named);
         let first = ids.iter().take(NAMED_MAX).map(|id| titles::person(self.state, id).title);
         let names: Vec<String> = first.chain((ids.len() > NAMED_MAX).then(|| "…".into())).collect();

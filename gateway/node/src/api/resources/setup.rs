@@ -8,9 +8,8 @@ use spalla_api::resources::setup::{BuildingProgress, SetupProgress, ShowSetup};
 use spalla_api::{ApiError, Read};
 use spalla_engine::State;
 use spalla_engine::core::permission;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{RoleName, SiteId};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 const VISITOR_FLOW: &str = "spalla/visitor";
 
@@ -35,7 +34,7 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
         count_doors(&state, &reachability, &mut progress);
         let links = state.valid_login_links(now);
         // Many people have the same roles.
-        let mut is_tablet: BTreeMap<Vec<&Arc<str>>, bool> = BTreeMap::new();
+        let mut is_tablet: BTreeMap<Vec<&RoleName>, bool> = BTreeMap::new();
         for person in state.active_people() {
             if *is_tablet.entry(person.roles.iter().collect()).or_insert_with(|| permission::is_only_kiosk(&state, &person.id)) {
                 progress.tablets += usize::from(state.has_password(&person.id));

@@ -16,6 +16,7 @@ use spalla_engine::state::connection_alarm::Cause;
 use spalla_engine::state::ledger::{Concern, Ledger, Status};
 use spalla_engine::{Command, FeedCommand, Request};
 use spalla_shared::connector::{Connection, Connector, Example};
+use spalla_shared::id::PersonId;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -129,7 +130,7 @@ fn summary(state: &spalla_engine::State, connection: &Connection, seen: &Seen) -
 fn feed(state: &spalla_engine::State, connection: &Connection, connector: Option<&Arc<Connector>>, name: &Arc<str>) -> FeedStatus {
     let declared = connector.and_then(|connector| connector.feeds.get(name));
     let known = state.feed_progress(&connection.name, name).cloned().unwrap_or_default();
-    let name_of = |id: &Arc<str>| state.person_name(id);
+    let name_of = |id: &PersonId| state.person_name(id);
     let mut losses = Vec::new();
     for (kind, people) in known.held_losses() {
         let (count, people) = (people.len(), people.into_iter().take(MISSING_MAX).map(name_of).collect());

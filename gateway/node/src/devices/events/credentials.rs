@@ -18,7 +18,7 @@ pub(super) fn with_card_holder(mesh: &GroupRef, device: &DeviceId, data: Value, 
     let holder = lookup::reported_holder(&mesh.state().read(), device, &data, now);
     let (Some(holder), Some(fields)) = (holder, data.as_object()) else { return data };
     let mut fields = Object::clone(fields);
-    fields.insert("holder".into(), Value::String(holder));
+    fields.insert("holder".into(), Value::String(holder.to_text()));
     Value::Object(Arc::new(fields))
 }
 

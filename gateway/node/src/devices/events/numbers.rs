@@ -35,7 +35,7 @@ pub(super) fn name_record(ingress: &Ingress, device: &DeviceId, data: &mut Value
     let (Some(holder), Value::Object(fields)) = (own.or_else(by_code), data) else { return };
     let fields = Arc::make_mut(fields);
     match holder {
-        Holder::Person(person) => _ = fields.insert("holder".into(), Value::String(person)),
+        Holder::Person(person) => _ = fields.insert("holder".into(), Value::String(person.to_text())),
         Holder::Pass(credential) => {
             fields.remove("card");
             fields.insert("credentialId".into(), Value::from(credential.as_str()));

@@ -47,8 +47,8 @@ pub fn name_declared_people(state: &State, records: &mut [FeedRecord]) {
     for record in records.iter_mut().filter(|record| record.key.is_none() && !state.has_person(&record.id)) {
         let name = record.data.as_ref().and_then(|data| data.get("name")?.as_str());
         let found = state.find_same_person(&record.id, None, name.unwrap_or_default());
-        if let Some(person) = found.filter(|person| !listed.contains(&person.id)) {
-            record.id = person.id.clone();
+        if let Some(person) = found.filter(|person| !listed.contains(person.id.as_str())) {
+            record.id = person.id.to_text();
         }
     }
 }

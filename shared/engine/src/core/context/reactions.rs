@@ -8,7 +8,7 @@ use crate::state::State;
 use crate::state::credential::PassRule;
 use crate::state::effect::{Effect, Request};
 use spalla_shared::device::CommandSpec;
-use spalla_shared::id::{Actor, CredentialId, DeviceId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, PersonId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -26,7 +26,7 @@ pub(crate) trait Reactions {
     /// The owner of the effect waits for it no longer.
     fn effect_withdrawn(&self, context: &mut ApplyContext, effect: &Effect);
 
-    fn person_deleted(&self, context: &mut ApplyContext, person: &Arc<str>, by: &Actor);
+    fn person_deleted(&self, context: &mut ApplyContext, person: &PersonId, by: &Actor);
 
     /// What the purpose of a credential says about this door, besides its grants. `None`: nothing.
     fn pass_rule(&self, state: &State, now: Timestamp, credential: &CredentialId, door: &DeviceId, leaves: bool) -> Option<PassRule>;

@@ -33,5 +33,5 @@ fn has_other_levels(state: &State, resources: &[Resource], connection: &Connecti
     let loses_door =
         |area: &Area| state.areas.get(&area.name).is_some_and(|known| known.doors.iter().any(|door| !area.doors.contains(door)));
     known.is_none_or(|known| known.levels != access.levels)
-        || resources.iter().filter_map(Area::of).any(|area| access.levels.contains_key(&area.name) && loses_door(area))
+        || resources.iter().filter_map(Area::of).any(|area| access.levels.contains_key(area.name.as_str()) && loses_door(area))
 }

@@ -94,12 +94,12 @@ impl Kind for Area {
     }
 
     fn running_users(state: &State, name: &Arc<str>) -> Vec<String> {
-        running::grants(state, |grant| grant.area.as_ref() == Some(name))
+        running::grants(state, |grant| grant.area.as_deref() == Some(name))
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
-        context.state.index.rules.replace_area(context.state.areas.get(name), None);
-        let was_declared = context.state.areas.remove(name).is_some();
+        context.state.index.rules.replace_area(context.state.areas.get(&**name), None);
+        let was_declared = context.state.areas.remove(&**name).is_some();
         presence::remove_stale_areas(context.state);
         was_declared
     }

@@ -55,7 +55,7 @@ impl Deployable for Badge {
     fn audit_detail(&self) -> Value {
         let state = self.state.map_or(Value::Null, |state| Value::from(state.as_str()));
         let valid_until = self.valid_until.clone().map_or(Value::Null, Value::String);
-        Value::object([("holder", Value::String(self.holder.clone())), ("state", state), ("validUntil", valid_until)])
+        Value::object([("holder", Value::String(self.holder.to_text())), ("state", state), ("validUntil", valid_until)])
     }
 }
 

@@ -109,7 +109,7 @@ impl Kind for Connection {
         let reference = match target.kind {
             ResourceKind::Connector if self.connector == target.name => "uses it; delete the connection first",
             ResourceKind::Role
-                if self.roles.values().flatten().any(|role| *role == target.name || *permission::assignment(role).0 == *target.name) =>
+                if self.roles.values().flatten().any(|role| **role == *target.name || *permission::assignment(role).0 == *target.name) =>
             {
                 "gives this role to people; change it first"
             }

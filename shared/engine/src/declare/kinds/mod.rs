@@ -311,7 +311,7 @@ pub fn for_flow_tests(state: &State) -> Vec<Resource> {
 }
 
 /// Returns whether anything changed.
-fn replace<T: PartialEq>(all: &mut BTreeMap<Arc<str>, T>, name: &Arc<str>, new: T) -> bool {
+fn replace<N: Ord + Clone, T: PartialEq>(all: &mut BTreeMap<N, T>, name: &N, new: T) -> bool {
     if all.get(name) == Some(&new) {
         return false;
     }
@@ -351,8 +351,8 @@ fn joined(errors: impl IntoIterator<Item = impl ToString>) -> String {
     errors.into_iter().map(|error| error.to_string()).collect::<Vec<_>>().join("; ")
 }
 
-fn text_list(texts: &[Arc<str>]) -> Value {
-    Value::array(texts.iter().cloned().map(Value::String).collect())
+fn text_list(texts: impl IntoIterator<Item = impl AsRef<str>>) -> Value {
+    Value::array(texts.into_iter().map(Value::string).collect())
 }
 
 /// The highest semantics version that a text in the resource needs as an expression. Texts that only look like one count too: too high a

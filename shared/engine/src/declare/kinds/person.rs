@@ -10,7 +10,7 @@ use crate::state::State;
 use crate::state::feed::FeedState;
 use crate::state::person_names::fold;
 use spalla_shared::flow::plan::Plan;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId, RoleName};
 use spalla_shared::outside_text;
 use spalla_shared::resource::{AccessGroup, Person, Resource, ResourceKey, ResourceKind};
 use spalla_shared::semantics::BASELINE;
@@ -99,12 +99,12 @@ impl Kind for Person {
     }
 
     fn references_to(&self, target: &ResourceKey) -> Vec<String> {
-        let names_it = |own: &&Arc<str>| match (target.kind, permission::assignment(own)) {
-            (ResourceKind::Role, (role, _)) => **own == target.name || *role == *target.name,
+        let names_it = |own: &&RoleName| match (target.kind, permission::assignment(own)) {
+            (ResourceKind::Role, (role, _)) => ***own == *target.name || *role == *target.name,
             (ResourceKind::Site, (_, site)) => site == Some(&*target.name),
             _ => false,
         };
-        let what = |own: &Arc<str>| if *own == target.name { "this role".to_owned() } else { format!("the role {own}") };
+        let what = |own: &RoleName| if **own == *target.name { "this role".to_owned() } else { format!("the role {own}") };
         Vec::from_iter(self.roles.iter().find(names_it).map(|own| format!("{} has {}; take it away first", self.id, what(own))))
     }
 
@@ -115,19 +115,20 @@ impl Kind for Person {
     fn running_users(state: &State, name: &Arc<str>) -> Vec<String> {
         let accounts = &state.identity.accounts;
         // Without any account, whoever has the setup code of the mesh could become its first operator again.
-        let is_last = accounts.len() == 1 && accounts.contains_key(name);
+        let is_last = accounts.len() == 1 && accounts.contains_key(&**name);
         let last = is_last.then(|| "it is the only account of this mesh; let another person log in first".to_owned());
         // A skipped record declares no one, and can be that of a successor.
         let has_record =
-            |feed: &FeedState| !feed.skipped.contains_key(name) && feed.records.get(name).is_some_and(|record| !record.is_deleted);
+            |feed: &FeedState| !feed.skipped.contains_key(name) && feed.records.get(&**name).is_some_and(|record| !record.is_deleted);
         let feeds = state.feeds.iter().filter(|(key, feed)| has_record(feed) && !state.is_feed_retired(key));
         let feeds = feeds.map(|(key, _)| format!("the feed {key} would declare the person again; delete the person in that system first"));
         last.into_iter().chain(feeds).collect()
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, by: &Actor) -> bool {
-        crate::people::doubts::check_hosts(context, |host| host.id == *name && host.is_active());
-        lifecycle::delete(context, name, by);
+        let id = PersonId::from(name.clone());
+        crate::people::doubts::check_hosts(context, |host| host.id == id && host.is_active());
+        lifecycle::delete(context, &id, by);
         context.state.people.remove(name).is_some()
     }
 }
@@ -140,12 +141,12 @@ fn check_spellings(state: &State, deploy: &[Resource]) -> Result<(), (Arc<str>, 
             && !state.people.contains_key(id)
             && let Some(other) = state.people.find_id(id).map(|known| &known.id).or(new.insert(fold(id), id)).filter(|other| *other != id)
         {
-            return Err((id.clone(), format!("`{id}` and `{other}` differ only in case, so they are one person; write `{other}`")));
+            return Err((id.to_text(), format!("`{id}` and `{other}` differ only in case, so they are one person; write `{other}`")));
         }
     }
     Ok(())
 }
 
-fn roles_before<'a>(state: &'a State, person: &Person) -> &'a [Arc<str>] {
+fn roles_before<'a>(state: &'a State, person: &Person) -> &'a [RoleName] {
     state.people.get(&person.id).map_or(&[], |known| &known.roles)
 }

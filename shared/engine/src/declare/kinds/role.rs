@@ -66,7 +66,7 @@ impl Kind for Role {
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
-        context.state.roles.remove(name).is_some()
+        context.state.roles.remove(&**name).is_some()
     }
 }
 

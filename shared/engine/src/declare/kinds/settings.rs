@@ -37,7 +37,7 @@ impl Deployable for FlowSettings {
 
     fn audit_detail(&self) -> Value {
         let starters =
-            (!self.starters.is_empty()).then(|| ("starters", Value::array(self.starters.iter().cloned().map(Value::String).collect())));
+            (!self.starters.is_empty()).then(|| ("starters", Value::array(self.starters.iter().cloned().map(Value::from).collect())));
         let fields = [("enabled", self.enabled.map_or(Value::Null, Value::Bool)), ("values", Value::object(self.values.clone()))];
         Value::object(fields.into_iter().chain(starters))
     }

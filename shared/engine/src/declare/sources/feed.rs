@@ -25,7 +25,7 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::connector::{Connection, Feed, FeedRecord, Missing, RECORDS_MAX, RecordKind};
 use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::flow::plan::{FlowKey, Schedule};
-use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::id::{Actor, GroupId, RoleName};
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
@@ -199,7 +199,7 @@ impl Declared {
         })
     }
 
-    fn roles_of<'a>(&'a self, group: &'a str) -> impl Iterator<Item = &'a Arc<str>> {
+    fn roles_of<'a>(&'a self, group: &'a str) -> impl Iterator<Item = &'a RoleName> {
         let is_named = move |name: &str| name == group || self.is_directory && name.eq_ignore_ascii_case(group);
         self.connection.roles.iter().filter(move |(name, _)| is_named(name)).flat_map(|(_, roles)| roles)
     }
@@ -275,7 +275,7 @@ impl Declared {
                 FeedChange::Keyed { .. } | FeedChange::Leaver { .. } => {}
                 FeedChange::Deleted { id } => {
                     // Someone who has left before the first run must lose their access, too.
-                    if self.is_people() && !records.contains_key(id) && people.get(id).is_some_and(Person::is_active) {
+                    if self.is_people() && !records.contains_key(id) && people.get(&**id).is_some_and(Person::is_active) {
                         records.insert(id.clone(), KnownRecord::default());
                     }
                     if let Some(known) = records.get_mut(id).filter(|known| !known.is_deleted) {
@@ -288,7 +288,7 @@ impl Declared {
         skipped.into_iter().for_each(|(id, problem)| state.skip(id, problem));
         for (id, change, data, known) in reported {
             if self.is_people() {
-                let roles = v2::feeds::update(context, &self.connection, id, data, &known.roles, known.is_deleted);
+                let roles = v2::feeds::update(context, &self.connection, &id.clone().into(), data, &known.roles, known.is_deleted);
                 self.change_record(context.state, id, |record| record.roles = roles);
             } else {
                 self.report(context, id, change, data, is_first_run);
@@ -416,10 +416,10 @@ impl Declared {
             let is_known_elsewhere = context.state.feeds.keys().any(|other| *other != self.key && context.state.feed_lists(other, &id));
             match self.feed.into {
                 Some(RecordKind::Person) if context.state.rules().merges_people_by_field() => {
-                    records::remove(self, context, &id, is_known_elsewhere)
+                    records::remove(self, context, &id.clone().into(), is_known_elsewhere)
                 }
                 Some(RecordKind::Person) if is_known_elsewhere => {}
-                Some(RecordKind::Person) => v2::feeds::deactivate(context, &self.connection, &id),
+                Some(RecordKind::Person) => v2::feeds::deactivate(context, &self.connection, &id.clone().into()),
                 None => self.report(context, &id, "deleted", &Value::object([("id", Value::String(id.clone()))]), false),
             }
         }

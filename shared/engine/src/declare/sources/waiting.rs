@@ -10,10 +10,9 @@ use crate::state::changes::Topic;
 use crate::state::pending_change::Change;
 use crate::state::person_change::Field;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
-use std::sync::Arc;
 
 /// Called at the end of each entry.
 pub(crate) fn update(context: &mut ApplyContext) {
@@ -43,7 +42,7 @@ pub(crate) fn update(context: &mut ApplyContext) {
             }
             Change::Members(change) => {
                 let group = Field::AccessGroup(change.group.clone());
-                let is_open = |person: &Arc<str>| !fields.get(person).is_some_and(|fields| fields.contains(&group));
+                let is_open = |person: &PersonId| !fields.get(person).is_some_and(|fields| fields.contains(&group));
                 change.add.retain(|person| is_open(person) && !ended.contains(person));
                 change.remove.retain(is_open);
                 change.people().next().is_none()

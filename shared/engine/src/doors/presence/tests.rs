@@ -10,7 +10,7 @@ use crate::state::effect::Owner;
 use crate::state::relay::{RelayItem, RelayPayload};
 use crate::{ApplyOutput, RelayCommand, apply};
 use spalla_shared::event::OwnEvent;
-use spalla_shared::id::{GroupId, NodeId};
+use spalla_shared::id::{GroupId, NodeId, PersonId};
 use spalla_shared::resource::{Device, Resource};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
@@ -317,7 +317,8 @@ fn site_group_rejects_anti_passback_commands() {
 #[test]
 fn people_of_an_area_are_bounded_and_the_oldest_passage_is_removed_first() {
     let mut log = Log::mesh(PassbackRule::Hard, WhenUnreachable::Deny);
-    let full = (0..PEOPLE_MAX).map(|n| (Arc::from(format!("p{n}")), Passage { inside: Some(true), at: Timestamp(n as i64) })).collect();
+    let full =
+        (0..PEOPLE_MAX).map(|n| (PersonId::from(format!("p{n}")), Passage { inside: Some(true), at: Timestamp(n as i64) })).collect();
     log.state.anti_passback.passages.insert("floor".into(), full);
     log.pass("hq", "in");
     let people = &log.state.anti_passback.passages["floor"];
@@ -500,7 +501,7 @@ fn alarm_is_raised_when_the_list_of_people_is_full() {
     let mut log = Log::mesh(PassbackRule::Soft, WhenUnreachable::Deny);
     report(&mut log, PASSED_EVENT, "door-1", r#"{"holder":"first"}"#);
     let first = log.state.presence["first"].clone();
-    log.state.presence = (0..PEOPLE_MAX).map(|n| (Arc::from(format!("p{n}")), first.clone())).collect();
+    log.state.presence = (0..PEOPLE_MAX).map(|n| (PersonId::from(format!("p{n}")), first.clone())).collect();
     let alarms = |log: &Log| log.state.outbox.items.iter().filter(|item| item.event.is(OwnEvent::PresenceListFull)).count();
     report(&mut log, PASSED_EVENT, "door-1", r#"{"holder":"missing"}"#);
     assert_eq!(alarms(&log), 1);

@@ -10,7 +10,7 @@ use crate::state::pending_change::Change;
 use crate::state::person_change::Field;
 use crate::state::provenance::Source;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::{AccessRule, Resource};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ pub(crate) fn change(context: &mut ApplyContext, change: &MembersChange, by: &Ac
 }
 
 /// Whoever gets the id later must inherit nothing, not even from a change that waits. A rule that was only for this person is deleted.
-pub(crate) fn remove_person(context: &mut ApplyContext, id: &Arc<str>, by: &Actor) {
+pub(crate) fn remove_person(context: &mut ApplyContext, id: &PersonId, by: &Actor) {
     for name in context.state.index.rules.rules_naming(id) {
         let Some(mut rule) = context.state.access_rules.rules.get(&name).map(|rule| AccessRule::clone(rule)) else { continue };
         rule.people.remove(id);

@@ -10,7 +10,7 @@ use crate::state::State;
 use crate::state::credential::Grant;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, DeviceId, InstanceId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, InstanceId};
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode, PolicyScope, Requirements};
 use spalla_shared::resource::{AccessRule, Person, Policy};
 use spalla_shared::time::{Timestamp, parse_duration_ms};
@@ -60,7 +60,7 @@ pub(crate) fn for_rules(state: &State, mode: PolicyMode) -> impl Iterator<Item =
 }
 
 /// Whether the filters for places select the door. `areas`: those that have it.
-pub(crate) fn selects<'a>(scope: &PolicyScope, door: &DeviceId, mut areas: impl Iterator<Item = &'a Arc<str>>) -> bool {
+pub(crate) fn selects<'a>(scope: &PolicyScope, door: &DeviceId, mut areas: impl Iterator<Item = &'a AreaName>) -> bool {
     let any = |patterns: &[Arc<str>], text: &str| patterns.iter().any(|pattern| matches_pattern(pattern, text));
     (scope.areas.is_empty() || areas.any(|area| any(&scope.areas, area)))
         && (scope.doors.is_empty() || any(&scope.doors, door.as_str()))

@@ -6,7 +6,7 @@ use super::view::{Times, View};
 use super::widening::unlocked_longer;
 use crate::state::State;
 use crate::state::pending_change::Change;
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::resource::{Resource, UnlockSchedule};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub struct Doors {
 type Rules<'a> = [BTreeSet<&'a str>; 2];
 
 /// The people for whom something changes, by id.
-pub fn differences(state: &State, change: &Change) -> BTreeMap<Arc<str>, Arc<Difference>> {
+pub fn differences(state: &State, change: &Change) -> BTreeMap<PersonId, Arc<Difference>> {
     let views = [View::now(state), View::after(state, change)];
     let names = views.iter().flat_map(|view| view.rules.keys().copied());
     let changed: BTreeSet<&str> = names.filter(|name| !views[0].has_same_rule(&views[1], name)).collect();
@@ -59,7 +59,7 @@ pub fn differences(state: &State, change: &Change) -> BTreeMap<Arc<str>, Arc<Dif
             Arc::new(difference)
         });
         if **difference != Difference::default() {
-            found.insert(Arc::from(id), difference.clone());
+            found.insert(PersonId::from(id), difference.clone());
         }
     }
     found

@@ -9,7 +9,7 @@ use crate::state::pending_change::Change;
 use crate::tests::harness::{Harness, json, named};
 use crate::{Accepted, ApplyContext, Command, FeedChange, FeedCommand, Reply, SiteCommand, State};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, DeviceId, GroupId};
+use spalla_shared::id::{Actor, DeviceId, GroupId, PersonId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind, UnlockSchedule};
 use spalla_shared::semantics::DOORS;
@@ -424,7 +424,7 @@ fn a_flow_changes_members_within_policies() {
 fn a_preview_names_who_gains_and_loses_which_doors() {
     let mesh = building(&[]);
     let preview = |change: Change| -> Vec<String> {
-        let line = |(id, difference): (&std::sync::Arc<str>, &std::sync::Arc<preview::Difference>)| {
+        let line = |(id, difference): (&PersonId, &std::sync::Arc<preview::Difference>)| {
             let lists = [("+", &difference.gains), ("-", &difference.loses), ("~", &difference.retimed)];
             let doors = lists.into_iter().flat_map(|(sign, doors)| doors.named.iter().map(move |door| format!(" {sign}{}", door.name())));
             format!("{id}{}", doors.collect::<String>())

@@ -171,7 +171,7 @@ impl ScenarioRun {
     /// The oldest work item that is assigned to the person and that they have not completed.
     fn find_work_item(&self, person: &PersonAction) -> Result<WorkItemId, String> {
         let state = &self.world.state;
-        let declared = state.people.get(&person.who).ok_or_else(|| format!("the resources declare no person `{}`", person.who))?;
+        let declared = state.people.get(&*person.who).ok_or_else(|| format!("the resources declare no person `{}`", person.who))?;
         let by = Actor::new(format!("user:{}", person.who));
         let named = |item: &&WorkItem| match &person.task {
             Some(task) => {

@@ -6,7 +6,7 @@ use crate::record::RecordBody;
 use crate::state::journey::{Car, Proof, Signature, Terms, VisitAction, VisitKind};
 use crate::state::visit::{Booking, Visit, Visitor};
 use crate::visits::{recognition, register, view};
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, InstanceId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ pub fn command(world: &World, step: &Value, number: u64) -> Result<Command, Stri
                 email: text("email").or(before.email),
                 ..before
             };
-            VisitAction::Correct { visitor, host: text("host").or_else(|| visit.host.clone()) }
+            VisitAction::Correct { visitor, host: text("host").map(PersonId::from).or_else(|| visit.host.clone()) }
         }
         "check-out" => VisitAction::CheckOut { returns: flag("returns") },
         _ => VisitAction::Cancel { reason: text("reason") },
@@ -107,7 +107,7 @@ fn booking(world: &World, step: &Value, kind: VisitKind) -> Result<Booking, Stri
         kind,
         known: recognition::known_visitor(&world.state, &visitor, text("host").as_deref()),
         visitor,
-        host: text("host"),
+        host: text("host").map(PersonId::from),
         terms: terms(step, Terms { from: world.at, until: world.at.plus(STAY_DEFAULT_MS), ..Terms::default() })?,
         ..Booking::default()
     })

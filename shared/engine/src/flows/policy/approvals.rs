@@ -153,9 +153,9 @@ fn about_something_else(approval: &DecidedApproval, policy: &Policy, facts: &Fac
     let (covers, subject) = (&approval.covers, &facts.subject);
     let has_places = matches!(facts.action, PolicyAction::Grant | PolicyAction::Opening | PolicyAction::EndLockdown);
     let are_places_covered = || {
-        let of_areas = covers.areas.iter().filter_map(|area| state.areas.get(area)).flat_map(|area| &area.doors);
+        let of_areas = covers.areas.iter().filter_map(|area| state.areas.get(&**area)).flat_map(|area| &area.doors);
         let doors: BTreeSet<&str> = of_areas.map(DeviceId::as_str).chain(covers.doors.iter().map(|door| &**door)).collect();
-        subject.area.as_ref().is_some_and(|area| covers.areas.contains(area))
+        subject.area.as_ref().is_some_and(|area| covers.areas.contains(area.as_str()))
             || !subject.doors.is_empty() && subject.doors.iter().all(|door| doors.contains(door.as_str()))
     };
     let holder = subject.holder.as_deref();
@@ -264,7 +264,7 @@ pub(super) fn task_digest(instance: &InstanceId, reference: &str) -> Arc<str> {
 pub(super) fn visit_digest(visit: &Visit) -> Arc<str> {
     let period = [visit.from, visit.until].map(|at| at.map(|at| at.millis().to_string()).unwrap_or_default());
     let daily = if visit.journey.as_ref().is_some_and(|journey| journey.is_daily) { "daily" } else { "" };
-    let texts = [&visit.visitor.company, &visit.host, &visit.room].map(|text| text.as_deref().unwrap_or_default());
+    let texts = [visit.visitor.company.as_deref(), visit.host.as_deref(), visit.room.as_deref()].map(Option::unwrap_or_default);
     digest([&*visit.visitor.name, &period[0], &period[1], daily].into_iter().chain(texts))
 }
 

@@ -8,7 +8,7 @@ use crate::state::State;
 use crate::state::approval::Approval;
 use crate::state::door_mode::ModeOrder;
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, DeviceId, InstanceId, SiteId};
+use spalla_shared::id::{Actor, AreaName, DeviceId, InstanceId, PersonId, SiteId};
 use spalla_shared::resource::policy::{ApprovalRequirement, Policy, PolicyAction, PolicyScope, expression};
 use spalla_shared::resource::{Area, Person};
 use spalla_shared::time::{Timestamp, parse_duration_ms};
@@ -42,8 +42,8 @@ pub struct Facts {
 #[derive(Clone, Debug, Default)]
 pub struct Subject {
     /// Holder of the credential.
-    pub holder: Option<Arc<str>>,
-    pub area: Option<Arc<str>>,
+    pub holder: Option<PersonId>,
+    pub area: Option<AreaName>,
     pub doors: Vec<DeviceId>,
     /// Doors that the flow opens with this action or has opened before.
     pub opened_doors: usize,
@@ -291,7 +291,7 @@ impl Facts {
             ("approvals", Value::array(self.approvals.iter().map(approval).collect())),
             ("arguments", self.arguments.clone()),
             ("holder", holder.unwrap_or_default()),
-            ("area", self.subject.area.clone().map_or(Value::Null, Value::String)),
+            ("area", self.subject.area.clone().map_or(Value::Null, Value::from)),
             ("doors", Value::array(self.subject.doors.iter().map(|door| Value::from(door.as_str())).collect())),
             ("openedDoors", Value::Int(i64::try_from(self.subject.opened_doors).unwrap_or(i64::MAX))),
             ("validFrom", time(from)),

@@ -8,12 +8,12 @@ use crate::state::visit::{VisitState, Visitor};
 use crate::state::work_item::WorkItemKind;
 use crate::visits::register;
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
-    let ids: Vec<Arc<str>> = context.state.people.keys().filter(|id| erasure.is_person(id)).cloned().collect();
+    let ids: Vec<PersonId> = context.state.people.keys().filter(|id| erasure.is_person(id)).cloned().collect();
     for id in &ids {
         lifecycle::delete(context, id, by);
         context.state.people.remove(id);
@@ -28,8 +28,8 @@ fn erase_visits(state: &mut State, erasure: &Erasure) {
     let is_named = |text: &Option<Arc<str>>| text.as_ref().is_some_and(|text| erasure.is_person(text));
     let mut removed = Vec::new();
     for (id, visit) in state.visits.iter_mut() {
-        if is_named(&visit.host) {
-            visit.host = Some(erasure.pseudonym.clone());
+        if visit.host.as_ref().is_some_and(|host| erasure.is_person(host)) {
+            visit.host = Some(erasure.pseudonym.clone().into());
         }
         let visitor = &visit.visitor;
         if erasure.is_person(&visitor.name) || [&visitor.email, &visitor.phone, &visitor.plate].into_iter().any(is_named) {
@@ -46,7 +46,7 @@ fn erase_visits(state: &mut State, erasure: &Erasure) {
 fn erase_passes(state: &mut State, erasure: &Erasure) {
     for credential in state.credentials.values_mut().filter(|credential| erasure.is_person(&credential.holder)) {
         state.index.remove_card(credential);
-        credential.holder = erasure.pseudonym.clone();
+        credential.holder = erasure.pseudonym.clone().into();
         credential.claims = Value::Null;
         state.index.add_card(credential);
     }

@@ -6,7 +6,7 @@ use crate::people::lifecycle::declare;
 use crate::state::changes::Topic;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::connector::Connection;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId, RoleName};
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -16,11 +16,11 @@ use std::sync::Arc;
 pub(crate) fn update(
     context: &mut ApplyContext,
     connection: &Connection,
-    id: &Arc<str>,
+    id: &PersonId,
     record: &Value,
-    earlier: &[Arc<str>],
+    earlier: &[RoleName],
     returns: bool,
-) -> Vec<Arc<str>> {
+) -> Vec<RoleName> {
     let known = context.state.people.get(id).cloned();
     let mut person = known.clone().unwrap_or_else(|| Person { id: id.clone(), ..Person::default() });
     let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(Arc::<str>::from);
@@ -41,7 +41,7 @@ pub(crate) fn update(
         person.cards = cards.iter().filter(|card| !card.is_null()).map(Value::to_text).filter(|card| is_free(card)).collect();
     }
     let groups = record.get("groups").and_then(Value::as_array).unwrap_or_default();
-    let given: BTreeSet<&Arc<str>> = groups.iter().filter_map(|group| connection.roles.get(group.as_str()?)).flatten().collect();
+    let given: BTreeSet<&RoleName> = groups.iter().filter_map(|group| connection.roles.get(group.as_str()?)).flatten().collect();
     person.roles.retain(|role| !earlier.contains(role) || given.contains(role));
     for role in &given {
         if !person.roles.contains(role) {
@@ -55,7 +55,7 @@ pub(crate) fn update(
     given.into_iter().cloned().collect()
 }
 
-pub(crate) fn deactivate(context: &mut ApplyContext, connection: &Connection, id: &Arc<str>) {
+pub(crate) fn deactivate(context: &mut ApplyContext, connection: &Connection, id: &PersonId) {
     if let Some(person) = context.state.people.get(id).cloned() {
         write(context, connection, &Person { active: Some(false), ..person }, AuditAction::PersonDeactivated);
     }

@@ -2,10 +2,10 @@
 
 use crate::core::context::ApplyContext;
 use crate::state::identity::ApiToken;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use std::sync::Arc;
 
-pub(crate) fn end_logins(context: &mut ApplyContext, person: &Arc<str>) {
+pub(crate) fn end_logins(context: &mut ApplyContext, person: &PersonId) {
     let identity = &mut context.state.identity;
     let actor = Actor::user(person);
     if let Some(account) = identity.accounts.get_mut(person) {

@@ -6,6 +6,7 @@ use crate::people::draft::Draft;
 use crate::state::State;
 use crate::state::provenance::Source;
 use spalla_shared::card_format::CardFormat;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, Resource, Site, Variant};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ struct Holders<'a> {
     people: BTreeMap<&'a str, &'a Person>,
     badges: BTreeMap<Arc<str>, Badge>,
     /// Who claims each id in the deploy.
-    claimed: BTreeMap<Arc<str>, Vec<&'a Arc<str>>>,
+    claimed: BTreeMap<Arc<str>, Vec<&'a PersonId>>,
 }
 
 /// Checks the key `cards` of the people in `deploy`.
@@ -34,13 +35,13 @@ pub(crate) fn check_people(state: &State, deploy: &[Resource]) -> Result<(), Ref
                     continue;
                 }
                 let reason = format!("`{card}` of `{}` is not a card number; write it as the reader reports it", person.id);
-                return Err((person.id.clone(), reason));
+                return Err((person.id.to_text(), reason));
             };
             // Cards of people who have left can be given to others. A lost one opens nothing, whoever lists it.
             let counts = holders.is_active(&person.id) && !holders.badge(&id).is_some_and(Badge::is_lost);
             if let Some(other) = holders.other(&id, &person.id).filter(|_| counts) {
                 let reason = format!("both `{other}` and `{}` have the card `{card}`; remove it from one of them", person.id);
-                return Err((person.id.clone(), reason));
+                return Err((person.id.to_text(), reason));
             }
         }
     }
@@ -153,7 +154,7 @@ impl<'a> Holders<'a> {
     }
 
     /// Somebody other than `person` who has the card or plate with this id. A badge changes hands only after it has ended.
-    fn other(&self, id: &str, person: &str) -> Option<Arc<str>> {
+    fn other(&self, id: &str, person: &str) -> Option<PersonId> {
         let now = self.state.clock;
         let unchanged = lookup::listing(self.state, id).map(|person| &person.id).filter(|other| !self.people.contains_key(&***other));
         let listed = unchanged.chain(self.claimed.get(id).into_iter().flatten().copied());
@@ -162,6 +163,6 @@ impl<'a> Holders<'a> {
         let declared = self.badge(id).into_iter().chain(replaced).filter(is_held).map(|badge| &badge.holder);
         let other = listed.chain(declared).find(|other| ***other != *person && self.is_active(other)).cloned();
         let issued = lookup::credentials(self.state, id).filter(|credential| lookup::is_current(credential, now));
-        other.or_else(|| issued.map(lookup::person_of).find(|other| *other != person).map(Arc::from))
+        other.or_else(|| issued.map(lookup::person_of).find(|other| *other != person).map(PersonId::from))
     }
 }

@@ -5,7 +5,7 @@ use crate::state::State;
 use crate::state::credential::Credential;
 use crate::state::visit::name_key;
 use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
-use spalla_shared::id::{CredentialId, DeviceId};
+use spalla_shared::id::{CredentialId, DeviceId, PersonId};
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, without_separators};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     /// `None`: the holder was deleted, or two people have the badge.
-    pub holder: Option<Arc<str>>,
+    pub holder: Option<PersonId>,
     pub standing: Standing,
 }
 
@@ -55,11 +55,11 @@ pub fn find(state: &State, id: &str, now: Timestamp) -> Option<Claim> {
     if let Some(lost) = declared.filter(|badge| badge.is_lost()) {
         return Some(Claim { holder: Some(lost.holder.clone()).filter(|holder| !holder.is_empty()), standing: Standing::Lost });
     }
-    let mut holders: Vec<&Arc<str>> = listing(state, id).map(|person| &person.id).collect();
+    let mut holders: Vec<&PersonId> = listing(state, id).map(|person| &person.id).collect();
     if let Some(badge) = declared.filter(|badge| !badge.listed && !holders.contains(&&badge.holder)) {
         holders.push(&badge.holder);
     }
-    let claim = |holder: &Arc<str>| {
+    let claim = |holder: &PersonId| {
         let standing = match declared.filter(|badge| badge.holder == *holder).map(|badge| badge.state_at(now)) {
             _ if !is_active(state, holder) => Standing::HolderInactive,
             None | Some(BadgeState::Active) => Standing::Active,
@@ -76,17 +76,17 @@ pub fn find(state: &State, id: &str, now: Timestamp) -> Option<Claim> {
 /// The people who have the card with this id in their key `cards`.
 pub fn listing<'a>(state: &'a State, id: &'a str) -> impl Iterator<Item = &'a Person> {
     let has_it = move |person: &&Person| person.cards.iter().any(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id));
-    state.index.badges.listed.get(id).filter_map(|person| state.people.get(person)).filter(has_it)
+    state.index.badges.listed.get(id).filter_map(|person| state.people.get(&**person)).filter(has_it)
 }
 
 /// The active people who have a card with the characters of `number`, whatever its separators.
 pub fn listing_similar<'a>(state: &'a State, number: &'a str) -> impl Iterator<Item = &'a Person> {
     let people = state.index.badges.listed.get(&BadgeKind::Card.id(&without_separators(number)));
-    people.filter_map(|person| state.people.get(person)).filter(move |person| person.is_active() && person.has_card(number))
+    people.filter_map(|person| state.people.get(&**person)).filter(move |person| person.is_active() && person.has_card(number))
 }
 
 /// Everybody who keeps the card or plate with this id from being given to somebody else.
-pub fn holders(state: &State, id: &str, now: Timestamp) -> Vec<Arc<str>> {
+pub fn holders(state: &State, id: &str, now: Timestamp) -> Vec<PersonId> {
     let listed = listing(state, id).filter(|person| person.is_active()).map(|person| person.id.clone());
     let is_held = |badge: &&Badge| !badge.listed && badge.state_at(now) != BadgeState::Expired && is_active(state, &badge.holder);
     let declared = state.badges.declared.get(id).filter(is_held).map(|badge| badge.holder.clone());
@@ -180,7 +180,7 @@ pub fn text(data: &Value, key: &str) -> Option<Arc<str>> {
 }
 
 /// The person whose card a controller reports. Opens nothing, so a number without separators also finds one with them.
-pub fn reported_holder(state: &State, device: &DeviceId, data: &Value, now: Timestamp) -> Option<Arc<str>> {
+pub fn reported_holder(state: &State, device: &DeviceId, data: &Value, now: Timestamp) -> Option<PersonId> {
     let number = read_card(state, device, data)?.ok()?;
     if let Some(claim) = find(state, &BadgeKind::Card.id(&number), now) {
         return claim.holder.filter(|holder| is_active(state, holder) || is_leaver_meant(state, holder, data));

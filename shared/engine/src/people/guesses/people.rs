@@ -12,6 +12,7 @@ use crate::state::declared_people::{DeclaredPeople, only};
 use crate::state::person_names::is_same;
 use crate::state::provenance::planning::{Doubt, Fact, Finding};
 use crate::state::provenance::{self, Source};
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::{BadgeKind, BadgeState, Person};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,7 +47,7 @@ pub(super) fn recognise_leaver(state: &State, person: &Person) -> Finding {
         return Finding::default();
     }
     let holders = card_ids(person).flat_map(|card| passed_cards::former_holders(state, &card));
-    let has_same_name = |id: &Arc<str>| state.people.get(id).is_some_and(|leaver| are_namesakes(person, leaver));
+    let has_same_name = |id: &PersonId| state.people.get(id).is_some_and(|leaver| are_namesakes(person, leaver));
     let mut matching: Vec<_> = holders.filter(has_same_name).flat_map(|id| provenance::departures(state, &id)).collect();
     if state.provenance.has_absent() {
         matching.extend(traits(state, person).iter().flat_map(|text| provenance::departures(state, text)));
@@ -92,7 +93,7 @@ pub(super) fn find_withdrawn_cards(state: &State, person: &Person) -> Finding {
 /// A source that knows the entries of one human apart decides about each by itself, as a file does.
 pub(super) fn find_leaving_duplicates(state: &State, id: &str, source: &Source, is_missing: bool) -> Finding {
     let Some(leaver) = state.people.get(id) else { return Finding::default() };
-    let is_listed = |id: &Arc<str>| state.feeds_of_people().any(|(key, _)| state.feed_lists(key, id));
+    let is_listed = |id: &PersonId| state.feeds_of_people().any(|(key, _)| state.feed_lists(key, id));
     // Relatives share a last name, and sometimes an address.
     let is_alike =
         |other: &Person| other.user_name().eq_ignore_ascii_case(leaver.user_name()) || full_names_agree(&other.name, &leaver.name);

@@ -10,10 +10,10 @@ use crate::state::person_change::Field;
 use crate::state::provenance::planning::{Doubt, Fact, Finding};
 use crate::state::provenance::{Source, digest};
 use crate::state::record_keys::RENAMED;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// Why a record is skipped.
 const OTHER_NAME: &str = "its id belongs to a person with another name";
@@ -74,7 +74,7 @@ pub(super) fn find_owner(state: &State, key: &str, record: Record) -> Finding {
     Finding { fact, doubts }
 }
 
-pub(super) fn find_former_owners(state: &State, feed: &str, key: &str, id: &Arc<str>) -> Finding {
+pub(super) fn find_former_owners(state: &State, feed: &str, key: &str, id: &PersonId) -> Finding {
     let Some(feed) = state.feeds.get(feed) else { return Finding::default() };
     let named = declared_person(state, feed, id, state.people.find(id)).map_or(id, |person| &person.id);
     let by_id = (!id.is_empty() && feed.keys.of(named).is_empty()).then_some(named);
@@ -96,7 +96,7 @@ pub(super) fn describe_leaver(state: &State, key: &str, id: &str, name: &str) ->
 /// Finds the active people who are named like a leaver, and have no record in the feed.
 pub(super) fn check_namesakes(state: &State, key: &str, pairs: &BTreeSet<u64>) -> Finding {
     let Some(feed) = state.feeds.get(key) else { return Finding::default() };
-    let unlisted = state.people.values().filter(|person| person.is_active() && !feed.records.contains_key(&person.id));
+    let unlisted = state.people.values().filter(|person| person.is_active() && !feed.records.contains_key(person.id.as_str()));
     let alike = unlisted.filter(|person| word_pairs(&person.name).iter().any(|pair| pairs.contains(&digest(pair))));
     let connection = connection_of(key);
     Finding::of_doubts(alike.map(|person| {
@@ -138,7 +138,7 @@ fn compare(state: &State, record: Record, id: &str, has_key: bool, doubts: &mut 
 /// A list can declare a renamed employee a second time, as `twin`, before the feed reports the new address. The record then stays with its
 /// person, who is returned, and the operators are asked.
 fn owner_despite_twin<'a>(state: &'a State, key: &str, record: Record, twin: &Person, doubts: &mut Vec<Doubt>) -> Option<&'a Person> {
-    let feed = state.feeds.get(record.feed).filter(|feed| !feed.records.contains_key(&twin.id))?;
+    let feed = state.feeds.get(record.feed).filter(|feed| !feed.records.contains_key(twin.id.as_str()))?;
     let owner = state.people.get(&feed.keys.get(key)?.person)?;
     let name = record.data.get("name")?.as_str()?;
     let is_renamed = feed.keys.of(&owner.id).len() == 1 && share_a_word(&owner.name, name) && !has_other_name(twin, name);
@@ -154,16 +154,16 @@ fn owner_despite_twin<'a>(state: &'a State, key: &str, record: Record, twin: &Pe
 
 /// Another source may have declared the person under another name, and is then `found`. Records of one feed with different ids stay different
 /// people: a forgotten second account must not keep a leaver active.
-fn declared_person<'a>(state: &'a State, feed: &FeedState, id: &Arc<str>, found: Option<&'a Person>) -> Option<&'a Person> {
-    let is_free = |person: &Arc<str>| {
-        feed.records.get(person).is_none_or(|record| record.is_deleted || record.is_missing)
+fn declared_person<'a>(state: &'a State, feed: &FeedState, id: &PersonId, found: Option<&'a Person>) -> Option<&'a Person> {
+    let is_free = |person: &PersonId| {
+        feed.records.get(person.as_str()).is_none_or(|record| record.is_deleted || record.is_missing)
             || feed.keys.of(person).iter().filter_map(|key| feed.keys.get(key)).any(|record| record.id == *id)
     };
     found.filter(|person| is_free(&person.id)).or_else(|| state.people.find_id(id))
 }
 
 /// Whoever gets the old address of a renamed person must not get that person's access.
-fn was_given_up(feed: &FeedState, id: &Arc<str>) -> bool {
+fn was_given_up(feed: &FeedState, id: &PersonId) -> bool {
     let keys = feed.keys.of(id);
     !keys.is_empty() && keys.iter().filter_map(|key| feed.keys.get(key)).all(|record| record.id != *id)
 }

@@ -9,7 +9,7 @@ use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::identity::{MachineLogin, MachineLoginAnswer};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub(super) fn add(context: &mut ApplyContext, code: &Arc<str>, login: &MachineLo
     Ok(Accepted::Applied)
 }
 
-pub(super) fn answer(context: &mut ApplyContext, code: &Arc<str>, person: &Arc<str>, allow: bool) -> Reply {
+pub(super) fn answer(context: &mut ApplyContext, code: &Arc<str>, person: &PersonId, allow: bool) -> Reply {
     let epoch = context.state.identity.accounts.get(person).map_or(context.state.identity.first_epoch, |account| account.epoch);
     let Some(login) = context.state.identity.machine_logins.get_mut(code) else { return Err(unknown()) };
     let answer = if allow { MachineLoginAnswer::Allowed { person: person.clone(), epoch } } else { MachineLoginAnswer::Refused };

@@ -6,14 +6,13 @@ use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::provenance::ProvidedGroup;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, RoleName};
 use spalla_shared::value::Value;
-use std::sync::Arc;
 
 const GROUPS_MAX: usize = 10_000;
 
 /// Rejected with `limit`.
-pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&ProvidedGroup>, by: &Actor) -> Reply {
+pub(super) fn name(context: &mut ApplyContext, role: &RoleName, group: Option<&ProvidedGroup>, by: &Actor) -> Reply {
     let groups = &mut context.state.provenance.groups;
     let before = match group {
         Some(_) if groups.len() >= GROUPS_MAX && !groups.contains_key(role) => {
@@ -23,7 +22,7 @@ pub(super) fn name(context: &mut ApplyContext, role: &Arc<str>, group: Option<&P
         None => groups.remove(role),
     };
     // A title that an operator has chosen stays.
-    let old_name = before.map_or_else(|| role.clone(), |before| before.name);
+    let old_name = before.map_or_else(|| role.to_text(), |before| before.name);
     if let Some((declared, group)) = context.state.roles.get_mut(role).zip(group)
         && declared.title == old_name
         && group.name != old_name

@@ -10,15 +10,15 @@ use crate::state::identity::ProviderLink;
 use crate::state::person_change::Field;
 use crate::state::provenance::{self, Source};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId, RoleName};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// The account that belongs to `subject`, if it is linked and has these roles already. Then a login changes nothing, and needs no quorum.
-pub fn linked_account<'a>(state: &'a State, subject: &str, roles: &[Arc<str>]) -> Option<(&'a Arc<str>, u64)> {
+pub fn linked_account<'a>(state: &'a State, subject: &str, roles: &[RoleName]) -> Option<(&'a PersonId, u64)> {
     let (person, account) = state.identity.accounts.iter().find(|(_, account)| is_linked(account.provider.as_deref(), subject))?;
     let link = account.provider.as_deref()?;
-    let has = |role: &Arc<str>| state.people.get(person).is_some_and(|known| known.roles.contains(role));
+    let has = |role: &RoleName| state.people.get(person).is_some_and(|known| known.roles.contains(role));
     let is_current = !account.is_blocked && roles.iter().all(has) && link.roles.iter().all(|role| roles.contains(role));
     is_current.then_some((person, account.epoch))
 }
@@ -28,7 +28,7 @@ fn is_linked(link: Option<&ProviderLink>, subject: &str) -> bool {
 }
 
 /// `subject`: the issuer, and the id of the person there. A person who is not declared needs a role from their groups.
-pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &Arc<str>, name: &Arc<str>, roles: &[Arc<str>]) -> Reply {
+pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &PersonId, name: &Arc<str>, roles: &[RoleName]) -> Reply {
     let forbidden = |message: String| Err(Rejection::new("forbidden", message));
     let accounts = &context.state.identity.accounts;
     if accounts.is_empty() {
@@ -53,7 +53,7 @@ pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &Ar
     if roles.is_empty() && !context.state.people.contains_key(&id) {
         return forbidden(format!("{id} has no access: the person is not declared, and their groups have no role here; ask an operator"));
     }
-    let earlier: Vec<Arc<str>> = link.map(|link| link.roles.clone()).unwrap_or_default();
+    let earlier: Vec<RoleName> = link.map(|link| link.roles.clone()).unwrap_or_default();
     set_roles(context, &id, name, &earlier, roles);
     let account = context.state.identity.account_mut(&id);
     account.provider = Some(Box::new(ProviderLink { subject: subject.clone(), roles: roles.to_vec() }));
@@ -61,17 +61,17 @@ pub(super) fn handle(context: &mut ApplyContext, subject: &Arc<str>, person: &Ar
 }
 
 /// Replaces the roles that the person had from their groups. Declared ones remain.
-fn set_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earlier: &[Arc<str>], roles: &[Arc<str>]) {
+fn set_roles(context: &mut ApplyContext, id: &PersonId, name: &Arc<str>, earlier: &[RoleName], roles: &[RoleName]) {
     let is_changed = store_roles(context, id, name, earlier, roles);
     if let Some(person) = context.state.people.get(id).filter(|_| is_changed) {
-        let names = Value::array(person.roles.iter().cloned().map(Value::String).collect());
+        let names = Value::array(person.roles.iter().cloned().map(Value::from).collect());
         context.state.declared_index = context.index;
         context.audit(Actor::user(id), AuditAction::PersonRolesProvided, format!("user:{id}"), Value::object([("roles", names)]));
     }
 }
 
 /// Returns whether the person has changed.
-fn store_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earlier: &[Arc<str>], roles: &[Arc<str>]) -> bool {
+fn store_roles(context: &mut ApplyContext, id: &PersonId, name: &Arc<str>, earlier: &[RoleName], roles: &[RoleName]) -> bool {
     if !context.state.rules().merges_people_by_field() {
         return v2::identity::store_roles(context, id, name, earlier, roles);
     }
@@ -80,6 +80,6 @@ fn store_roles(context: &mut ApplyContext, id: &Arc<str>, name: &Arc<str>, earli
         draft.set(context.state, &Field::Name, Some(name));
     }
     earlier.iter().filter(|role| !roles.contains(role)).for_each(|role| draft.withdraw(context.state, &Field::Role(role.clone())));
-    roles.iter().for_each(|role| draft.set(context.state, &Field::Role(role.clone()), Some(role)));
+    roles.iter().for_each(|role| draft.set(context.state, &Field::Role(role.clone()), Some(role.as_text())));
     draft.commit(context, &Actor::user(id))
 }

@@ -5,7 +5,7 @@ use crate::command::MemberCommand;
 use crate::state::identity::{ApiToken, MachineLogin, MachineLoginAnswer, Passkey};
 use crate::state::roster::{Member, VotingPolicy};
 use crate::{Command, Entry, State, apply};
-use spalla_shared::id::GroupId;
+use spalla_shared::id::{GroupId, RoleName};
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 
@@ -204,7 +204,7 @@ fn the_identity_provider_gives_and_takes_the_roles_of_its_groups() {
         subject: subject.into(),
         person: person.into(),
         name: "".into(),
-        roles: roles.iter().map(|role| Arc::from(*role)).collect(),
+        roles: roles.iter().map(|role| RoleName::from(*role)).collect(),
     };
     let roles = |state: &State, person: &str| state.people[person].roles.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     assert_eq!(send(&mut state, 0, log_in("p 1", "anna", &["guard"])), Err("forbidden".into()), "the first operator needs the setup code");
@@ -212,8 +212,8 @@ fn the_identity_provider_gives_and_takes_the_roles_of_its_groups() {
 
     send(&mut state, 1, log_in("p 1", "anna", &["guard", "host"])).unwrap();
     assert_eq!(roles(&state, "anna"), "host guard");
-    let host = [Arc::from("host")];
-    assert!(linked_account(&state, "p 1", &[Arc::from("host"), Arc::from("guard")]).is_some());
+    let host = [RoleName::from("host")];
+    assert!(linked_account(&state, "p 1", &[RoleName::from("host"), RoleName::from("guard")]).is_some());
     assert!(linked_account(&state, "p 1", &host).is_none(), "she has left a group");
     send(&mut state, 2, log_in("p 1", "anna", &["host"])).unwrap();
     assert_eq!(roles(&state, "anna"), "host");

@@ -2,6 +2,7 @@
 
 use super::{Departure, Source};
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::PersonId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ pub struct Planning {
     pub priority_until: Timestamp,
     /// By id: the leavers whom an entry has changed without a plan. The next planned entry reviews them first.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub unreviewed: BTreeMap<Arc<str>, Review>,
+    pub unreviewed: BTreeMap<PersonId, Review>,
     /// The answers of a plan that is too large for one entry. They are dropped when `index` changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub staged: Option<StagedAnswers>,
@@ -88,7 +89,7 @@ pub struct Finding {
 pub enum Fact {
     /// The person is taken for a leaver, and gets these deactivations in addition to their own.
     Leaver(Vec<Departure>),
-    People(Vec<Arc<str>>),
+    People(Vec<PersonId>),
     Cards(Vec<Arc<str>>),
     Digests(Vec<u64>),
     /// The account was given to somebody else.
@@ -96,11 +97,11 @@ pub enum Fact {
     /// The record keeps its person under a new id.
     Renamed,
     /// The record belongs to this person, and no longer counts for an earlier one.
-    Owner(Arc<str>),
+    Owner(PersonId),
     /// The record is left out. It may be that of `doubted`, who leaves if `is_successor`.
     Skipped {
         problem: Arc<str>,
-        doubted: Option<Arc<str>>,
+        doubted: Option<PersonId>,
         is_successor: bool,
     },
 }
@@ -108,7 +109,7 @@ pub enum Fact {
 /// A task for the operators.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Doubt {
-    pub person: Arc<str>,
+    pub person: PersonId,
     pub text: Arc<str>,
     /// Each full run of a feed finds it again, and only the first time counts.
     pub is_recurring: bool,
@@ -123,7 +124,7 @@ impl Finding {
         Self { fact: None, doubts: doubts.into_iter().collect() }
     }
 
-    pub fn of_people(people: Vec<Arc<str>>) -> Self {
+    pub fn of_people(people: Vec<PersonId>) -> Self {
         if people.is_empty() { Self::default() } else { Self::of(Fact::People(people)) }
     }
 

@@ -422,7 +422,7 @@ impl World {
                 return Err(format!("the history keeps {}", visitor.name));
             }
         }
-        let mut texts = self.mesh.state.people.values().flat_map(|person| [&person.id, &person.name]);
+        let mut texts = self.mesh.state.people.values().flat_map(|person| [person.id.as_text(), &person.name]);
         texts.find(|text| self.is_expired(text)).map_or(Ok(()), |text| Err(format!("the history loses {text}, who is no visitor")))
     }
 

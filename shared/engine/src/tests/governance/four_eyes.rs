@@ -17,7 +17,7 @@ use crate::tests::harness::{Harness, json};
 use crate::{Accepted, Command, Reply, State};
 use rand::RngExt;
 use rand::rngs::StdRng;
-use spalla_shared::id::{Actor, DeviceId, WorkItemId};
+use spalla_shared::id::{Actor, DeviceId, PersonId, RoleName, WorkItemId};
 use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, Day, Direction, Person, Resource, ResourceKey, ResourceKind};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::value::Value;
@@ -60,10 +60,10 @@ const TIMES: [(Day, i64); 3] = [(Day::Mon, 9 * 60), (Day::Mon, 22 * 60), (Day::S
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Power {
     /// A card of the person, at one of the [`TIMES`].
-    Card(Arc<str>, Arc<str>, usize, DeviceId),
+    Card(PersonId, Arc<str>, usize, DeviceId),
     /// A reader, a client or the passes of an area, and in which way.
     Way(String, DeviceId),
-    HasRole(Arc<str>, Arc<str>),
+    HasRole(PersonId, RoleName),
     /// What a role or a service token allows, and whence a connection takes people.
     Authority(String),
 }
@@ -197,7 +197,7 @@ impl World {
         let reply = self.mesh.apply(command).reply;
         let state = &self.mesh.state;
         let (is_feed, is_service) = (by == "feed", ["token:scim", "token:shared"].contains(&by));
-        let is_mapped = |role: &Arc<str>| state.connections.values().flat_map(|hrms| hrms.roles.values().flatten()).any(|own| own == role);
+        let is_mapped = |role: &RoleName| state.connections.values().flat_map(|hrms| hrms.roles.values().flatten()).any(|own| own == role);
         let is_plain = |role: &str| {
             let is_asked = ["operator", "security"].contains(&role);
             !is_asked && permission::role(state, role).allows.iter().all(|verb| [Verb::Approve, Verb::Invite].contains(verb))

@@ -7,7 +7,7 @@ use crate::state::identity::{ApiToken, MachineLogin, MachineLoginAnswer, TokenKi
 use crate::{Command, apply};
 use rand::RngExt;
 use rand::rngs::StdRng;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::{Person, ResourceKind};
 use spalla_shared::semantics::GOVERNANCE;
 use spalla_shared::verb::Verb;
@@ -20,7 +20,7 @@ const STEPS: usize = 120;
 
 #[derive(Clone, Debug)]
 enum Proof {
-    Session { person: Arc<str>, epoch: u64 },
+    Session { person: PersonId, epoch: u64 },
     Token { name: &'static str, hash: Arc<str> },
     Code(Arc<str>),
     Machine(Arc<str>),

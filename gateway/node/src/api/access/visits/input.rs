@@ -9,6 +9,7 @@ use spalla_engine::state::visit::Visitor;
 use spalla_engine::state::visit::name_key;
 use spalla_engine::visits::entry::SERIES_LEN_MAX;
 use spalla_engine::visits::hours::DAYS_MAX;
+use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
@@ -100,12 +101,12 @@ pub fn visitor(new: &NewVisitor) -> Result<Visitor, ApiError> {
 }
 
 /// The active person with this id, address or name, or `Name (id)`. A first or a last name is enough if only one person has it.
-pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Result<Arc<str>, ApiError> {
+pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Result<PersonId, ApiError> {
     let text = line("host", Some(text))?.unwrap_or_default();
     let id = suggested_id(&text);
     let (key, people) = (name_key(&text), || mesh.active_people().filter(|person| is_host(person)));
     let tests: [&dyn Fn(&Person) -> bool; 3] = [
-        &|person| [Some(&person.id), person.contact.get("email")].into_iter().flatten().any(|own| own.eq_ignore_ascii_case(id)),
+        &|person| [Some(person.id.as_text()), person.contact.get("email")].into_iter().flatten().any(|own| own.eq_ignore_ascii_case(id)),
         &|person| !key.is_empty() && name_key(&person.name) == key,
         &|person| !key.is_empty() && name_key(&person.name).split(' ').any(|word| word == key),
     ];

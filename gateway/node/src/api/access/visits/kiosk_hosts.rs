@@ -8,10 +8,9 @@ use spalla_api::access::visits::kiosk::{KioskHost, KioskRegistration};
 use spalla_engine::State;
 use spalla_engine::core::permission;
 use spalla_engine::state::visit::name_key;
-use spalla_shared::id::SiteId;
+use spalla_shared::id::{PersonId, RoleName, SiteId};
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 /// Letters before anything is suggested, so that the tablet is no list of the staff.
 const LETTERS_MIN: usize = 3;
@@ -38,7 +37,7 @@ pub(super) fn suggest(mesh: &State, typed: &str) -> Vec<KioskHost> {
     if found.len() > SUGGESTIONS_MAX { Vec::new() } else { found.iter().map(row).collect() }
 }
 
-pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request: &KioskRegistration) -> Result<Arc<str>, ApiError> {
+pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request: &KioskRegistration) -> Result<PersonId, ApiError> {
     if request.ask_reception {
         return default(mesh, reception, site).ok_or_else(|| refusal("host", "host", "this building has no reception; name the host"));
     }
@@ -50,7 +49,7 @@ pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request
 }
 
 /// The host of visitors who ask for reception. Everybody at reception can answer in their place.
-pub(super) fn default(mesh: &State, reception: &Reception, site: &SiteId) -> Option<Arc<str>> {
+pub(super) fn default(mesh: &State, reception: &Reception, site: &SiteId) -> Option<PersonId> {
     let named = reception.default_host().and_then(|id| mesh.person(id)).filter(|person| is_host(mesh, person));
     let at_desk = || {
         let mut people = mesh.all_people();
@@ -61,7 +60,7 @@ pub(super) fn default(mesh: &State, reception: &Reception, site: &SiteId) -> Opt
 
 /// A tablet must not be asked to admit its own visitors.
 fn is_host(mesh: &State, person: &Person) -> bool {
-    let is_tablet = |role: &Arc<str>| matches!(permission::role(mesh, role).allows[..], [Verb::Kiosk] | [Verb::Start]);
+    let is_tablet = |role: &RoleName| matches!(permission::role(mesh, role).allows[..], [Verb::Kiosk] | [Verb::Start]);
     person.is_active() && !person.roles.iter().any(is_tablet)
 }
 

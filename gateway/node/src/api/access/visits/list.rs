@@ -18,11 +18,10 @@ use spalla_engine::state::journey::VisitKind;
 use spalla_engine::state::visit::name_key;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
-use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::id::{InstanceId, PersonId, SiteId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 const OVERSTAYED: &str = "overstayed";
 const BACK: &str = "back";
@@ -110,7 +109,7 @@ struct Filter<'a> {
     /// `query.code`, as it is stored. Empty if it is no code.
     wanted_code: Option<String>,
     /// The people whose names contain `search`.
-    hosts: BTreeSet<Arc<str>>,
+    hosts: BTreeSet<PersonId>,
     /// Start and end of the days at each building; `None` is for visits at no known one.
     days: BTreeMap<Option<SiteId>, (Timestamp, Timestamp)>,
 }
@@ -153,7 +152,8 @@ impl<'a> Filter<'a> {
     }
 
     fn is_found(&self, visit: &Visit, search: &str) -> bool {
-        let texts = [Some(&visit.visitor.name), visit.visitor.company.as_ref(), visit.host.as_ref(), visit.room.as_ref()];
+        let texts =
+            [Some(&visit.visitor.name), visit.visitor.company.as_ref(), visit.host.as_ref().map(PersonId::as_text), visit.room.as_ref()];
         // People write number plates with and without spaces.
         let compact = |text: &str| folded(text).replace([' ', '-'], "");
         texts.into_iter().flatten().any(|text| folded(text).contains(search))

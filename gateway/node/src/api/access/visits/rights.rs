@@ -6,12 +6,11 @@ use crate::visits::Register;
 use spalla_api::ApiError;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::visit::Visit;
-use spalla_shared::id::InstanceId;
+use spalla_shared::id::{InstanceId, PersonId};
 use spalla_shared::verb::Verb;
-use std::sync::Arc;
 
 pub struct Rights {
-    person: Option<Arc<str>>,
+    person: Option<PersonId>,
     view: Sites,
     start: Sites,
     invite: Sites,

@@ -24,15 +24,15 @@ use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::person_change::{Field, PersonEdit};
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::state::provenance::{self, ProvidedGroup, Source};
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind, Role};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// Characters of `displayName` and `externalId`.
 const NAME_LEN_MAX: usize = 256;
 
-type Ids = BTreeSet<Arc<str>>;
+type Ids = BTreeSet<PersonId>;
 
 pub(super) async fn list(State(app): State<App>, Query(search): Query<Search>) -> Outcome {
     let conditions = search.conditions()?;
@@ -42,7 +42,7 @@ pub(super) async fn list(State(app): State<App>, Query(search): Query<Search>) -
     Ok(search.page(roles.iter().collect(), |role| to_json(&state, role, &search)))
 }
 
-fn matches(state: &spalla_engine::State, role: &Arc<str>, (attribute, value): &Condition) -> bool {
+fn matches(state: &spalla_engine::State, role: &RoleName, (attribute, value): &Condition) -> bool {
     match attribute.as_str() {
         "id" => is_same(role, value),
         "displayname" => is_same(&group_of(state, role).name, value),
@@ -154,7 +154,7 @@ async fn rewrite(
     let all = &current | &waiting;
     let mut removed = if document["members"].is_array() { &all - &ids(&after(&all).0) } else { Ids::new() };
     // A request that also drops a member whom no one can name replaces the whole list.
-    let nobody: Arc<str> = "\0".into();
+    let nobody: PersonId = "\0".into();
     if !ids(&after(&[nobody.clone()].into()).0).contains(&nobody) {
         let state = app.group.state().read();
         removed.retain(|id| waiting.contains(id) || is_given_by_group(&state, id, role));
@@ -215,14 +215,15 @@ fn check_free(state: &spalla_engine::State, name: &str) -> Result<(), Refusal> {
 }
 
 /// The role of a new group: the one with its name, unless that belongs to a group that was renamed.
-fn role_for(state: &spalla_engine::State, name: &str) -> Result<Arc<str>, Refusal> {
+fn role_for(state: &spalla_engine::State, name: &str) -> Result<RoleName, Refusal> {
     check_free(state, name)?;
     let roles = role_names(state);
     let has_no_group = |role: &str| state.provided_group(role).is_none();
     let known = roles.get(name).or_else(|| roles.iter().find(|role| is_same(role, name))).filter(|role| has_no_group(role));
     // An earlier attempt may have declared it.
     let is_own = |role: &str| has_no_group(role) && state.declared_role(role).is_some_and(|declared| *declared.title == *name);
-    Ok(known.cloned().unwrap_or_else(|| free_id(&name.replace(['/', '?', '#', '%'], "-"), |role| !roles.contains(role) || is_own(role))))
+    let new = || free_id(&name.replace(['/', '?', '#', '%'], "-"), |role| !roles.contains(role) || is_own(role));
+    Ok(known.cloned().unwrap_or_else(|| new().into()))
 }
 
 async fn name_group(app: &App, principal: &Principal, role: &str, group: Option<ProvidedGroup>) -> Result<(), ApiError> {
@@ -235,7 +236,7 @@ async fn name_group(app: &App, principal: &Principal, role: &str, group: Option<
 
 /// Removes first, so that a member who cannot be added keeps the role for no one else.
 async fn change_members(app: &App, principal: &Principal, role: &str, added: Ids, removed: Ids) -> Result<(), Refusal> {
-    let role: Arc<str> = role.into();
+    let role: RoleName = role.into();
     let edits = |ids: &Ids, is_given: bool| ids.iter().map(|id| PersonEdit::role(id, &role, is_given)).collect::<Vec<_>>();
     let (removals, additions) = (edits(&removed, false), edits(&added, true));
     for part in removals.chunks(EDITS_MAX) {
@@ -257,7 +258,7 @@ async fn change_members(app: &App, principal: &Principal, role: &str, added: Ids
 }
 
 /// Declared roles, default roles, and other roles of people and groups.
-fn role_names(state: &spalla_engine::State) -> Ids {
+fn role_names(state: &spalla_engine::State) -> BTreeSet<RoleName> {
     let used = state.roles_in_use();
     permission::roles(state)
         .into_iter()
@@ -310,6 +311,7 @@ mod tests {
     use spalla_engine::state::provenance::PersonSources;
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Person;
+    use std::sync::Arc;
 
     #[test]
     fn a_role_without_a_source_belongs_to_the_group_once_the_provider_has_sent_or_listed_the_person() {

@@ -86,7 +86,7 @@ pub fn to_person(user: &Value, known: Person) -> Result<Person, String> {
     let user_name = text(&user["userName"]).ok_or("`userName` is missing")?;
     let mut person = known;
     // As it was sent: a provider that reads another spelling sends its own again.
-    let user_name = Some(user_name).filter(|name| *name != person.id);
+    let user_name = Some(user_name).filter(|name| name != person.id.as_text());
     set(&mut person, Person::USER_NAME, user_name);
     // Left out, they stay as they are when the declaration is applied, which can be after they have changed.
     let department = match user[ENTERPRISE].get("department") {

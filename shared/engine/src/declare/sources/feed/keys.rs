@@ -7,6 +7,7 @@ use crate::people::inquiry;
 use crate::state::feed::FeedState;
 use crate::state::provenance::planning::Fact;
 use crate::state::record_keys::KeyedRecord;
+use spalla_shared::id::PersonId;
 use std::sync::Arc;
 
 /// What the record of somebody who is active means for people.
@@ -35,21 +36,24 @@ pub(super) fn resolve(context: &mut ApplyContext, key: &Arc<str>, record: Record
     Arc::make_mut(&mut feed.keys).insert(key, KeyedRecord { person: person.clone(), id, run: feed.run, is_missing: false });
     let is_oldest = feed.keys.of(&person).first() == Some(key);
     let is_repeated = |digest: u64| digest == record.digest && !feed.is_full;
-    let is_known = feed.records.get(&person).is_some_and(|known| !known.is_deleted && (!is_oldest || is_repeated(known.digest)));
+    let is_known = feed.records.get(person.as_str()).is_some_and(|known| !known.is_deleted && (!is_oldest || is_repeated(known.digest)));
     changes.push(if is_known {
-        FeedChange::Unchanged { id: person }
+        FeedChange::Unchanged { id: person.into() }
     } else {
-        FeedChange::Changed { id: person, digest: record.digest, data: record.data.clone() }
+        FeedChange::Changed { id: person.into(), digest: record.digest, data: record.data.clone() }
     });
     changes
 }
 
 /// What a deleted record means for people.
-pub(super) fn resolve_deleted(context: &mut ApplyContext, feed: &str, key: &Arc<str>, id: &Arc<str>) -> Vec<FeedChange> {
+pub(super) fn resolve_deleted(context: &mut ApplyContext, feed: &str, key: &Arc<str>, id: &PersonId) -> Vec<FeedChange> {
     if let Some(state) = context.state.feeds.get_mut(feed).filter(|state| state.keys.get(key).is_some()) {
         return Vec::from_iter(release(state, key));
     }
-    inquiry::ask_for_people(context, Question::DeletedRecord { feed, key, id }).into_iter().map(|id| FeedChange::Deleted { id }).collect()
+    inquiry::ask_for_people(context, Question::DeletedRecord { feed, key, id })
+        .into_iter()
+        .map(|id| FeedChange::Deleted { id: id.into() })
+        .collect()
 }
 
 /// Gives a key that comes back to its earlier person, unless the account was reused.
@@ -68,5 +72,5 @@ fn release(feed: &mut FeedState, key: &str) -> Option<FeedChange> {
     let has_others = !feed.keys.of(&person).is_empty();
     // Only a full run shows whether the others still exist, and what they say.
     feed.needs_full_run |= has_others;
-    (!has_others).then_some(FeedChange::Deleted { id: person })
+    (!has_others).then_some(FeedChange::Deleted { id: person.into() })
 }

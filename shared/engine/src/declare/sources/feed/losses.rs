@@ -14,9 +14,9 @@ use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::feed::{FeedState, Loss, LossKind, PendingLoss};
 use crate::state::person_change::Field;
+use spalla_shared::id::PersonId;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// So many people can always lose the same role, their department or a card in one run: a small team is a large share of itself.
 const FEW: usize = 3;
@@ -26,7 +26,7 @@ pub(super) fn settle(feed: &Declared, context: &mut ApplyContext) {
     let Some(state) = context.state.feeds.get(&feed.key).filter(|state| !state.losses.is_empty() || !state.wanted_cards.is_empty()) else {
         return;
     };
-    let mut losers: BTreeMap<LossKind, BTreeSet<&Arc<str>>> = BTreeMap::new();
+    let mut losers: BTreeMap<LossKind, BTreeSet<&PersonId>> = BTreeMap::new();
     for (id, losses) in state.losses.iter().filter(|(id, _)| is_active(context.state, id)) {
         losses.iter().filter(|pending| !pending.is_held).for_each(|pending| _ = losers.entry(pending.loss.kind()).or_default().insert(id));
     }
@@ -63,7 +63,7 @@ pub(super) fn confirm(feed: &Declared, context: &mut ApplyContext) {
 /// Applies the losses that are due, and those of people who have left. Holds the others.
 fn apply(feed: &Declared, context: &mut ApplyContext, is_due: impl Fn(&PendingLoss) -> bool) {
     let Some(state) = context.state.feeds.get_mut(&feed.key) else { return };
-    let mut held: BTreeMap<Arc<str>, Vec<PendingLoss>> = BTreeMap::new();
+    let mut held: BTreeMap<PersonId, Vec<PendingLoss>> = BTreeMap::new();
     for (id, losses) in std::mem::take(&mut state.losses) {
         let has_left = !is_active(context.state, &id);
         for pending in losses {
@@ -81,7 +81,7 @@ fn apply(feed: &Declared, context: &mut ApplyContext, is_due: impl Fn(&PendingLo
     hand_over_cards(feed, context);
 }
 
-fn take(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, loss: &Loss) {
+fn take(feed: &Declared, context: &mut ApplyContext, id: &PersonId, loss: &Loss) {
     match loss {
         Loss::Access => return records::deactivate(feed, context, id),
         Loss::Role(role) => _ = feed.change_record(context.state, id, |record| record.roles.retain(|own| own != role)),
@@ -109,7 +109,7 @@ fn hand_over_cards(feed: &Declared, context: &mut ApplyContext) {
 fn holders(state: &State, feed: &FeedState) -> BTreeMap<LossKind, usize> {
     let mut holders = BTreeMap::new();
     for (id, record) in feed.records.iter() {
-        let Some(person) = state.people.get(id).filter(|person| person.is_active()) else { continue };
+        let Some(person) = state.people.get(&**id).filter(|person| person.is_active()) else { continue };
         let cards = (!person.cards.is_empty()).then_some(LossKind::Cards);
         let others = [Some(LossKind::Access), cards, person.department.clone().map(LossKind::Department)];
         for kind in record.roles.iter().cloned().map(LossKind::Role).chain(others.into_iter().flatten()) {

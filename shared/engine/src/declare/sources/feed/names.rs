@@ -48,7 +48,7 @@ pub(super) fn check_orphans(context: &mut ApplyContext, key: &str) {
         return;
     }
     let retired = state.feeds.iter().filter(|(other, _)| state.is_feed_retired(other)).flat_map(|(_, feed)| feed.records.iter());
-    let people = retired.filter(|(_, record)| !record.is_deleted).filter_map(|(id, _)| state.people.get(id));
+    let people = retired.filter(|(_, record)| !record.is_deleted).filter_map(|(id, _)| state.people.get(&**id));
     let orphans = people.filter(|person| person.is_active() && !state.feeds.keys().any(|other| state.feed_lists(other, &person.id)));
     let orphans: Vec<_> = orphans.map(|person| (person.id.clone(), label(person))).collect();
     for (id, who) in orphans {

@@ -16,6 +16,7 @@ use crate::state::pending_change::Change;
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
 use crate::state::provenance::planning::Fact;
 use spalla_shared::connector::Missing;
+use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -26,7 +27,8 @@ const DEPARTMENT_LEN_MAX: usize = 200;
 
 pub(super) fn apply(feed: &Declared, context: &mut ApplyContext, change: &FeedChange) {
     let FeedChange::Changed { id, digest, data } = change else { return apply_matched(feed, context, change) };
-    let record = Record { feed: &feed.key, id, digest: *digest, data };
+    let person_id = PersonId::from(id.clone());
+    let record = Record { feed: &feed.key, id: &person_id, digest: *digest, data };
     let Some(Fact::Skipped { problem, doubted, is_successor }) = inquiry::ask(context, Question::Record { record }) else {
         return apply_matched(feed, context, change);
     };
@@ -51,12 +53,12 @@ fn apply_matched(feed: &Declared, context: &mut ApplyContext, change: &FeedChang
             state.missing.remove(id);
             state.retain_losses_of(id, |pending| pending.loss != Loss::Access);
         }
-        FeedChange::Changed { id, digest, data } => update(feed, context, id, *digest, data),
-        FeedChange::Deleted { id } | FeedChange::Closed { id, .. } => note_deactivation(feed, context, id),
+        FeedChange::Changed { id, digest, data } => update(feed, context, &id.clone().into(), *digest, data),
+        FeedChange::Deleted { id } | FeedChange::Closed { id, .. } => note_deactivation(feed, context, &id.clone().into()),
         FeedChange::Keyed { key, id, digest, data } => {
             let changes = match data {
-                Some(data) => keys::resolve(context, key, Record { feed: &feed.key, id, digest: *digest, data }),
-                None => keys::resolve_deleted(context, &feed.key, key, id),
+                Some(data) => keys::resolve(context, key, Record { feed: &feed.key, id: &id.clone().into(), digest: *digest, data }),
+                None => keys::resolve_deleted(context, &feed.key, key, &id.clone().into()),
             };
             changes.iter().for_each(|change| apply_matched(feed, context, change));
         }
@@ -65,7 +67,7 @@ fn apply_matched(feed: &Declared, context: &mut ApplyContext, change: &FeedChang
 }
 
 /// The feed no longer lists the person. If another one does, they may have moved there, and the operators decide.
-pub(super) fn remove(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, is_known_elsewhere: bool) {
+pub(super) fn remove(feed: &Declared, context: &mut ApplyContext, id: &PersonId, is_known_elsewhere: bool) {
     if feed.feed.missing == Some(Missing::Delete) {
         return deactivate(feed, context, id);
     }
@@ -81,20 +83,20 @@ pub(super) fn remove(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>,
 }
 
 /// The card of somebody else must change hands in the other system first.
-pub(super) fn may_have_card(state: &State, person: &Arc<str>, card: &str) -> bool {
+pub(super) fn may_have_card(state: &State, person: &PersonId, card: &str) -> bool {
     BadgeKind::Card.id_of(card).is_some_and(|id| lookup::holders(state, &id, state.clock).iter().all(|holder| holder == person))
 }
 
 /// A deactivation counts once: whom an operator has brought back stays, although each full run repeats it.
-fn note_deactivation(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>) {
+fn note_deactivation(feed: &Declared, context: &mut ApplyContext, id: &PersonId) {
     let is_active = context.state.people.get(id).map(Person::is_active);
     let Some(state) = context.state.feeds.get_mut(&feed.key) else { return };
-    state.missing.remove(id);
-    if state.records.get(id).is_some_and(|known| known.is_deactivated) {
+    state.missing.remove(id.as_str());
+    if state.records.get(id.as_str()).is_some_and(|known| known.is_deactivated) {
         return;
     }
     if is_active.is_some() {
-        let known = Arc::make_mut(&mut state.records).entry(id.clone()).or_default();
+        let known = Arc::make_mut(&mut state.records).entry(id.to_text()).or_default();
         (known.run, known.is_missing) = (state.run, false);
     }
     if is_active != Some(true) {
@@ -106,14 +108,14 @@ fn note_deactivation(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>)
     }
 }
 
-pub(super) fn deactivate(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>) {
+pub(super) fn deactivate(feed: &Declared, context: &mut ApplyContext, id: &PersonId) {
     let mut draft = Draft::new(context.state, id, feed.source());
     draft.deactivate(false);
     feed.change_record(context.state, id, |record| (record.is_deleted, record.is_deactivated) = (true, true));
     draft.commit_if_declared(context, &feed.actor());
 }
 
-fn update(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, digest: u64, record: &Value) {
+fn update(feed: &Declared, context: &mut ApplyContext, id: &PersonId, digest: u64, record: &Value) {
     let state = &*context.state;
     let is_out = state.people.get(id).is_some_and(|person| !person.is_active());
     let mut draft = Draft::new(state, id, feed.source());
@@ -142,8 +144,8 @@ fn update(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, digest: u6
     }
 
     let Some(state) = context.state.feeds.get_mut(&feed.key) else { return };
-    state.missing.remove(id);
-    Arc::make_mut(&mut state.records).insert(id.clone(), KnownRecord { digest, run: state.run, roles, ..KnownRecord::default() });
+    state.missing.remove(id.as_str());
+    Arc::make_mut(&mut state.records).insert(id.to_text(), KnownRecord { digest, run: state.run, roles, ..KnownRecord::default() });
     let earlier = state.losses.remove(id).unwrap_or_default();
     let pending = |loss: Loss| PendingLoss { is_held: earlier.iter().any(|known| known.is_held && known.loss == loss), loss };
     if !losses.is_empty() {
@@ -157,7 +159,7 @@ fn update(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>, digest: u6
 
 /// A return also brings back the roles that the feed does not give, so it can need an approval. If it cannot be proposed, the next full run
 /// tries again.
-fn bring_back(feed: &Declared, context: &mut ApplyContext, id: &Arc<str>) {
+fn bring_back(feed: &Declared, context: &mut ApplyContext, id: &PersonId) {
     let mut draft = Draft::new(context.state, id, feed.source());
     draft.activate();
     let change = PeopleChange { source: feed.source(), edits: vec![PersonEdit { active: Some(true), ..PersonEdit::of(id) }] };
@@ -221,12 +223,12 @@ fn set_cards(state: &State, draft: &mut Draft, reported: &[Value], losses: &mut 
 }
 
 /// Returns the roles that the person has from this feed afterwards.
-fn set_roles(feed: &Declared, state: &State, draft: &mut Draft, record: &Value, losses: &mut Vec<Loss>) -> Vec<Arc<str>> {
+fn set_roles(feed: &Declared, state: &State, draft: &mut Draft, record: &Value, losses: &mut Vec<Loss>) -> Vec<RoleName> {
     let groups = record.get("groups").and_then(Value::as_array).unwrap_or_default();
-    let given: BTreeSet<&Arc<str>> = groups.iter().filter_map(Value::as_str).flat_map(|group| feed.roles_of(group)).collect();
-    given.iter().for_each(|role| draft.set(state, &Field::Role((*role).clone()), Some(*role)));
-    let mut roles: Vec<Arc<str>> = given.iter().map(|role| (*role).clone()).collect();
-    let known = state.feeds.get(&feed.key).and_then(|known| known.records.get(&draft.person().id));
+    let given: BTreeSet<&RoleName> = groups.iter().filter_map(Value::as_str).flat_map(|group| feed.roles_of(group)).collect();
+    given.iter().for_each(|role| draft.set(state, &Field::Role((*role).clone()), Some(role.as_text())));
+    let mut roles: Vec<RoleName> = given.iter().map(|role| (*role).clone()).collect();
+    let known = state.feeds.get(&feed.key).and_then(|known| known.records.get(draft.person().id.as_str()));
     for role in known.into_iter().flat_map(|known| &known.roles).filter(|role| !given.contains(role)) {
         let field = Field::Role(role.clone());
         if !draft.person().roles.contains(role) || draft.is_given_by_another(state, &field) {
