@@ -169,6 +169,9 @@ pub struct SiteSummary {
     #[serde(default)]
     pub oldest_work_item_at: Option<Timestamp>,
     pub alarms_open: u32,
+    /// The problems of this building, and those of no building in particular. `None`: the gateway does not report them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problems: Option<Vec<crate::health::Problem>>,
     pub outbox_depth: u64,
     /// This gateway's clock minus the timestamp that the leader gave the newest entry, milliseconds.
     pub clock_skew_ms: i64,

@@ -18,6 +18,7 @@ pub mod event;
 pub mod expression;
 pub mod flow;
 pub mod freshness;
+pub mod health;
 pub mod id;
 pub mod json_pointer;
 pub mod moment;

@@ -54,6 +54,7 @@ mod outside_text;
 mod pages;
 mod parser_fuzz;
 mod policies;
+mod problems;
 mod provisioning;
 mod repeated_answers;
 mod restored_doors;

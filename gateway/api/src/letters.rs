@@ -9,7 +9,11 @@ pub struct Letters {
     pub badge: BadgeWriter,
     pub login: LoginLetter,
     pub work: WorkLetter,
+    pub problem: ProblemWriter,
 }
+
+/// What is wrong, and the next step.
+pub type ProblemWriter = fn(language: &str, &spalla_shared::health::Problem) -> (String, String);
 
 /// Subject and text of the mail with a login link, which follows the text. `None`: there are no texts in this language.
 pub type LoginLetter = fn(language: &str, organisation: &str, person: &str, valid_days: u64) -> Option<(String, String)>;

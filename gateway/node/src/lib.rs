@@ -24,6 +24,7 @@ pub mod lists;
 pub mod mesh;
 mod mode_report;
 mod plain_text;
+pub mod problem_list;
 mod provisioning;
 mod reported_lockdowns;
 pub mod run;

@@ -64,6 +64,7 @@ mod people_import;
 mod people_invitations;
 mod person_roles;
 mod person_suggestions;
+mod problems;
 mod qr;
 mod reports;
 mod requests;
@@ -102,8 +103,13 @@ use spalla_api::letters::Letters;
 use spalla_shared::verb::Verb;
 
 /// The words of the mails that gateways send.
-pub const LETTERS: Letters =
-    Letters { visit: visit_mail::write, badge: visit_mail::badge, login: translations::login_letter, work: work_mail::write };
+pub const LETTERS: Letters = Letters {
+    visit: visit_mail::write,
+    badge: visit_mail::badge,
+    login: translations::login_letter,
+    work: work_mail::write,
+    problem: problems::write,
+};
 
 #[derive(Clone)]
 pub struct Ui {

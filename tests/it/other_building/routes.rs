@@ -158,7 +158,7 @@ pub const SHARED: &str = "
     ListBlocks ListWatchEntries AddWatchEntry ListSchedules ListHolidayCalendars ListAccessGroups ListGroupMembers ListDepartments
     ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
     CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
-    ListDeviceTypes ShowDeviceAuthority ShowOverview
+    ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh

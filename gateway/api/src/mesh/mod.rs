@@ -6,7 +6,15 @@ pub mod change_stream;
 pub mod member_status;
 pub mod members;
 pub mod overview;
+pub mod problems;
 pub mod status;
 
-pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] =
-    &[backup::ENDPOINTS, certificates::ENDPOINTS, change_stream::ENDPOINTS, members::ENDPOINTS, overview::ENDPOINTS, status::ENDPOINTS];
+pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
+    backup::ENDPOINTS,
+    certificates::ENDPOINTS,
+    change_stream::ENDPOINTS,
+    members::ENDPOINTS,
+    overview::ENDPOINTS,
+    problems::ENDPOINTS,
+    status::ENDPOINTS,
+];

@@ -15,6 +15,7 @@ pub mod mesh;
 mod outside_text;
 mod pagination;
 pub mod people;
+pub mod problems;
 pub mod records;
 mod request_span;
 pub mod resources;
@@ -35,6 +36,7 @@ use crate::effects::Connections;
 use crate::ingress::{ClientAuditBuffer, RecentCards};
 use crate::mesh::members::Members;
 use crate::mesh::secrets::badge_key::BadgeKey;
+use crate::problem_list::{DeclaredProblems, ProblemList};
 use crate::provisioning::system_codes::SystemCodes;
 use crate::webhooks::Webhooks;
 use axum::extract::Request;
@@ -87,6 +89,9 @@ pub struct App {
     /// Denied requests, for the audit trail.
     pub denials: Arc<ClientAuditBuffer>,
     pub write_login_mail: spalla_api::letters::LoginLetter,
+    pub write_problem: spalla_api::letters::ProblemWriter,
+    pub problems: ProblemList,
+    pub declared_problems: Arc<parking_lot::Mutex<DeclaredProblems>>,
     pub started: Instant,
 }
 
@@ -121,6 +126,7 @@ fn routes() -> Routes {
         flows::routes(),
         mesh::routes(),
         people::routes(),
+        problems::routes(),
         records::routes(),
         resources::routes(),
         systems::routes(),

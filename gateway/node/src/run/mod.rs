@@ -18,7 +18,6 @@ use crate::devices::driver_services::DriverServices;
 use crate::devices::hub::{DeviceHub, DeviceOptions};
 use crate::devices::mqtt::tls_reload::TlsReloader;
 use crate::devices::mqtt::{LoginOptions, MqttDriver};
-use crate::devices::telemetry::Telemetry;
 use crate::effects::deferred_mail::DeferredMail;
 use crate::effects::feeds::read_feeds;
 use crate::effects::mail_server::MailSettings;
@@ -294,7 +293,14 @@ async fn serve(
         tokio::spawn(tasks.supervise("start of groups", group_tasks.run(tasks.child(), mesh.groups_started(), group_shutdown_rx)));
 
     let (cloud_requests_tx, cloud_requests) = mpsc::channel(CLOUD_REQUESTS_MAX);
-    let uplinks = start_uplinks(&config, &mesh, [&group, &site_group], &telemetry, &cloud_requests_tx, &certificate_expires_at, &tasks)?;
+    let problems = crate::problem_list::ProblemList::default();
+    let summarised = Arc::new(uplink::TelemetrySource {
+        groups: [group.clone(), site_group.clone()],
+        site: config.site.clone(),
+        telemetry: telemetry.clone(),
+        problems: problems.clone(),
+    });
+    let uplinks = start_uplinks(&config, &mesh, [&group, &site_group], &summarised, &cloud_requests_tx, &certificate_expires_at, &tasks)?;
 
     // Badges.
     let printers =
@@ -356,10 +362,14 @@ async fn serve(
         badge_key,
         denials: ingress.client_audit.clone(),
         write_login_mail: interface.letters.login,
+        write_problem: interface.letters.problem,
+        problems,
+        declared_problems: Arc::default(),
         started: Instant::now(),
     };
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn("forwarded roll call links", api::access::muster_links::serve_forwarded(app.clone()));
+    tasks.spawn("problems", api::problems::watch_problems(app.clone()));
     tasks.spawn("pictures of alarms", api::devices::alarms::take_pictures(app.clone()));
     tasks.spawn_on(requests, "requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
     let proxies = spalla_service::proxy::Proxies::new(&config.api.trusted_proxies, config.api.url.as_deref());
@@ -428,13 +438,13 @@ fn start_uplinks(
     config: &Arc<Config>,
     mesh: &Arc<Mesh>,
     groups: [&GroupRef; 2],
-    telemetry: &Arc<Telemetry>,
+    source: &Arc<uplink::TelemetrySource>,
     requests: &mpsc::Sender<uplink::IncomingRequest>,
     certificate_expires_at: &watch::Receiver<Option<Timestamp>>,
     owner: &Tasks,
 ) -> Result<Vec<RunningUplink>> {
     let [group, site_group] = groups;
-    let maker = summaries::summary_maker(config, group, groups, telemetry);
+    let maker = summaries::summary_maker(config, group, source);
     mesh.register(summaries::PREFIX, Arc::new(summaries::SummaryService(maker.clone())));
     let Some(cloud) = &config.cloud else { return Ok(Vec::new()) };
     let options = |mesh: String| uplink::UplinkOptions {
@@ -447,7 +457,7 @@ fn start_uplinks(
         uses_old_names: spalla_compat::uses_old_names(&config.data),
     };
     let peers = Arc::new(summaries::PeerSummaryCollector { mesh: Arc::downgrade(mesh), config: config.clone() });
-    let site_maker = summaries::summary_maker(config, site_group, groups, telemetry);
+    let site_maker = summaries::summary_maker(config, site_group, source);
     // The cloud treats the site group as a separate mesh.
     let site_mesh = format!("{}~{}", config.mesh, config.site);
     Ok(vec![

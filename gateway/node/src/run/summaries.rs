@@ -2,7 +2,6 @@
 //! collects them.
 
 use crate::config::Config;
-use crate::devices::telemetry::Telemetry;
 use crate::uplink::{PeerSummaries, SummaryBuilder, TelemetrySource, Timings};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -20,10 +19,9 @@ pub const PREFIX: &str = "summary";
 /// A site that does not respond in this time is omitted; its last summary stays retained at the cloud broker.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// `group`: the one that reports the summary. `groups`: the mesh group and the group of the site.
-pub fn summary_maker(config: &Config, group: &GroupRef, groups: [&GroupRef; 2], telemetry: &Arc<Telemetry>) -> Arc<SummaryBuilder> {
-    let source = Arc::new(TelemetrySource { telemetry: telemetry.clone(), groups: groups.map(Clone::clone), site: config.site.clone() });
-    Arc::new(SummaryBuilder::new(group.clone(), config.site.clone(), source, Arc::new(wall_now), Timings::default()))
+/// `group`: the one that reports the summary.
+pub fn summary_maker(config: &Config, group: &GroupRef, source: &Arc<TelemetrySource>) -> Arc<SummaryBuilder> {
+    Arc::new(SummaryBuilder::new(group.clone(), config.site.clone(), source.clone(), Arc::new(wall_now), Timings::default()))
 }
 
 /// Requests the summary of the site of another gateway.

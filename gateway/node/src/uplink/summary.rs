@@ -5,6 +5,7 @@ use super::{Now, Timings};
 use crate::devices::telemetry::{Quality, Telemetry};
 use crate::ingress::log_offset::offset_between;
 use crate::mode_report;
+use crate::problem_list::ProblemList;
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use spalla_consensus::GroupRef;
@@ -13,6 +14,7 @@ use spalla_engine::doors::modes::summary::locked_since;
 use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::record::InstanceStatus;
 use spalla_shared::cloud_messages::{Aggregate, Doors, ModeReport, SiteSummary};
+use spalla_shared::health::Problem;
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -25,6 +27,8 @@ const WINDOW_MS: i64 = 60_000;
 /// Most sensors per site, whose message then stays below 128 KiB at about 120 bytes each. Further ones, in order of their names, are
 /// omitted.
 const SENSORS_MAX: usize = 1000;
+/// The most severe problems that a summary has, at up to 2 KB each.
+const PROBLEMS_MAX: usize = 30;
 /// In a lockdown or a fire release, an unchanged summary is repeated this often, so that the cloud soon notices that it is out of date.
 const EMERGENCY_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -45,6 +49,7 @@ pub struct LocalCounts {
     pub doors: Doors,
     pub devices_live: u32,
     pub devices_stale: u32,
+    pub problems: Option<Vec<Problem>>,
 }
 
 /// Fetches the summaries of the other sites from their gateways. Sites that do not answer are omitted.
@@ -141,6 +146,7 @@ fn summary_from_state(state: &State, node: NodeId, site: &SiteId, counts: LocalC
         occupancy: counts.occupancy,
         locked_since: counts.locked_since,
         modes: counts.modes,
+        problems: counts.problems,
         devices_live: counts.devices_live,
         devices_stale: counts.devices_stale,
         instances_running: to_u32(state.open_instances().filter(|instance| is_open(instance.status)).count()),
@@ -177,6 +183,7 @@ pub struct TelemetrySource {
     pub groups: [GroupRef; 2],
     pub site: SiteId,
     pub telemetry: Arc<Telemetry>,
+    pub problems: ProblemList,
 }
 
 impl SummarySource for TelemetrySource {
@@ -194,6 +201,8 @@ impl SummarySource for TelemetrySource {
             }
         }
         counts.locked_since = locked_since(&self.groups[1].state().read());
+        let is_here = |problem: &Problem| problem.site.as_ref().is_none_or(|site| *site == self.site);
+        counts.problems = self.problems.latest().map(|all| all.into_iter().filter(is_here).take(PROBLEMS_MAX).collect());
         counts.modes = mode_report::of(&self.groups[1]);
         for view in self.telemetry.snapshot(now).into_values() {
             let live =

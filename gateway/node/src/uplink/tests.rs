@@ -335,10 +335,13 @@ fn a_summary_counts_the_devices_of_its_site_and_only_live_readings() {
     report("hq/counter-2", "occupancy", Value::Int(3), 9_900);
     let leadership = watch::Sender::new(Leadership::default());
     let group: GroupRef = Arc::new(SharedGroup { log, id: GroupId::mesh(), node: NodeId(1), leadership });
-    let view = TelemetrySource { groups: [group.clone(), group], site: "hq".into(), telemetry };
+    let view = TelemetrySource { groups: [group.clone(), group], site: "hq".into(), telemetry, problems: Default::default() };
     let doors = spalla_shared::cloud_messages::Doors { open: 1, forced: 0, held: 1 };
     let counts = view.counts(Timestamp(10_000));
-    assert_eq!(counts, LocalCounts { occupancy: 15, locked_since: None, modes: None, doors, devices_live: 2, devices_stale: 1 });
+    assert_eq!(
+        counts,
+        LocalCounts { occupancy: 15, locked_since: None, modes: None, doors, devices_live: 2, devices_stale: 1, problems: None }
+    );
     assert!(view.sensors(Timestamp(0), Timestamp(10_000)).contains_key("hq/counter-1/occupancy"));
 }
 

@@ -1,0 +1,45 @@
+//! What a source of problems is, and what it is given.
+
+use crate::api::App;
+use spalla_engine::State;
+use spalla_shared::health::{Problem, ProblemKind};
+use spalla_shared::id::{NodeId, SiteId};
+
+/// Says what is wrong now. It remembers nothing: a problem ends when its source no longer returns it. It runs every few seconds, on a thread
+/// that may block, and must lock the state of one group at a time.
+pub struct Source {
+    pub kinds: &'static [ProblemKind],
+    pub find: Find,
+}
+
+#[derive(Clone, Copy)]
+pub enum Find {
+    /// Each gateway runs it, about itself and its own building.
+    AtEachGateway(fn(&App) -> Vec<Problem>),
+    /// The gateway that puts the list together runs it, after it has asked the others.
+    InMesh(fn(&Survey) -> Vec<Problem>),
+    /// It reads only what is declared in the mesh group, and runs only after that has changed.
+    InDeclarations(fn(&State) -> Vec<Problem>),
+}
+
+pub struct Survey {
+    pub app: App,
+    /// All members of the mesh, also this gateway.
+    pub gateways: Vec<AskedGateway>,
+}
+
+#[derive(Clone, Debug)]
+pub struct AskedGateway {
+    pub node: NodeId,
+    pub site: SiteId,
+    pub answer: Answer,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// It has listed its problems.
+    Listed,
+    /// It responds, but lists no problems, because it is still starting or runs an older release.
+    Refused,
+    Silent,
+}

@@ -1,0 +1,19 @@
+//! Every source of problems has a file here, and a line in [`SOURCES`].
+
+mod disk;
+mod gateways;
+
+use super::source::Source;
+use spalla_shared::health::ProblemKind;
+
+pub const SOURCES: &[Source] = &[
+    // The machine of a gateway.
+    disk::SOURCE,
+    // The mesh.
+    gateways::SOURCE,
+    // What is declared.
+];
+
+pub fn kinds() -> impl Iterator<Item = &'static ProblemKind> {
+    SOURCES.iter().flat_map(|source| source.kinds)
+}

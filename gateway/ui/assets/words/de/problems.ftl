@@ -1,0 +1,19 @@
+# Each kind of problem has what is wrong, and the next step.
+
+# The machine of a gateway
+problem-disk-low = Die Festplatte in { $place } wird voll
+problem-disk-low-step = Gateway { $gateway } hat weniger als { $percent } % frei. Schaffen Sie Platz, oder bewahren Sie weniger Verlauf auf.
+problem-disk-nearly-full = Die Festplatte in { $place } ist fast voll
+problem-disk-nearly-full-step = Gateway { $gateway } hat weniger als { $percent } % frei. Schaffen Sie jetzt Platz: Unter 5 % wird der Verlauf vorzeitig gelöscht.
+
+# The mesh
+problem-building-silent = { $place } antwortet nicht
+problem-building-silent-step = Bitten Sie jemanden vor Ort, Strom und Netzwerk des Gateways zu prüfen.
+problem-gateway-silent = Gateway { $gateway } in { $place } antwortet nicht
+problem-gateway-silent-step = Prüfen Sie Strom und Netzwerk, bevor ein weiteres ausfällt.
+problem-witness-silent = Der Zeuge antwortet nicht
+problem-witness-silent-step = Starten Sie ihn wieder. Ohne ihn stoppt der Ausfall eines Gebäudes alle Änderungen.
+problem-not-listed = Gateway { $gateway } in { $place } meldet seine Probleme nicht
+problem-not-listed-step = Es startet gerade oder hat eine ältere Version. Aktualisieren Sie es.
+
+# What is declared

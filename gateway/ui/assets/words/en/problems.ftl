@@ -1,0 +1,19 @@
+# Each kind of problem has what is wrong, and the next step.
+
+# The machine of a gateway
+problem-disk-low = The disk at { $place } is filling up
+problem-disk-low-step = Gateway { $gateway } has less than { $percent } % free. Free some space, or keep less history.
+problem-disk-nearly-full = The disk at { $place } is nearly full
+problem-disk-nearly-full-step = Gateway { $gateway } has less than { $percent } % free. Free some space now: below 5 %, history is deleted before its time.
+
+# The mesh
+problem-building-silent = { $place } does not answer
+problem-building-silent-step = Ask somebody there to check the power and the network of the gateway.
+problem-gateway-silent = Gateway { $gateway } at { $place } does not answer
+problem-gateway-silent-step = Check power and network before another one fails.
+problem-witness-silent = The witness does not answer
+problem-witness-silent-step = Start it again. Without it, the failure of one building stops all changes.
+problem-not-listed = Gateway { $gateway } at { $place } does not report its problems
+problem-not-listed-step = It is starting, or runs an older release. Upgrade it.
+
+# What is declared
