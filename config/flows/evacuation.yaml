@@ -1,4 +1,4 @@
-# A confirmed fire evacuates its building and the others in the setting `buildings`; by default, all. Each building is made safe by a flow of its
+# A confirmed fire evacuates its building, and the others that the setting `buildings` chooses. Each building is made safe by a flow of its
 # own. Everybody who may be inside gets a message; the roll call shows who was not reached. People check in at the muster points or
 # are marked on the roll call, and missing people are searched for. The doors return to their schedule after the all-clear.
 # Every alarm releases the doors, so this flow must not be a singleton. An alarm for buildings that are being evacuated does nothing else,
@@ -7,7 +7,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: evacuation
-  version: '3.1.0'
+  version: '4.0.0'
   title: Fire evacuation
   summary: A confirmed fire releases the doors, counts the people at the muster points, and waits for the all-clear.
   tags: { form: evacuation }
@@ -25,7 +25,7 @@ document:
             description: 'Without a choice, every device counts whose type can confirm a fire.' }
         buildings:
           { order: 2, type: array, uniqueItems: true, items: { format: site }, title: Buildings that are evacuated with this one,
-            description: 'Without a choice, a fire here evacuates all buildings. To evacuate this building alone, choose only it.' }
+            description: 'Without a choice, a fire evacuates only its own building.' }
         approvals: { order: 3, type: integer, minimum: 1, maximum: 32, default: 2, title: People who must give the all-clear }
         fire_chiefs: { order: 4, format: role, default: guard, title: Role of the fire chiefs }
         guards: { order: 5, format: role, default: guard, title: Role of the guards }
@@ -58,15 +58,14 @@ use:
           - noteFailure:
               set: '${ { failed: .doors } }'
 do:
-  # `.sites` has each building with a device, also one that is not declared. The command only keeps the list of devices short.
+  # Only `.evacuated` is used. The command keeps the list of devices short.
   - listBuildings:
       call: device.list:1.0.0@default
       with: { command: recallToGround }
       output:
         as: >-
           (.evacuated // []) as $evacuated
-          | (if ($settings.buildings // []) == [] then .sites + ($sites | keys) - (["witness"] - .sites) else $settings.buildings end)
-          | (. + [$site // empty] | unique)
+          | (($settings.buildings // []) + [$site // empty] | unique)
           | { alarmed: ., buildings: (if . - $evacuated == [] then [] else . end) }
   - capture:
       set:
@@ -202,21 +201,22 @@ do:
                             switch:
                               - noneMissing: { when: ($context.missing | length) == 0, then: exit }
                               - someMissing: { then: collect }
+                        # Another building must not call the search off.
                         - collect:
                             listen:
                               to:
                                 any:
                                   - with:
                                       type: spalla.device.checkin
-                                      source: '${ startswith("/sites/") }'
+                                      source: '${ startswith("/sites/") and (split("/")[2] | IN($context.buildings[])) }'
                                   - with:
                                       type: spalla.site.roll-call-finished
-                                      source: '${ startswith("/sites/") }'
+                                      source: '${ startswith("/sites/") and (split("/")[2] | IN($context.buildings[])) }'
                                       # A late one may be about an earlier fire.
                                       historical: ${ . != true }
                                   - with:
                                       type: spalla.site.roll-call-marked
-                                      source: '${ startswith("/sites/") }'
+                                      source: '${ startswith("/sites/") and (split("/")[2] | IN($context.buildings[])) }'
                                 until: ($context.missing | length) == 0
                             foreach:
                               item: checkin

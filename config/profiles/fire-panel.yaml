@@ -1,4 +1,4 @@
-# `fire-confirmed` starts the evacuation of all buildings.
+# `fire-confirmed` starts the fire release and the evacuation of its building.
 kind: profile
 name: fire-panel
 version: 1

@@ -198,6 +198,21 @@ expect:
   deviceCommands: { resume: 3 }
   running: 0
 ---
+scenario: Without a choice of buildings, a fire releases its own, and no other building ends its roll call
+given:
+  resources: [ ../flows, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+when:
+  - event: { type: spalla.device.passed, source: /sites/plant/devices/turnstile-1, data: { personId: paul, direction: in } }
+  - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: {} }
+  - event: { type: spalla.device.checkin, source: /sites/hq/devices/muster-1, data: { personId: paul } }
+  - event: { type: spalla.site.roll-call-marked, source: /sites/hq, data: { safe: [ paul ], notSafe: [] } }
+  - event: { type: spalla.site.roll-call-finished, source: /sites/hq, data: { safe: [ paul ] } }
+expect:
+  instance: evacuation
+  at: [ collect, tenMinutes ]
+  deviceCommands: { release: 4, recallToGround: 1 }
+  emitted: [ { type: spalla.site.evacuating, data: { buildings: [ plant ] } } ]
+---
 scenario: Only the chosen panel starts it, and only the chosen buildings are evacuated
 given:
   resources: [ ../flows, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml ]
@@ -214,7 +229,7 @@ expect:
 scenario: 'The flow of a building cannot start: the others are still tried, and the fire chiefs learn of each'
 given:
   resources: [ ../flows, ../three-buildings/devices.yaml, ../pools.yaml, ../people.yaml ]
-  settings: { evacuate-building: { fire_wardens: null } }
+  settings: { evacuation: { buildings: [ depot, hq, plant ] }, evacuate-building: { fire_wardens: null } }
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
 expect:

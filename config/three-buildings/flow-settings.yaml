@@ -3,6 +3,7 @@ kind: settings
 flow: spalla/evacuation
 values:
   fire_chiefs: fire-chief
+  buildings: [ depot, hq, plant ]
 ---
 kind: settings
 flow: spalla/evacuate-building

@@ -79,6 +79,8 @@ pub const STORED_FILES: u32 = 3;
 pub const STAND_INS: u32 = 3;
 /// Commands carry the result of the guesses about who is the same person.
 pub const PLANS: u32 = 4;
+/// The command `ForwardEvent`, with which a site group can take an event before the mesh group.
+pub const SITE_FIRST: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///

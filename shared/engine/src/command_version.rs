@@ -39,6 +39,7 @@ impl Command {
             Self::Site(command) => match command {
                 SiteCommand::Mirror { semantics, .. } => *semantics,
                 SiteCommand::KnownContacts { .. } => spalla_shared::semantics::DOORS,
+                SiteCommand::ForwardEvent { .. } => spalla_shared::semantics::SITE_FIRST,
                 SiteCommand::RenewOfflineLease { .. } | SiteCommand::OfflineEvent { .. } | SiteCommand::RemoveNodes { .. } => BASELINE,
             },
             Self::Operator { action, .. } => match action {

@@ -114,7 +114,7 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
     mesh.start_all();
     mesh.wait_ready().await;
     let node = &mesh.nodes[0];
-    for text in [RESOURCES, "{ kind: settings, flow: spalla/evacuation }"] {
+    for text in [RESOURCES, "{ kind: settings, flow: spalla/evacuation, values: { buildings: [ hq, plant ] } }"] {
         node.api.declare(text).await;
     }
     let gate = connect(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;

@@ -34,7 +34,7 @@ struct Building {
 async fn switch_on(client: Client, Form(Building { site }): Form<Building>) -> Result<Response, PageError> {
     let mut is_pending = false;
     for name in FLOWS {
-        // By default, an evacuation would release the doors of all buildings, however far away.
+        // The mesh may have kept a version of the evacuation that releases the doors of all buildings by default.
         let texts = (name == "evacuation").then(|| ("buildings".to_owned(), site.clone())).into_iter().collect();
         let body = SettingsChange { site: Some(site.clone()), enabled: Some(true), texts, ..SettingsChange::default() };
         match client.call(ChangeFlowSettings { namespace: "spalla".into(), name: name.into(), body }).await {

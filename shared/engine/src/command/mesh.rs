@@ -99,6 +99,8 @@ pub enum SiteCommand {
     RemoveNodes { nodes: Vec<NodeId> },
     /// Whether contacts were open in their last reading, from before the alarms of their doors were switched on.
     KnownContacts { is_open: Vec<(DeviceId, bool)> },
+    /// A device event that this group has handled, and that the mesh group has not confirmed. It is queued for relay.
+    ForwardEvent { event: Event, historical: bool },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -24,6 +24,9 @@ pub fn event_key(event: &Event) -> Arc<str> {
 pub fn event_key_of(source: &str, id: &str) -> Arc<str> {
     format!("event:{source}\u{1f}{id}").into()
 }
+pub fn forward_key(event: &Event) -> Arc<str> {
+    format!("forward:{}\u{1f}{}", event.source, event.id).into()
+}
 pub fn start_key(key: &str) -> Arc<str> {
     format!("start:{key}").into()
 }

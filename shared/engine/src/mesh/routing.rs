@@ -5,7 +5,7 @@
 //! replica of the site group -> SiteView --+-> route -> Route
 //! ```
 //! The site group takes the events of its doors, connected or not, and relays them to the mesh group. While the mesh group is unreachable, it
-//! also takes the other events that must not wait: alarms, and those that its own flows listen for.
+//! also takes alarms. What its own flows listen for, it takes without waiting for the mesh group.
 
 use crate::State;
 use crate::doors::control::{self, ADMITTED_EVENT, PASSED_EVENT, PRESENTED_EVENT};
@@ -24,7 +24,9 @@ pub enum Route {
     SiteDecides,
     Site,
     Mesh(WithoutMesh),
-    /// First the mesh group, then the site group.
+    /// Both groups at the same time, so that neither waits for the other. The site group relays what the mesh group does not confirm.
+    SideBySide,
+    /// First the mesh group, then the site group: the mesh group decides about the door, or the site group cannot relay the event afterwards.
     Both(WithoutMesh),
     /// The device must send it again, because the site group may need it and is not loaded.
     Later,
@@ -77,6 +79,8 @@ pub struct MeshView {
 pub struct SiteView {
     knows_device: bool,
     decides_doors: bool,
+    /// It can relay an event after it has handled it.
+    can_forward: bool,
     concerns_door: bool,
     /// The event changes what the group knows about a door of an interlock.
     contradicts_interlock: bool,
@@ -103,6 +107,10 @@ pub fn route(facts: &Facts) -> Route {
     let is_own_credential = facts.is_access && site.has_issued_credential;
     if is_own_credential || (is_own_door && (concerns_door || must_not_wait)) {
         return Route::SiteDecides;
+    }
+
+    if mesh_needs_it && site.is_needed && site.can_forward && !concerns_door {
+        return Route::SideBySide;
     }
 
     let site_may_substitute = site.knows_device && (site.is_needed || doors_need_it);
@@ -136,6 +144,7 @@ impl SiteView {
         Self {
             knows_device: site.devices.contains_key(device),
             decides_doors: site.rules().site_decides_its_doors(),
+            can_forward: site.rules().forwards_handled_events(),
             concerns_door: control::concerns_door(site, event),
             contradicts_interlock: interlock::contradicts(site, event),
             is_watched,

@@ -11,6 +11,7 @@ use crate::core::context::ApplyContext;
 use crate::core::dedupe;
 use crate::core::relay;
 use crate::declare::{deletion, deploy};
+use crate::doors::control;
 use crate::doors::door_control;
 use crate::doors::identification::PIN_HASH;
 use crate::doors::{interlock, presence};
@@ -24,6 +25,7 @@ use crate::state::State;
 use crate::state::credential::{Credential, Grant};
 use crate::state::relay::RelayPayload;
 use spalla_shared::audit::AuditAction;
+use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::flow::plan::FlowKey;
@@ -69,6 +71,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, command: &SiteCommand) -> Re
             Ok(Accepted::Applied)
         }
         SiteCommand::OfflineEvent { event, historical, access } => handle_offline(interpreter, event, *historical, access.as_deref()),
+        SiteCommand::ForwardEvent { event, historical } => forward(context, event, *historical),
     }
 }
 
@@ -134,6 +137,21 @@ fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool
     }
     let empty = AccessSnapshot::default();
     events::handle(interpreter, event, historical, DoorHandling::Decide(Some(known.unwrap_or(&empty))))
+}
+
+/// Does for an event what the mesh group would have done at once. That group ignores the relayed copy if it has the event by then.
+fn forward(context: &mut ApplyContext, event: &Event, historical: bool) -> Reply {
+    if event.data.size() > DATA_SIZE_MAX {
+        return Err(Rejection::new("limit", format!("the event's data is larger than {DATA_SIZE_MAX} bytes")));
+    }
+    if !dedupe::insert_if_new(context, dedupe::forward_key(event)) {
+        return Ok(Accepted::Duplicate);
+    }
+    relay::enqueue(context, &GroupId::mesh(), RelayPayload::DeviceEvent { event: event.clone(), historical });
+    if control::is_alarm(context.state, event) {
+        context.send_to_cloud(OutboxClass::Alarm, event.clone());
+    }
+    Ok(Accepted::Applied)
 }
 
 /// Grants per snapshot: far more than a credential has for one door.

@@ -21,6 +21,9 @@ use tokio::time::Instant;
 const RATE_DELAY_MAX: Duration = Duration::from_secs(2);
 /// How often the reachability of the mesh group is checked while a proposal is pending.
 const REACHABILITY_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// How long an event that the site group has handled waits for the mesh group: a round trip between continents. The later events of its
+/// sender wait with it.
+const MESH_WAIT_MAX: Duration = Duration::from_millis(500);
 /// How long a new gateway defers events for its site group. A deferred event holds up the later ones of its sender, alarms too.
 const LOADING_TIME_MAX: Duration = Duration::from_secs(30);
 
@@ -59,7 +62,9 @@ impl EventCommitter {
                 let _ = self.commit_in_span(Route::Mesh(WithoutMesh::Refuse), report).await;
                 self.defer_while_loading(reception)
             }
-            Route::SiteDecides | Route::Site | Route::Mesh(_) | Route::Both(_) => self.commit_in_span(route, report).await,
+            Route::SiteDecides | Route::Site | Route::SideBySide | Route::Mesh(_) | Route::Both(_) => {
+                self.commit_in_span(route, report).await
+            }
         }
     }
 
@@ -129,6 +134,11 @@ impl EventCommitter {
                 return answer;
             }
         }
+        if let (Route::SideBySide, Some(site)) = (route, site)
+            && let Some(answer) = self.commit_side_by_side(site, report).await
+        {
+            return answer;
+        }
         if let Route::Mesh(without_mesh) | Route::Both(without_mesh) = route {
             self.ingress.presented_passes.record(device, event);
             let command = normalized.command_for(mesh, reception);
@@ -190,6 +200,31 @@ impl EventCommitter {
         });
         let offline = SiteCommand::OfflineEvent { event: normalized.event_for(site, reception), historical: normalized.historical, access };
         let result = propose_with_retry(site, Command::Site(offline)).await;
+        self.rejection_answer(report, result)
+    }
+
+    /// Commits an event that both groups need. Each gets it at once, because either can release the doors in a fire while the other has no
+    /// quorum. Returns the answer for an event that was not committed.
+    async fn commit_side_by_side(&self, site: &GroupRef, report: Report<'_>) -> Option<Answer> {
+        let Report { normalized, reception, .. } = report;
+        let mesh = self.ingress.mesh.clone();
+        if self.is_mesh_unreachable(&mesh) {
+            self.metrics.counters.events_taken_by_site.inc();
+            return self.commit_at_site(site, report).await;
+        }
+        let command = normalized.command_for(&mesh, reception);
+        // The proposal outlasts the wait below: a relayed copy can arrive too late to start a flow. It ends by its own time limit.
+        let at_mesh = tokio::spawn(async move { mesh.propose(command).await });
+        let at_site = propose_with_retry(site, normalized.command_for(site, reception)).await;
+        if let Some(answer) = self.rejection_answer(report, at_site) {
+            return Some(answer);
+        }
+        if let Ok(Ok(Ok(receipt))) = tokio::time::timeout(MESH_WAIT_MAX, at_mesh).await {
+            return self.rejection_answer(report, Ok(receipt));
+        }
+        self.metrics.counters.events_taken_by_site.inc();
+        let forward = SiteCommand::ForwardEvent { event: normalized.event_for(site, reception), historical: normalized.historical };
+        let result = propose_with_retry(site, Command::Site(forward)).await;
         self.rejection_answer(report, result)
     }
 

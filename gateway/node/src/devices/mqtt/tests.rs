@@ -118,6 +118,27 @@ async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
 }
 
 #[tokio::test]
+async fn an_alarm_reaches_each_group_whatever_the_other_one_does() {
+    for (has_mesh, has_site) in [(true, true), (false, true), (true, false)] {
+        let (mesh, site) = (LocalGroup::new(3, &[READER]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]));
+        for (group, has_quorum) in [(&mesh, has_mesh), (&site, has_site)] {
+            group.change(|state| state.semantics = spalla_shared::semantics::VERSION);
+            *group.failing.lock() = (!has_quorum).then_some(ProposeError::Unknown);
+        }
+        site.change(|state| state.mesh_mirror.get_or_insert_default().mirrored_index = 1);
+        let options = DeviceOptions { events_per_day: 200_000, isolation_timeout: Duration::from_secs(60) };
+        let hub = DeviceHub::new(options, Ingress::new(NODE, 3, mesh.clone(), Some(site.clone())), Vec::new());
+        let mqtt = MqttDriver::new(LoginOptions { joined: false, allow_anonymous: false }, &hub);
+
+        let verdict = mqtt.publish(&reader(), &message("event/forced", "{}")).await;
+        assert_eq!(matches!(verdict, Verdict::Accept { .. }), has_site, "{verdict:?}");
+        assert_eq!((mesh.events().len(), site.events().len()), (usize::from(has_mesh), usize::from(has_site)));
+        let is_queued = site.state().read().relay.outboxes.contains_key(&GroupId::mesh());
+        assert_eq!(is_queued, !has_mesh, "the mesh group gets it later");
+    }
+}
+
+#[tokio::test]
 async fn only_a_declared_device_with_its_password_can_log_in() {
     let fixture = fixture();
     let good = fixture.mqtt.authenticate(&login(Some(READER), Some("sesame"))).await.unwrap();

@@ -64,6 +64,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// A site group can queue an event for the mesh group after it has handled it. Before, the mesh group had to be tried first.
+    pub fn forwards_handled_events(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A role can be held for one building, as `guard@hq`, and sites have copies of the roles. Before, the names of roles were only
     /// compared.
     pub fn has_roles_for_sites(self) -> bool {

@@ -8,8 +8,10 @@ const ROUTES: &[(&str, Route)] = &[
     // Flows.
     ("mesh-flow", Route::Mesh(Refuse)),
     ("site-flow", Route::Site),
-    ("mesh-flow site-flow", Route::Both(SiteSubstitutes)),
-    ("mesh-flow site-flow new-device", Route::Both(Refuse)),
+    ("mesh-flow site-flow", Route::SideBySide),
+    ("mesh-flow site-flow new-device", Route::SideBySide),
+    ("mesh-flow site-flow no-forwarding", Route::Both(SiteSubstitutes)),
+    ("mesh-flow site-flow no-forwarding new-device", Route::Both(Refuse)),
     // Cards and passes.
     ("card", Route::SiteDecides),
     ("card new-device", Route::SiteDecides),
@@ -27,8 +29,10 @@ const ROUTES: &[(&str, Route)] = &[
     // Exit buttons and alarms.
     ("watched", Route::Site),
     ("watched mesh-flow", Route::SiteDecides),
-    ("watched mesh-flow door-elsewhere", Route::Both(SiteSubstitutes)),
-    ("watched alarm", Route::Both(SiteSubstitutes)),
+    ("watched mesh-flow door-elsewhere", Route::SideBySide),
+    ("watched alarm", Route::SideBySide),
+    ("site-flow alarm", Route::SideBySide),
+    ("site-flow alarm door-elsewhere", Route::SideBySide),
     ("alarm", Route::Mesh(SiteSubstitutes)),
     ("alarm new-device", Route::Mesh(Refuse)),
     ("alarm other-site", Route::Mesh(Refuse)),
@@ -56,6 +60,7 @@ fn facts(words: &str) -> Facts {
     let site = SiteView {
         knows_device: !has("new-device") && !has("empty-site"),
         decides_doors: !has("old-site") && !has("empty-site"),
+        can_forward: !has("no-forwarding") && !has("old-site") && !has("empty-site"),
         concerns_door: has("card") || has("site-interlock"),
         contradicts_interlock: has("contradiction"),
         is_watched: has("watched"),
