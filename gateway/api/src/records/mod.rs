@@ -2,6 +2,7 @@
 
 pub mod activity;
 pub mod audit;
+pub mod figures;
 pub mod history;
 pub mod names;
 

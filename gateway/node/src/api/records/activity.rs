@@ -6,20 +6,19 @@ use jiff::ToSpan;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use spalla_api::records::activity::{ActivityCount, ActivityLine, ActivityReport, ShowActivityReport};
+use spalla_api::records::figures::{COUNTED, Figure, Recorded};
 use spalla_api::records::names::id_in;
 use spalla_api::{ApiError, Data};
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
 use spalla_history::{AuditRow, PeriodMark};
 use spalla_shared::audit::{AuditAction, AuditCategory};
-use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
-use spalla_shared::visit_step::StepKind;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{BuildHasher, RandomState};
+use std::sync::LazyLock;
 use tokio::sync::Semaphore;
 
 /// A quarter. The first request for a report reads all records of its period.
@@ -30,29 +29,10 @@ const KEPT_RECORDS_MAX: usize = 1_500_000;
 const RANKED_MAX: usize = 10;
 /// A building that was cut off reports later than it happened. Records that arrive this long after the period still count.
 const LATE_MS: u64 = 24 * 3_600_000;
-/// The actions that count, and the types of the events that are alarms.
-const COUNTED: &[&str] = &[
-    AuditAction::VisitStep(StepKind::Arrived).as_str(),
-    AuditAction::AccessGranted.as_str(),
-    AuditAction::AccessAdmitted.as_str(),
-    AuditAction::AccessDenied.as_str(),
-    AuditAction::AccessRefused.as_str(),
-    AuditAction::DoorForced.as_str(),
-    AuditAction::DoorHeld.as_str(),
-    AuditAction::EventReceived.as_str(),
-    AuditAction::EventLate.as_str(),
-    "spalla.device.forced",
-    "spalla.device.held",
-    "spalla.device.tampered",
-    "spalla.device.jammed",
-    "spalla.device.fire-suspected",
-    "spalla.device.fire-confirmed",
-    "spalla.device.panic",
-    "spalla.device.burglary",
-    "spalla.device.medical",
-    "spalla.device.hazard",
-    "spalla.device.power-fault",
-];
+/// The records to read: the actions that count, and the events of the types that count.
+static READ: LazyLock<Vec<&str>> = LazyLock::new(|| {
+    COUNTED.iter().map(|(kind, _)| *kind).chain([AuditAction::EventReceived.as_str(), AuditAction::EventLate.as_str()]).collect()
+});
 
 /// A long report holds one of the four connections to the history, and a hash of each record. Further reports wait.
 static RUNNING: Semaphore = Semaphore::const_new(1);
@@ -115,7 +95,7 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
         app.sites_elsewhere(|site| sites.contains(site.as_str())).into_iter().map(|site| site.name).collect();
     let selection: Selection = (from, until, time_zone.clone(), sites.clone(), without_trail.clone());
     let (earlier, empty) = (app.report_cache.take(&selection), Tally { without_trail, ..Tally::new(from, until, zone.clone(), sites) });
-    let counted = app.history.fold_period(records, COUNTED, earlier, empty, Tally::add).await;
+    let counted = app.history.fold_period(records, READ.as_slice(), earlier, empty, Tally::add).await;
     let (mark, tally) = counted.map_err(|error| ApiError::internal(error.to_string()))?;
     let mesh = app.group.state().read();
     let viewed = principal.sites(&mesh, Verb::View);
@@ -197,26 +177,26 @@ impl Tally {
     }
 
     fn add(&mut self, row: AuditRow) {
-        let text = |name: &str| row.fields().get(name).and_then(Value::as_str);
-        let (subject, happened) = (id_in(&row.subject), text("presentedAt").or(text("at")));
-        let is_event = AuditCategory::Event.contains(&row.action);
-        // Other groups record an alarm as an event that its building has recorded as `door.forced` or `door.held`.
-        let is_elsewhere = row.group.site().is_none_or(|site| !subject.starts_with(&format!("{site}/")));
-        let is_of_door = matches!(text("type").and_then(OwnEvent::parse), Some(OwnEvent::DoorForced | OwnEvent::DoorHeld));
+        let trail = row.group.site();
+        let record =
+            Recorded { trail: trail.as_ref().map(SiteId::as_str), action: &row.action, subject: &row.subject, fields: row.fields() };
+        let Some(figure) = record.figure() else { return };
+        let text = |name: &str| record.text(name);
+        let subject = id_in(&row.subject);
         let lacks_trail = subject.split_once('/').is_some_and(|(site, _)| self.without_trail.iter().any(|own| own.as_str() == site));
         let is_repeated = match lacks_trail {
-            true => !is_elsewhere && AuditCategory::Door.contains(&row.action),
-            false => is_event && is_elsewhere && is_of_door && text("id").is_some_and(is_made_by_gateway),
+            true => record.is_in_own_trail() && AuditCategory::Door.contains(&row.action),
+            false => record.repeats_door_alarm(),
         };
         if is_repeated {
             return;
         }
-        let action = if is_event { text("type").unwrap_or_default() } else { &row.action };
+        let action = record.kind();
+        let happened = record.stated_time();
         let identity = (action, &subject, happened, text("id"), text("credentialId").or(text("holder")).or(text("person")));
         let is_known_once = happened.is_some() || text("id").is_some();
-        let site = text("site").or(subject.split_once('/').map(|(site, _)| site)).map(str::to_owned);
-        let site = site.or_else(|| row.group.site().map(|site| site.to_string())).unwrap_or_default();
-        let at = happened.and_then(Timestamp::parse_rfc3339).unwrap_or(row.at).min(row.at);
+        let site = record.site().unwrap_or_default();
+        let at = record.happened_at(row.at);
         let local = self.zone.to_datetime(jiff::Timestamp::from_millisecond(at.millis()).unwrap_or_default());
         let hour = self.hours.get_mut(usize::from(local.hour().unsigned_abs()));
         let (Some(day), Some(hour), Some(building)) = (self.days.get_mut(&local.date()), hour, self.buildings.get_mut(&site)) else {
@@ -226,17 +206,17 @@ impl Tally {
             return;
         }
         let count = |counts: &mut BTreeMap<String, u64>, label: &str| *counts.entry(label.to_owned()).or_default() += 1;
-        let add: fn(&mut ActivityLine) = match AuditAction::parse(action) {
-            Some(AuditAction::VisitStep(StepKind::Arrived)) => |line| line.visitors += 1,
-            Some(AuditAction::AccessGranted | AuditAction::AccessAdmitted) => {
+        let add: fn(&mut ActivityLine) = match figure {
+            Figure::Visitors => |line| line.visitors += 1,
+            Figure::Passages => {
                 count(&mut self.doors, &subject);
                 |line| line.passages += 1
             }
-            Some(AuditAction::AccessDenied | AuditAction::AccessRefused) => {
+            Figure::Refusals => {
                 count(&mut self.reasons, text("reason").unwrap_or("controller"));
                 |line| line.refusals += 1
             }
-            _ => {
+            Figure::Alarms => {
                 count(&mut self.alarms, action.rsplit('.').next().unwrap_or(action));
                 |line| line.alarms += 1
             }
@@ -245,15 +225,11 @@ impl Tally {
     }
 }
 
-/// Gateways give their own events 16 hexadecimal digits as an id.
-fn is_made_by_gateway(id: &str) -> bool {
-    id.len() == 16 && id.bytes().all(|digit| digit.is_ascii_hexdigit())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use spalla_shared::id::{Actor, GroupId};
+    use spalla_shared::value::Value;
 
     #[test]
     fn what_two_trails_have_recorded_counts_once_and_on_its_own_day() {
