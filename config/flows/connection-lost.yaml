@@ -3,10 +3,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: connection-lost
-  version: '2.0.0'
+  version: '2.1.0'
   title: A fire alarm panel has no connection
   summary: A guard patrols the building while an alarm panel has no connection.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].data.device }
     spalla/singleton: ${ .[0].data.device }
     spalla/settings:

@@ -3,10 +3,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: door-open
-  version: '2.0.0'
+  version: '2.1.0'
   title: A door has been open for too long
   summary: A guard closes a door that has been open for ten minutes.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].source }
     spalla/settings:
       required: [ guards ]

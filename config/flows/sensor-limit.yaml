@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: sensor-limit
-  version: '2.0.0'
+  version: '2.1.0'
   title: A temperature is over its limit
   summary: The facility staff are called to a room that is too warm, and then their manager.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].source }
     spalla/singleton: ${ .[0].source }
     spalla/settings:

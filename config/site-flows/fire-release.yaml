@@ -1,12 +1,13 @@
 # A confirmed fire at a site immediately releases all its doors and sends its lifts to the ground floor. The guards get a work item with the
 # doors that do not confirm it. The flow runs in the site group, so it also works while the site is disconnected from the mesh. `evacuation`
-# handles everything else, for all buildings. One fire needs one all-clear: that of the evacuation while there is one, else that of the
+# handles everything else. If it cannot start, `evacuation-message` warns the people from here.
+# One fire needs one all-clear: that of the evacuation while there is one, else that of the
 # fire chiefs at the site. A lockdown is then in force again. A further alarm starts the flow over, so votes from before it do not count.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: fire-release
-  version: '3.1.0'
+  version: '3.2.0'
   title: Open the doors of a building on fire
   summary: A confirmed fire releases the doors of its building, also while the building is cut off.
   metadata:
@@ -39,10 +40,29 @@ do:
       metadata: { spalla/milestone: Order to the doors }
       call: access.release:1.0.0@default
       with: { site: '${ $site }', to: '${ "role:" + $settings.guards }' }
+  - warnPeople:
+      try:
+        - findPanel:
+            set: '${ { source: ($context.source // $workflow.input[0].source), panels: ($context.panels // []) } }'
+            export: { as: '{ panels: (.panels + [ .source ] | unique) }' }
+        # Nothing waits for the message: a mail server can take minutes to fail.
+        - startMessage:
+            run:
+              await: false
+              workflow:
+                namespace: spalla
+                name: evacuation-message
+                version: latest
+                input: { source: '${ .source }', isRepeated: '${ .source as $source | any(.panels[]; . == $source) }' }
+      catch:
+        do:
+          - noteNoMessage:
+              call: audit.note:1.0.0@default
+              with: { subject: '${ $workflow.id }', text: the building cannot send the evacuation message itself }
   - listLifts:
       call: device.list:1.0.0@default
       with: { site: '${ $site }', command: recallToGround }
-      export: { as: '{ lifts: .devices }' }
+      export: { as: '$context + { lifts: .devices }' }
   - lifts:
       if: $context.lifts != []
       try:
@@ -106,10 +126,12 @@ do:
                       type: spalla.device.fire-confirmed
                       source: '${ startswith("/sites/" + $site + "/") }'
                       subject: '${ ($settings.panels // []) as $chosen | $chosen == [] or IN($chosen[]) }'
-              output: { as: '"alarm"' }
+                read: envelope
+              output: { as: '.[0].source' }
+              export: { as: '$context + { source: . }' }
   - checkClear:
       switch:
-        - alarm: { when: '. == "alarm"', then: releaseDoors }
+        - alarm: { when: '$context.source != null', then: releaseDoors }
         - changed: { when: '. == "changed"', then: readEvacuation }
         - clear: { then: endRelease }
   - endRelease:

@@ -81,6 +81,8 @@ pub const STAND_INS: u32 = 3;
 pub const PLANS: u32 = 4;
 /// The command `ForwardEvent`, with which a site group can take an event before the mesh group.
 pub const SITE_FIRST: u32 = 4;
+/// The command `DeclineVersion`.
+pub const DECLINED_VERSIONS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///

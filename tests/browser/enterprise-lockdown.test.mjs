@@ -116,9 +116,10 @@ test("a lockdown that a guard has ended is not shown as locked, and a building t
 
 test("buildings that are evacuated with another one say so, and one that is cut off says that its fire has sent no message", async () => {
   await switchOn(company, "evacuation", { approvals: "1" });
+  await company.command("flow", "settings", "spalla/evacuation", "--site", "tower", "--set", "buildings=works,depot");
   await company.devices["works/panel"].event("fire-confirmed", { id: "cut off" });
   await wendy.open("/muster/works");
-  await wendy.shows("Warn the people in person. A fire in a building that is cut off sends none.");
+  await wendy.shows("No evacuation message is known to have reached anybody. Warn the people in person.");
   await wendy.save("no-message");
 
   const dan = await company.hire("depot", "Dan Depot", "dan", "guard@depot");

@@ -43,6 +43,7 @@ def declare(call, folder, control_plane_url):
     call("showPolicy", name="visitors-need-a-host")
     call("showLibraryItem", name="spalla/attendance")
     call("deployLibraryItem", {"reason": "An example"}, name="spalla/door-open")
+    call("keepLibraryItem", name="spalla/door-open")
     call("changeOrganisation", {"title": "Example", "visits_kept_days": 90})
     call("setLogo", LOGO)
     call("removeLogo")

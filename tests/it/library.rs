@@ -189,6 +189,10 @@ async fn a_ready_flow_is_switched_on_for_one_building_and_a_newer_version_keeps_
     assert!(String::from_utf8_lossy(&node.cli(&["library", "diff", "spalla/door-open"]).stdout).contains(r#"-   version: "0.9.0""#));
     assert!(page(&olga, "/flows", "en", None).await.contains("has a newer version"));
     assert!(page(&olga, "/flows/library/spalla%2Fdoor-open", "en", None).await.contains("class=\"removed\""));
+    assert!(node.api.get("/problems").await.text.contains("/flows/library/spalla%2Fdoor-open"));
+    assert_eq!(run(node, "library keep spalla/door-open")["deployed"], "0.9.0");
+    assert!(!node.api.get("/problems").await.text.contains("newer-flow"));
+    assert!(page(&olga, "/flows/library", "en", None).await.contains("Version 0.9.0 is kept"));
     page(&olga, "/flows/library/spalla%2Fdoor-open", "en", Some("")).await;
     let updated = run(node, "library show spalla/door-open");
     assert_eq!((&updated["deployed"], &updated["sites"]), (&updated["version"], &json!(["soho"])));

@@ -51,7 +51,7 @@ async fn a_gateway_that_has_missed_the_lockdown_of_its_building_keeps_it() {
         page.text().await.ok().filter(|page| page.contains("is cut off from the other buildings"))
     })
     .await;
-    assert!(page.contains("opens no doors") && !page.contains("Doors, check-in and alarms work"), "{page}");
+    assert!(page.contains("opens no doors") && !page.contains("Doors and the flows of this building work"), "{page}");
 }
 
 /// Enough that a new gateway has contact with the leader well before it has them.

@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: maintenance
-  version: '2.0.0'
+  version: '2.1.0'
   title: Maintenance, from the sensor to the closed ticket
   summary: A machine that vibrates too much is repaired, and its sensor must confirm the repair.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].source }
     spalla/singleton: ${ .[0].source }
     spalla/settings:

@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: vehicle-exit
-  version: '2.0.0'
+  version: '2.1.0'
   title: Vehicle at an exit
   summary: The barrier at an exit opens for every vehicle that stands at it.
   metadata:
+    spalla/scope: site
     # No policy and no lockdown keeps people in.
     spalla/priority: life-safety
     spalla/business-key: ${ .[0].source }

@@ -190,6 +190,11 @@ impl Item {
         }
     }
 
+    /// Whether an operator has decided not to use this version.
+    pub fn is_declined(&self, state: &State) -> bool {
+        state.declined_version(&self.name).is_some_and(|declined| version_order::order(&self.version(), declined).is_le())
+    }
+
     /// Whether this profile was deployed without its `modes`, as release 0.2.0 did during its upgrade.
     fn lacks_modes(&self, state: &State) -> bool {
         let (Some(deployed), Some(own)) = (state.profile(&self.name), profile(&self.name)) else { return false };

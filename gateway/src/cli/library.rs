@@ -6,7 +6,8 @@ use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::Page;
 use spalla_api::resources::library::{
-    ChangeResult, DeployLibraryItem, LibraryDeploy, LibraryDetails, LibraryItem, LibraryQuery, ListLibrary, ShowLibraryItem,
+    ChangeResult, DeployLibraryItem, KeepLibraryItem, LibraryDeploy, LibraryDetails, LibraryItem, LibraryQuery, ListLibrary,
+    ShowLibraryItem,
 };
 use std::process::ExitCode;
 
@@ -36,6 +37,11 @@ pub enum LibraryCommand {
         #[arg(long, default_value = "")]
         reason: String,
     },
+    /// Keep the version that the mesh uses. The newer one is then no longer a problem.
+    Keep {
+        /// Name, e.g. spalla/lockdown or shelly-strike.
+        name: String,
+    },
 }
 
 pub async fn run(client: &Client, command: LibraryCommand, json: bool) -> Result<ExitCode> {
@@ -49,6 +55,16 @@ pub async fn run(client: &Client, command: LibraryCommand, json: bool) -> Result
         LibraryCommand::Deploy { name, reason } => {
             let result = client.call(DeployLibraryItem { name, body: LibraryDeploy { reason } }).await?;
             if json { output::json(&result.data) } else { print_change(&result.data) }
+        }
+        LibraryCommand::Keep { name } => {
+            let item = client.call(KeepLibraryItem { name }).await?.data;
+            if json {
+                output::json(&item);
+            } else if item.is_kept {
+                outln!("the mesh keeps {} {} instead of {}", cell(&item.name), cell(&item.deployed), cell(&item.version));
+            } else {
+                outln!("nothing has changed: the mesh uses no older version of {}", cell(&item.name));
+            }
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -79,9 +95,9 @@ fn print_list(body: &Page<LibraryItem>, json: bool) {
         ("TITLE", |item| cell(&item.title)),
     ];
     output::list(body, json, &columns, "the library is empty");
-    for item in body.data.iter().filter(|item| !json && item.is_newer) {
+    for item in body.data.iter().filter(|item| !json && item.is_newer && !item.is_kept) {
         let name = cell(&item.name);
-        outln!("{name} has a newer version: see `spalla library diff {name}`, then run `spalla library deploy {name}`");
+        outln!("{name} has a newer version: see `spalla library diff {name}`, then run `spalla library deploy` or `keep` with its name");
     }
 }
 

@@ -20,8 +20,9 @@ async fn list(client: Client) -> Result<Response, PageError> {
     let versions = client.call(ListFlows { query: FlowQuery::default() }).await?.data;
     let flows: Vec<Value> = versions.chunk_by(|a, b| (&a.namespace, &a.name) == (&b.namespace, &b.name)).map(row).collect();
     let (incidents, pending) = (incidents(&client).await?, settings::pending(&client).await);
-    let query = LibraryQuery { newer: true, limit: Some(1), ..LibraryQuery::default() };
-    let newer = client.call_if_served(ListLibrary { query }).await?.map_or(0, |newer| newer.total);
+    let query = LibraryQuery { newer: true, ..LibraryQuery::default() };
+    let newer =
+        client.call_if_served(ListLibrary { query }).await?.map_or(0, |newer| newer.data.iter().filter(|item| !item.is_kept).count());
     client.page("pages/flows.html", json!({ "newer": newer, "flows": flows, "incidents": incidents, "pending": pending })).await
 }
 

@@ -14,12 +14,13 @@ use spalla_api::flows::settings::{
     ShowFlowSettings,
 };
 use spalla_api::people::list::suggested_id;
-use spalla_api::resources::library::{DeployLibraryItem, LibraryDeploy, LibraryQuery, ListLibrary, ShowLibraryItem};
+use spalla_api::resources::library::{DeployLibraryItem, KeepLibraryItem, LibraryDeploy, LibraryQuery, ListLibrary, ShowLibraryItem};
 
 pub fn routes() -> Router<Ui> {
     Router::new()
         .route("/flows/library", get(list))
         .route("/flows/library/{name}", get(differences).post(deploy))
+        .route("/flows/library/{name}/keep", post(keep))
         .route("/flows/settings/{namespace}/{name}", get(settings).post(save))
         .route("/flows/settings/{namespace}/{name}/switch", post(switch))
 }
@@ -74,6 +75,11 @@ async fn deploy(client: Client, Path(name): Path<String>) -> Result<Response, Pa
         None => "/flows/library?done=library-updated".to_owned(),
     };
     Ok(Redirect::to(&next).into_response())
+}
+
+async fn keep(client: Client, Path(name): Path<String>) -> Result<Response, PageError> {
+    client.call(KeepLibraryItem { name }).await?;
+    Ok(Redirect::to("/flows/library?done=library-kept").into_response())
 }
 
 fn settings_address(namespace: &str, name: &str, site: Option<&str>, done: &str) -> String {

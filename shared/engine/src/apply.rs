@@ -141,6 +141,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         }
         Command::Operator { instance, action, by } => operator_action::handle(interpreter, instance, action, by),
         Command::Flow { flow, action, by } => versions::handle(context, flow, *action, by),
+        Command::DeclineVersion { name, version, by } => crate::declare::declined_versions::handle(context, name, version, by),
         Command::Uplink(command) => uplink::handle(context, command),
         Command::Relay(command) => receive::handle(interpreter, command),
         Command::Site(command) => site_group::handle(interpreter, command),

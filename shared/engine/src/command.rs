@@ -123,6 +123,12 @@ pub enum Command {
         action: FlowAction,
         by: Actor,
     },
+    /// The mesh keeps what it has under `name`, although the library offers `version`.
+    DeclineVersion {
+        name: Arc<str>,
+        version: Arc<str>,
+        by: Actor,
+    },
     Uplink(UplinkCommand),
     /// Items, and their acknowledgements, relayed between the mesh group and a site group.
     Relay(RelayCommand),

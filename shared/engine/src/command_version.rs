@@ -116,6 +116,7 @@ impl Command {
             Self::People { .. } => spalla_shared::semantics::GOVERNANCE,
             Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
+            Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
             Self::Sweep => spalla_shared::semantics::GOVERNANCE,
             Self::Block(_) => spalla_shared::semantics::DOORS,
             Self::DoorReports { .. } | Self::EvacuationReport(_) => spalla_shared::semantics::DOORS,

@@ -60,6 +60,7 @@ impl Command {
             | Self::TimersDue
             | Self::ResumeYielded
             | Self::Flow { .. }
+            | Self::DeclineVersion { .. }
             | Self::Uplink(_)
             | Self::ReportSemantics { .. }
             | Self::AuditClients { .. }

@@ -264,6 +264,7 @@ actions! {
         ResourceDeleted "resource.deleted",
         ResourceDeployed "resource.deployed",
         ResourceReleased "resource.released",
+        ResourceVersionDeclined "resource.version-declined",
     }
     Role "role" {
         RoleGroupNamed "role.group-named",

@@ -136,6 +136,7 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("ApplyResources", "/apply { kind: device, id: plant/other, profile: turnstile }"),
     ("DeleteResource", "/resources/device/plant%2Fspare"),
     ("DeployLibraryItem", "/library/spalla%2Falarm/deploy {}"),
+    ("KeepLibraryItem", "/library/spalla%2Falarm/keep"),
     ("ReloadListeners", "/listeners/reload"),
 ];
 

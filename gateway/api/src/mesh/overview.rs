@@ -67,6 +67,9 @@ pub struct Outages {
     pub is_building_halted: bool,
     /// This gateway has no contact with a leader of the mesh. It then knows nothing about `buildings` and `gateways`.
     pub is_cut_off: bool,
+    /// While it is cut off: the titles of the flows that are switched on in this building and run in the mesh. At most 50.
+    #[serde(default)]
+    pub stopped_flows: Vec<String>,
     /// Other buildings of the caller, none of whose gateways answers the leader.
     pub buildings: Vec<SiteId>,
     /// Further gateways that do not answer the leader: a witness, or one of several in a building.

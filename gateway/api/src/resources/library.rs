@@ -40,6 +40,19 @@ endpoints! {
         // The same permission as for declaring the item.
         access: Handler,
     }
+
+    /// Keeps the version that the mesh uses, and ends the problem about the newer one. That can still be deployed.
+    KeepLibraryItem {
+        route: POST "/api/v1/library/{name}/keep",
+        path: {
+            /// Write `/` as `%2F`: `spalla%2Flockdown`
+            name: String,
+        },
+        response: Data<LibraryItem>,
+        errors: { 404: "The library has no such item" },
+        // The same permission as for declaring the item.
+        access: Handler,
+    }
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
@@ -72,6 +85,9 @@ pub struct LibraryItem {
     pub deployed: Option<String>,
     /// The mesh has only older versions.
     pub is_newer: bool,
+    /// An operator has decided to keep the older version.
+    #[serde(default)]
+    pub is_kept: bool,
     /// For a flow: the buildings in which it is switched on and has its required settings.
     pub sites: Vec<String>,
     /// For a flow: the titles of the milestones of its usual course.

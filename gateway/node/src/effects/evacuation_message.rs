@@ -16,10 +16,14 @@ use tokio::sync::MutexGuard;
 
 /// The name of its template.
 pub const EVACUATION: &str = "evacuate-now";
-/// For an evacuation message whose flow states none.
-const EVACUATION_TEXTS: [(&str, &str); 2] = [
-    ("subject", "Fire alarm: leave the building now"),
-    ("text", "There is a fire alarm. If you are in one of these buildings, leave it now and go to the muster point. Do not use the lifts."),
+/// Each text with its key in the data, its setting in the evacuation, and its default.
+const EVACUATION_TEXTS: [(&str, &str, &str); 2] = [
+    ("subject", "subject", "Fire alarm: leave the building now"),
+    (
+        "text",
+        "message",
+        "There is a fire alarm. If you are in one of these buildings, leave it now and go to the muster point. Do not use the lifts.",
+    ),
 ];
 /// For each part of the outcome of an evacuation message; they outlast the election of a leader.
 const PROPOSALS_MAX: usize = 5;
@@ -30,11 +34,17 @@ pub struct Evacuation<'a> {
     is_drill: bool,
     /// The message corrects that of a drill, and no other can do so meanwhile.
     correction: Option<MutexGuard<'a, ()>>,
+    /// Of the evacuation in whose place a building sends the message; otherwise null.
+    settings: Value,
 }
 
 impl<'a> Evacuation<'a> {
-    /// A real fire ends the drills in `sites`. `None`: `data` asks for a correction, and there is nothing to correct.
+    /// A real fire ends the drills in `sites`. `None`: `data` asks for a correction, and there is nothing to correct; or for the message
+    /// of an evacuation, and the alarm would start none.
     pub async fn begin(context: &'a ExecutorContext, sites: &BTreeSet<SiteId>, data: &Value) -> Option<Self> {
+        let is_for_evacuation = data.get("forEvacuation").and_then(Value::as_bool) == Some(true);
+        let settings =
+            if is_for_evacuation { find_evacuation_settings(&context.mesh().state().read(), &find_panel(data)?)? } else { Value::Null };
         let is_drill = is_drill(context, data);
         let is_correction = data.get("onlyAfterDrill").and_then(Value::as_bool) == Some(true);
         let correction = if is_correction { Some(context.drill_correction.lock().await) } else { None };
@@ -44,7 +54,7 @@ impl<'a> Evacuation<'a> {
         if !is_drill {
             end_drills(context, sites);
         }
-        Some(Self { is_drill, correction })
+        Some(Self { is_drill, correction, settings })
     }
 
     /// A correction goes to everybody: the message of the drill may have done so, or have reached people who have left since.
@@ -59,8 +69,10 @@ impl<'a> Evacuation<'a> {
             (false, Some(_)) => "Not a drill: ",
             (false, None) => "",
         };
-        let own = |key: &str| data.get(key).and_then(Value::as_str).filter(|text| !text.is_empty());
-        let [subject, text] = EVACUATION_TEXTS.map(|(key, default)| own(key).unwrap_or(default));
+        let [subject, text] = EVACUATION_TEXTS.map(|(key, setting, default)| {
+            let given = data.get(key).or_else(|| self.settings.get(setting));
+            given.and_then(Value::as_str).filter(|text| !text.is_empty()).unwrap_or(default)
+        });
         let subject = format!("{prefix}{subject}");
 
         let names: Vec<String> = sites.iter().map(|site| mesh.site_title(site.as_str()).to_owned()).collect();
@@ -105,12 +117,29 @@ impl<'a> Evacuation<'a> {
     }
 }
 
+fn find_panel(data: &Value) -> Option<DeviceId> {
+    let (site, name) = data.get("source")?.as_str()?.strip_prefix("/sites/")?.split_once("/devices/")?;
+    Some(DeviceId::new(format!("{site}/{name}")))
+}
+
+/// The settings of the evacuation that an alarm of the panel starts. `None` if it starts none.
+fn find_evacuation_settings(mesh: &State, panel: &DeviceId) -> Option<Value> {
+    let site = panel.site();
+    let evacuations = mesh.current_plans().filter(|plan| plan.effects.evacuation && mesh.is_switched_on(&plan.key, Some(&site)));
+    evacuations.map(|plan| mesh.flow_settings(&plan.key, Some(&site))).find(|settings| listens_to(settings, panel))
+}
+
+/// The setting `panels` of the ready flows and their copies: without a choice, every panel counts.
+pub fn listens_to(settings: &Value, panel: &DeviceId) -> bool {
+    let chosen = settings.get("panels").and_then(Value::as_array).unwrap_or_default();
+    chosen.is_empty() || chosen.iter().any(|id| id.as_str() == Some(panel.as_str()))
+}
+
 /// Whether the building of the alarm has announced a drill. In doubt, the fire is real.
 fn is_drill(context: &ExecutorContext, data: &Value) -> bool {
-    let source = data.get("source").and_then(Value::as_str).and_then(|source| source.strip_prefix("/sites/")?.split_once("/devices/"));
-    let Some((site, name)) = source else { return false };
-    let group = context.other_group_of(&DeviceId::new(format!("{site}/{name}")));
-    group.is_some_and(|group| group.id().site() == Some(SiteId::new(site)) && expects_alarm(&group))
+    let Some(panel) = find_panel(data) else { return false };
+    let mut groups = std::iter::once(context.group.clone()).chain(context.other_group_of(&panel));
+    groups.any(|group| group.id().site() == Some(panel.site()) && expects_alarm(&group))
 }
 
 /// A replica that is not current can have a drill that is over.
@@ -152,6 +181,28 @@ mod tests {
     use super::*;
     use crate::effects::test_support::LocalGroup;
     use spalla_broker::clock::wall_now;
+
+    #[test]
+    fn a_building_stands_in_only_for_an_evacuation_that_its_panel_would_start() {
+        use spalla_engine::declare::validation;
+        use spalla_engine::flow_test::World;
+        const PANELS: &str = "{ kind: device, id: hq/a, profile: fire-panel }\n---\n{ kind: device, id: hq/b, profile: fire-panel }";
+        for (settings, panel, expected) in [
+            ("flow: spalla/fire-release", "hq/a", None),
+            ("flow: spalla/evacuation, enabled: false, values: { subject: Out }", "hq/a", None),
+            ("flow: spalla/evacuation, values: { subject: Out, panels: [ hq/a ] }", "hq/b", None),
+            ("flow: spalla/evacuation, values: { subject: Out, panels: [ hq/a ] }", "hq/a", Some("Drill: Out")),
+        ] {
+            let mut mesh = World::new(Timestamp(0));
+            let mut resources = spalla_shared::resource::read(&format!("{PANELS}\n---\n{{ kind: settings, {settings} }}")).unwrap();
+            spalla_library::add_missing(&mesh.state, &mut resources).unwrap();
+            mesh.apply(validation::deploy(&mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
+            let data = find_evacuation_settings(&mesh.state, &DeviceId::new(panel)).map(|settings| {
+                Evacuation { is_drill: true, correction: None, settings }.data(&mesh.state, &BTreeSet::new(), &Value::empty_object())
+            });
+            assert_eq!(data.as_ref().and_then(|data| data.get("subject")?.as_str()), expected, "{settings} {panel}");
+        }
+    }
 
     #[test]
     fn a_drill_does_not_count_in_a_replica_that_is_catching_up() {

@@ -20,7 +20,7 @@ pub mod deferred_mail;
 mod device;
 mod dispatcher;
 mod effect_span;
-mod evacuation_message;
+pub(crate) mod evacuation_message;
 pub mod feeds;
 mod grants;
 mod last_use;

@@ -1,6 +1,7 @@
 //! `spalla flow check`: validates resource files and prints all errors and warnings, as text or JSON. Needs no gateway.
 
 use super::diagnostic::DiagnosticRenderer;
+use super::site_scope;
 use crate::cli::error::usage_error;
 use crate::cli::input;
 use crate::cli::output::{self, outln};
@@ -219,6 +220,7 @@ fn print_text(checked: &[CheckedFile]) {
     }
     let resources: Vec<Resource> = checked.iter().flat_map(|file| file.resources.iter().cloned()).collect();
     describe_schedules(&resources).iter().for_each(|schedule| outln!("{schedule}"));
+    site_scope::suggest(&resources).iter().for_each(|suggestion| outln!("{suggestion}"));
     policy_impact::findings(&State::new(GroupId::mesh()), &resources).iter().for_each(|finding| outln!("{finding}"));
     checked.iter().flat_map(|file| &file.secrets).for_each(|secret| outln!("{secret}"));
     if errors + warnings > 0 {

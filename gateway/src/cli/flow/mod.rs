@@ -11,6 +11,7 @@ mod live_run;
 mod ready_flows_tests;
 mod run;
 mod settings;
+mod site_scope;
 mod terminal;
 mod test;
 

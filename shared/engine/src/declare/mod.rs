@@ -3,6 +3,7 @@
 //! What is particular to a kind of resource is in [`kinds`].
 
 pub mod change_control;
+pub(crate) mod declined_versions;
 pub mod deletion;
 pub mod deploy;
 pub mod export;

@@ -20,6 +20,11 @@ impl State {
         self.declared_index
     }
 
+    /// The newest version of an item of the library that an operator has decided not to use.
+    pub fn declined_version(&self, name: &str) -> Option<&str> {
+        self.declined_versions.get(name).map(AsRef::as_ref)
+    }
+
     /// The proof for a command that it was validated against this state. `semantics`: the version that the command needs.
     pub fn checked_now(&self, semantics: u32) -> Checked {
         Checked { semantics, declared_index: self.declared_index }

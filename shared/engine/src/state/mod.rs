@@ -149,6 +149,9 @@ pub struct State {
     /// Removed versions, the oldest first. Instances of them may still run at sites, so their content must not change.
     #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
     pub removed_flows: VecDeque<RemovedFlow>,
+    /// For an item of the library: the newest version that an operator has decided not to use.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub declined_versions: BTreeMap<Arc<str>, Arc<str>>,
     /// The values of the settings of flows, by [`FlowSettings::name`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<Arc<str>, FlowSettings>,
@@ -415,6 +418,7 @@ impl State {
             switch_point: None,
             flows: BTreeMap::new(),
             removed_flows: VecDeque::new(),
+            declined_versions: BTreeMap::new(),
             settings: BTreeMap::new(),
             plans: BTreeMap::new(),
             current_flows: BTreeSet::new(),

@@ -1,12 +1,12 @@
 //! Whether a fire at a site would release its doors.
 
+use crate::effects::evacuation_message::listens_to;
 use spalla_api::access::door_modes::FireFlowGap;
 use spalla_engine::State;
 use spalla_engine::state::precedence::EVACUATION_COMMAND;
 use spalla_shared::device::DoorModeName;
 use spalla_shared::flow::plan::{Call, Plan, RunWorkflow, Schedule, Scope, Task, TaskKind, Template};
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -84,12 +84,6 @@ fn subflow<'a>(mesh: &'a State, run: &RunWorkflow) -> Option<&'a Plan> {
         "latest" => mesh.current_plans().find(has_name),
         version => mesh.all_plans().map(AsRef::as_ref).filter(has_name).find(|plan| *plan.key.version == *version),
     }
-}
-
-/// The setting `panels` of the ready flows and their copies: without a choice, every panel counts.
-fn listens_to(settings: &Value, panel: &DeviceId) -> bool {
-    let chosen = settings.get("panels").and_then(Value::as_array).unwrap_or_default();
-    chosen.is_empty() || chosen.iter().any(|id| id.as_str() == Some(panel.as_str()))
 }
 
 fn releases_building(plan: &Plan) -> bool {

@@ -2,9 +2,13 @@
 
 use crate::api::App;
 use spalla_api::mesh::overview::Outages;
+use spalla_engine::State;
 use spalla_engine::core::permission::Sites;
+use spalla_shared::flow::plan::{Plan, Scope};
 use spalla_shared::id::{GroupId, SiteId};
 use std::collections::BTreeMap;
+
+const STOPPED_FLOWS_MAX: usize = 50;
 
 /// `None` if all is well. `sites`: the buildings that concern the caller. No state may be locked.
 pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
@@ -36,5 +40,16 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     }
     let is_building_halted = has_no_leader && sites.contains(Some(own)) && !mesh.is_witness(own.as_str());
     let has_failed = is_building_halted || is_cut_off || !buildings.is_empty() || gateways > 0 || is_cloud_lost;
-    has_failed.then(|| Outages { site: own.clone(), is_building_halted, is_cut_off, buildings, gateways, is_cloud_lost })
+    let stopped_flows = if is_cut_off { list_mesh_flows(&mesh, own) } else { Vec::new() };
+    has_failed.then(|| Outages { site: own.clone(), is_building_halted, is_cut_off, stopped_flows, buildings, gateways, is_cloud_lost })
+}
+
+/// The titles of the flows that `site` uses and does not run itself. Those for life safety come first, and then those that start by themselves,
+/// because no one gets an error for them.
+fn list_mesh_flows(mesh: &State, site: &SiteId) -> Vec<String> {
+    let is_stopped = |plan: &&Plan| plan.scope == Scope::Mesh && mesh.is_switched_on(&plan.key, Some(site));
+    let mut plans: Vec<&Plan> = mesh.current_plans().filter(is_stopped).collect();
+    plans.sort_by_key(|plan| (!plan.life_safety, plan.schedule.is_none()));
+    let title = |plan: &Plan| if plan.title.is_empty() { plan.key.full_name() } else { plan.title.to_string() };
+    plans.into_iter().take(STOPPED_FLOWS_MAX).map(title).collect()
 }

@@ -5,9 +5,10 @@ use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
 use crate::declare::deploy::Deployed;
 use spalla_api::resources::library::{
-    ChangeResult, DeployLibraryItem, DifferenceLine, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem,
+    ChangeResult, DeployLibraryItem, DifferenceLine, KeepLibraryItem, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem,
 };
 use spalla_api::{ApiError, Data, Page};
+use spalla_engine::Command;
 use spalla_engine::declare::export::to_document;
 use spalla_library::{self as library, Item, Kind};
 use spalla_shared::diff;
@@ -15,7 +16,7 @@ use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::Resource;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(list).serve(show).serve(deploy)
+    Routes::default().serve(list).serve(show).serve(deploy).serve(keep)
 }
 
 impl From<Deployed> for ChangeResult {
@@ -75,6 +76,21 @@ async fn deploy(
     Ok(Data { data })
 }
 
+async fn keep(app: App, principal: Principal, KeepLibraryItem { name }: KeepLibraryItem) -> Result<Data<LibraryItem>, ApiError> {
+    let (item, resource) = find(&name)?;
+    let is_newer = {
+        let state = app.group.state().read();
+        principal.require_declaration(&app, &state, resource)?;
+        item.is_newer(&state)
+    };
+    if is_newer {
+        let decline = Command::DeclineVersion { name: name.into(), version: item.version().into(), by: principal.actor.clone() };
+        app.group.propose(decline).await?.reply?;
+    }
+    let data = describe(&app.group.state().read(), item);
+    Ok(Data { data })
+}
+
 /// A finding for a flow that is meant to run, but starts nowhere because required settings have no values.
 pub(crate) fn not_set_up(state: &spalla_engine::State, flow: &FlowKey) -> Option<String> {
     let sites = state.site_names();
@@ -124,6 +140,7 @@ fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
         version: item.version(),
         deployed: item.deployed_version(state),
         is_newer: item.is_newer(state),
+        is_kept: item.is_newer(state) && item.is_declined(state),
         sites: sites.map(|site| site.to_string()).collect(),
         milestones: milestones.into_iter().filter(|milestone| !milestone.is_optional).map(|milestone| milestone.title).collect(),
     }

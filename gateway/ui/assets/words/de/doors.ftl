@@ -132,7 +132,6 @@ unreached-not-known = zu dieser Zeit nicht als anwesend bekannt
 muster-message-listed = Sie war an die Personen gerichtet, die Türen und Empfang erfasst hatten.
 muster-message-none = Für { $site } ist keine Räumungsnachricht verzeichnet.
 muster-no-message = Soweit bekannt, hat niemand eine Räumungsnachricht erhalten. Warnen Sie die Menschen persönlich.
-muster-no-message-isolated = Ein Feuer in einem abgeschnittenen Gebäude löst keine aus.
 unreached-inactive = nicht mehr aktiv
 record-muster-message-sent = Die Räumungsnachricht für { $what } wurde an { $reached } von { $recipients } Personen gesendet
 lockdown-title = Abriegelung

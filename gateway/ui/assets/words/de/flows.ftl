@@ -12,6 +12,8 @@ library-newer-count = { $count ->
 }
 library-versions = Von Version { $old } auf { $new }
 library-update = Version { $version } verwenden
+library-keep = Version { $version } behalten
+library-kept = Version { $version } bleibt
 library-update-help = Ihre Einstellungen bleiben erhalten, und was gerade läuft, endet mit der alten Fassung. Eigene Änderungen am Text werden nicht übernommen. Prüfen Sie danach die Einstellungen: Die neue Fassung kann weitere haben.
 library-differences = Unterschiede
 library-no-update = Es gibt keine neuere Fassung.
@@ -41,6 +43,7 @@ library-problem-other-building = Das gehört zu einem anderen Gebäude ({ $messa
 library-off-at = Dieser Ablauf ist ausgeschaltet und startet hier nicht: { $site }.
 library-off-elsewhere = Dieser Ablauf ist ausgeschaltet, außer in Gebäuden, die ihn selbst eingeschaltet haben.
 done-library-saved = Die Einstellungen sind gespeichert.
+done-library-kept = Die ältere Fassung bleibt in Betrieb.
 done-library-updated = Die neue Fassung ist in Betrieb.
 flows-title = Abläufe
 flows-none = Noch kein Ablauf ist in Betrieb.

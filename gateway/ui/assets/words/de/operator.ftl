@@ -3,7 +3,8 @@ outage-details = Details
 outage-halted = Die Gateways von { $place } können nichts entscheiden.
 outage-halted-works = Karten und Ausweise öffnen dort möglicherweise nicht. Alarme können hier fehlen: Beobachten Sie die Alarmzentralen. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
 outage-cut-off = { $place } hat keinen Kontakt zu den anderen Gebäuden.
-outage-cut-off-works = Türen, Check-in und Alarme funktionieren hier. Änderungen an Personen und Einstellungen müssen warten.
+outage-cut-off-works = Türen und die Abläufe dieses Gebäudes funktionieren. Änderungen an Personen und Einstellungen müssen warten.
+outage-stopped-flows = Diese Abläufe brauchen die anderen Gebäude und starten hier nicht:
 outage-buildings = { $count ->
     [one] { $place } antwortet nicht.
    *[other] { $count } Gebäude antworten nicht.
@@ -54,7 +55,7 @@ map-more = { $count ->
 }
 map-network = Netz zwischen den Gebäuden
 map-on-its-own = Arbeitet allein
-map-on-its-own-help = Türen, Check-in und Alarme funktionieren. Die anderen Gebäude holen auf, sobald die Verbindung zurück ist.
+map-on-its-own-help = Türen und die Abläufe dieses Gebäudes funktionieren. Die anderen Gebäude holen auf, sobald die Verbindung zurück ist.
 map-unknown = Sein Zustand ist hier unbekannt. Ist nur die Verbindung ausgefallen, arbeiten Türen und Empfang dort weiter.
 map-gateways = Gateways und Versionen
 map-halted = Ein interner Fehler hat Änderungen gestoppt. Die Türen arbeiten weiter.

@@ -17,3 +17,9 @@ problem-not-listed = Gateway { $gateway } in { $place } meldet seine Probleme ni
 problem-not-listed-step = Es startet gerade oder hat eine ältere Version. Aktualisieren Sie es.
 
 # What is declared
+problem-newer-flow = Für den fertigen Ablauf { $subject } gibt es eine neuere Fassung
+problem-newer-flow-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
+problem-newer-profile = Für den Gerätetyp { $subject } gibt es eine neuere Fassung
+problem-newer-profile-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
+problem-newer-connector = Für den Konnektor { $subject } gibt es eine neuere Fassung
+problem-newer-connector-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.

@@ -86,6 +86,7 @@ record-lockdown-ended = Die Abriegelung ist beendet: { $what }
 record-lockdown-extended = Die Abriegelung wurde verlängert: { $what }
 record-release-started = Die Türen wurden wegen eines Brandes freigegeben: { $what }
 record-release-ended = Die Brandfreigabe ist beendet: { $what }
+record-resource-version-declined = { $who } hat die ältere Fassung von { $what } behalten
 record-resource-deleted = { $who } hat { $what } gelöscht
 record-audit-exported = { $who } hat Einträge exportiert
 record-permission-denied = { $who } hat etwas ohne die nötige Berechtigung versucht

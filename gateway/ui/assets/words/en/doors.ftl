@@ -132,7 +132,6 @@ unreached-not-known = not known to be inside at that time
 muster-message-listed = It was addressed to the people whom the doors and the reception had recorded.
 muster-message-none = No evacuation message is recorded for { $site }.
 muster-no-message = No evacuation message is known to have reached anybody. Warn the people in person.
-muster-no-message-isolated = A fire in a building that is cut off sends none.
 unreached-inactive = no longer active
 record-muster-message-sent = The evacuation message for { $what } was sent to { $reached } of { $recipients } people
 lockdown-title = Lockdown

@@ -12,6 +12,8 @@ library-newer-count = { $count ->
 }
 library-versions = From version { $old } to { $new }
 library-update = Use version { $version }
+library-keep = Keep version { $version }
+library-kept = Version { $version } is kept
 library-update-help = Your settings are kept, and whatever is running ends with its old version. Changes that you made in the text are not kept. Afterwards, check the settings: the new version may have more.
 library-differences = Differences
 library-no-update = There is no newer version.
@@ -41,6 +43,7 @@ library-problem-other-building = Choose another value: { $message }
 library-off-at = This flow is off at { $site } and does not start there.
 library-off-elsewhere = This flow is off, except in buildings that have switched it on themselves.
 done-library-saved = The settings are saved.
+done-library-kept = The older version stays in use.
 done-library-updated = The new version is in use.
 flows-title = Flows
 flows-none = No flows are deployed yet.

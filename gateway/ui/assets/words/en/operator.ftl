@@ -3,7 +3,8 @@ outage-details = Details
 outage-halted = The gateways of { $place } cannot decide anything.
 outage-halted-works = Cards and passes may not open there. Alarms may not be shown: watch the alarm panels. Exits and emergency releases that are wired still work.
 outage-cut-off = { $place } has no contact with the other buildings.
-outage-cut-off-works = Doors, check-in and alarms work here. Changes to people and settings must wait.
+outage-cut-off-works = Doors and the flows of this building work. Changes to people and settings must wait.
+outage-stopped-flows = These flows need the other buildings, and do not start here:
 outage-buildings = { $count ->
     [one] { $place } does not answer.
    *[other] { $count } buildings do not answer.
@@ -54,7 +55,7 @@ map-more = { $count ->
 }
 map-network = Network between the buildings
 map-on-its-own = Works on its own
-map-on-its-own-help = Doors, check-in and alarms work. The other buildings catch up when the connection is back.
+map-on-its-own-help = Doors and the flows of this building work. The other buildings catch up when the connection is back.
 map-unknown = Its state is not known here. If only the connection has failed, its doors and its reception go on working.
 map-gateways = Gateways and versions
 map-halted = An internal error has stopped changes. Doors keep working.

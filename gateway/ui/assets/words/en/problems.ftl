@@ -17,3 +17,9 @@ problem-not-listed = Gateway { $gateway } at { $place } does not report its prob
 problem-not-listed-step = It is starting, or runs an older release. Upgrade it.
 
 # What is declared
+problem-newer-flow = The ready flow { $subject } has a newer version
+problem-newer-flow-step = Look at the difference. Then use version { $new }, or keep version { $old }.
+problem-newer-profile = The device type { $subject } has a newer version
+problem-newer-profile-step = Look at the difference. Then use version { $new }, or keep version { $old }.
+problem-newer-connector = The connector { $subject } has a newer version
+problem-newer-connector-step = Look at the difference. Then use version { $new }, or keep version { $old }.

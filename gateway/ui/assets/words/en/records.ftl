@@ -86,6 +86,7 @@ record-lockdown-ended = The lockdown of { $what } ended
 record-lockdown-extended = The lockdown of { $what } was extended
 record-release-started = The doors of { $what } were released for a fire
 record-release-ended = The fire release of { $what } ended
+record-resource-version-declined = { $who } kept the older version of { $what }
 record-resource-deleted = { $who } deleted { $what }
 record-audit-exported = { $who } exported records
 record-permission-denied = { $who } tried something without the permission for it

@@ -142,6 +142,7 @@ table! {
 
     // A gateway reads these in its replica of the mesh group.
     Mesh []: roster, clients, secrets, pending_changes, identity, webhooks, printers, feeds, connection_alarms, pools, watch_list;
+    Mesh []: declined_versions;
     // Whether the mesh group evacuates the building is reported by a task of its own, because a release must wait for no other transfer.
     Site []: door_modes;
     Site []: incarnation, switch_point, door_control, ledgers;

@@ -2,6 +2,7 @@
 
 mod disk;
 mod gateways;
+mod library;
 
 use super::source::Source;
 use spalla_shared::health::ProblemKind;
@@ -12,6 +13,7 @@ pub const SOURCES: &[Source] = &[
     // The mesh.
     gateways::SOURCE,
     // What is declared.
+    library::SOURCE,
 ];
 
 pub fn kinds() -> impl Iterator<Item = &'static ProblemKind> {
