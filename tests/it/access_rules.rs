@@ -39,7 +39,7 @@ const RESOURCES: &str = "
 #[tokio::test]
 async fn cards_open_by_rule_and_every_answer_has_names() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
-    let (node, api) = (&mesh.nodes[0], &mesh.nodes[0].api);
+    let api = &mesh.nodes[0].api;
     api.declare(&[profile("room-lock"), profile("card-reader")].join("\n---\n")).await;
     let (lock, reader) = (mesh.add_device(0, "lab", "room-lock").await, mesh.add_device(0, "reader", "card-reader").await);
     api.declare(&RESOURCES.trim().replace('\n', "\n---\n")).await;
@@ -49,7 +49,6 @@ async fn cards_open_by_rule_and_every_answer_has_names() {
     let (mut lock, reader) = (Device::connect(&lock, Version::V5).await, Device::connect(&reader, Version::V5).await);
     lock.subscribe_to_commands().await.expect("the subscription is granted");
     crate::isolated_site::wait_mirrored(&mesh, "hq", &[0]).await;
-    crate::isolated_site::wait_device_online(node, "site:hq", &lock.login).await;
     for (id, card) in [("1", "1002"), ("2", "1001"), ("3", "9999")] {
         reader.publish_event("presented", &json!({ "id": id, "card": card })).await.expect("acknowledged");
     }

@@ -102,7 +102,6 @@ async fn site_flow_and_mesh_flow_release_the_same_doors_and_end_the_release() {
     apply(hq, "{ kind: settings, flow: spalla/evacuation, values: { fire_chiefs: fire-chief } }").await;
     let (_, gate) = add_entrance(hq).await;
     let (panel, lift) = add_fire_devices(hq, &gate).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let panel_device = Device::connect(&panel, Version::V5).await;
     let mut gate_device = Device::connect(&gate, Version::V5).await;
     let mut lift_device = Device::connect(&lift, Version::V5).await;

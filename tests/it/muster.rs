@@ -1,6 +1,6 @@
 //! The roll call after an evacuation: several wardens, a building that is cut off, and marks that arrive late.
 
-use crate::isolated_site::{apply, declare_device, linked_mesh, wait_device_online, wait_mirrored};
+use crate::isolated_site::{apply, declare_device, linked_mesh};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
 use spalla_shared::time::Timestamp;
@@ -44,11 +44,7 @@ async fn wardens_account_for_everybody_also_while_the_building_is_cut_off() {
     apply(hq, PEOPLE).await;
     let gate = declare_device(hq, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     let reader = declare_device(hq, json!({ "id": "hq/muster", "profile": "muster-reader", "title": "Muster point" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let (gate_device, reader_device) = (Device::connect(&gate, Version::V5).await, Device::connect(&reader, Version::V5).await);
-    for device in [&gate, &reader] {
-        wait_device_online(hq, "site:hq", device).await;
-    }
     let enter = async |person: &str| {
         let event = json!({ "id": format!("in-{person}"), "direction": "in", "holder": person });
         gate_device.publish_event("passed", &event).await.expect("acknowledged");

@@ -1,6 +1,6 @@
 //! Secrets, certificates and the authority of the mesh are replaced while the doors keep opening.
 
-use crate::isolated_site::{add_entrance, apply, apply_profiles, gate_decisions, issue_credential, wait_device_online, wait_mirrored};
+use crate::isolated_site::{add_entrance, apply, apply_profiles, gate_decisions, issue_credential, wait_device_online};
 use crate::{ADMIT_FLOW, PROGRAM, SITES};
 use bytes::Bytes;
 use serde_json::json;
@@ -29,7 +29,6 @@ async fn open_entrance(mesh: &Mesh) -> (Device, String) {
     apply_profiles(node).await;
     apply(node, ADMIT_FLOW).await;
     let (reader, gate) = add_entrance(node).await;
-    wait_mirrored(mesh, "hq", &[0]).await;
     tokio::spawn(run_gate(gate.clone()));
     wait_device_online(node, "site:hq", &gate).await;
     node.wait_device_connected("hq/gate").await;

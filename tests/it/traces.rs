@@ -1,6 +1,5 @@
 //! What an OpenTelemetry collector receives from a mesh.
 
-use crate::isolated_site::{wait_device_online, wait_mirrored};
 use crate::safety::{acknowledge, add_reader, connect_device, declare_gate, deploy_doors, issue_credential};
 use crate::{PROGRAM, stub_system};
 use parking_lot::Mutex;
@@ -73,9 +72,7 @@ async fn a_badge_is_one_trace_from_the_reader_to_the_answer_of_the_door() {
     let gate = declare_gate(node, "gate").await;
     let reader = Device::connect(&add_reader(node, "gate").await, Version::V5).await;
     let token = issue_credential(node, &["gate".to_owned()]).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let mut door = connect_device(node, &gate, 4, true).await;
-    wait_device_online(node, "site:hq", &gate).await;
     reader.publish_event("presented", &json!({ "id": "1", "token": token })).await.expect("acknowledged");
     let command = door.next_publish().await;
     acknowledge(&mut door, &gate, &command).await;

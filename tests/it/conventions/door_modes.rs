@@ -1,7 +1,7 @@
 //! A lockdown and a fire with a Shelly relay and a turnstile: commands, readings, reconnections, the API and the command line.
 
 use super::*;
-use crate::isolated_site::{command_name, wait_device_online, wait_mirrored};
+use crate::isolated_site::{command_name, wait_device_online};
 
 const RPC: &str = "shelly-front/rpc";
 
@@ -17,7 +17,6 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     let gate = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     let panel = declare_device(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
     declare_device(node, json!({ "id": "hq/yard", "profile": "impulse-gate" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let mut relay = connect_subscribed(&front, &[RPC]).await;
     let mut turnstile = connect_subscribed(&gate, &[&gate.command_topic()]).await;
     for group in ["site:hq", "mesh"] {

@@ -2,7 +2,6 @@
 //! rules by their numbers.
 
 use super::*;
-use crate::isolated_site::wait_mirrored;
 use futures::future::join_all;
 use spalla_broker::client::ClientError;
 use std::time::Duration;
@@ -303,7 +302,6 @@ async fn device_watch_shows_messages_and_their_interpretation() {
     let mesh = start_mesh(&["shelly-strike"]).await;
     let node = &mesh.nodes[0];
     let login = declare_device(node, json!({ "id": "hq/door-1", "profile": "shelly-strike" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let relay = Device::connect(&login, Version::V5).await;
     let request = node.api.request("GET", "/api/v1/devices/watch?device=hq/door-1").timeout(Duration::from_secs(60));
     let mut stream = request.send().await.expect("a stream");

@@ -1,7 +1,6 @@
 //! A device that stays away is an event for flows, also if a bridge reports it. A restart of the gateway is none.
 
 use super::{connect_subscribed, declare_device, publish, start_mesh};
-use crate::isolated_site::wait_mirrored;
 use serde_json::json;
 use spalla_tests::{mesh::profile, until};
 
@@ -25,7 +24,6 @@ async fn lost_device_of_a_bridge_is_reported_and_a_restart_of_the_gateway_is_not
         let device = json!({ "id": format!("hq/{name}"), "profile": "zigbee2mqtt-contact", "bridge": "hq/zigbee" });
         declare_device(&mesh.nodes[0], device).await;
     }
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let bridge = connect_subscribed(&bridge, &[]).await;
     mesh.nodes[0].wait_device_connected("hq/back-door").await;
 

@@ -167,9 +167,7 @@ async fn a_fire_during_a_drill_is_announced_and_the_all_clear_waits_for_somebody
 
 pub(super) async fn connect(node: &Node, device: serde_json::Value) -> Device {
     let login = declare_device(node, device).await;
-    let device = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, &format!("site:{}", node.site), &login).await;
-    device
+    Device::connect(&login, Version::V5).await
 }
 
 pub(super) async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
@@ -247,7 +245,6 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     assert!(page.contains("has no fire alarm panel") && page.contains("no flow releases it"), "a flow alone releases nothing: {page}");
     let login = declare_device(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
     let panel = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, "site:hq", &login).await;
     panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
 
     let message = mail.message_to("anna@example.com").await;

@@ -3,7 +3,7 @@
 use super::emergencies::wait_for;
 use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
+use crate::isolated_site::{declare_device, wait_mirrored};
 use serde_json::json;
 use spalla_broker::client::Version;
 use spalla_tests::{Device, Mesh, Node, baseline, until};
@@ -129,9 +129,7 @@ async fn an_open_fire_alarm_says_whether_its_doors_are_released() {
     let mesh = two_buildings().await;
     let node = &mesh.nodes[0];
     let login = declare_device(node, json!({ "id": "hq/hall-panel", "profile": "fire-panel" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let panel = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, "site:hq", &login).await;
     let gus = Browser::log_in(&node.api, "gus").await;
 
     panel.publish_event("fire-confirmed", &json!({ "id": "first" })).await.expect("acknowledged");

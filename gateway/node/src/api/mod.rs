@@ -12,6 +12,7 @@ pub mod devices;
 pub mod flows;
 mod group_selection;
 pub mod mesh;
+mod new_devices;
 mod outside_text;
 mod pagination;
 pub mod people;
@@ -150,6 +151,7 @@ pub fn router(app: App, pages: Pages) -> Router {
     let api = routes()
         .into_router()
         .nest("/scim/v2", people::scim::routes())
+        .route_layer(middleware::from_fn_with_state(app.clone(), new_devices::await_buildings))
         .route_layer(middleware::from_fn_with_state(app.clone(), auth::authorize))
         .route("/api/v1/openapi.json", get(async || openapi().map(Json).map_err(ApiError::internal)))
         .layer(middleware::from_fn(outside_text::unmark_response))

@@ -25,6 +25,8 @@ const PROPOSALS_MAX: usize = 32;
 const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(20);
 /// Time between two comparisons without a notification, which repairs the effect of lost replies.
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
+/// How long an opening waits for the report of a door that has just connected. It would otherwise fail as `offline`.
+const REPORT_WAIT_MAX: Duration = Duration::from_secs(2);
 
 pub struct ConnectionReporter {
     node: NodeId,
@@ -201,11 +203,33 @@ impl ConnectionReporter {
             }
             // Do not flood a group without quorum with proposals.
             tokio::time::sleep(CHECK_INTERVAL_MIN).await;
+            // A device can connect before its site has its declaration.
+            let has_news = || awaits_node_up || group.state().read().declarations_index() > index;
+            let news = async {
+                while applied.changed().await.is_err() || !has_news() {
+                    tokio::time::sleep(CHECK_INTERVAL_MIN).await
+                }
+            };
             tokio::select! {
                 _ = tokio::time::timeout(CHECK_INTERVAL_MAX, change_count.changed()) => {}
-                Ok(()) = applied.changed(), if awaits_node_up => {}
+                () = news => {}
             }
         }
+    }
+
+    /// Waits briefly if the device has just connected to this gateway, and the log of `group` does not have that yet.
+    pub async fn await_report(&self, group: &GroupRef, device: &DeviceId) {
+        let is_pending = || {
+            let is_unreported = |one: &Connection| one.since.elapsed() < REPORT_WAIT_MAX && !one.reported_to.contains(group.id());
+            let is_new = self.connections.lock().get(device).is_some_and(is_unreported);
+            is_new && group.state().read().device_state(device).is_none_or(|known| known.attached.is_none())
+        };
+        if !is_pending() {
+            return;
+        }
+        let mut applied = group.applied();
+        let reported = async { while is_pending() && applied.changed().await.is_ok() {} };
+        drop(tokio::time::timeout(REPORT_WAIT_MAX, reported).await);
     }
 
     /// Resolves when the logs match the actual connections. [`Self::run`] must be running.

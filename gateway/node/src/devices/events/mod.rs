@@ -19,6 +19,7 @@ use credentials::{verify_presented, with_card_holder};
 use normalize::{NormalizedEvent, Origin, from_device, from_reading, time_of_repetition};
 use spalla_drivers::{Answer, Event, Reading, Reception};
 use spalla_engine::ClientAuditAction;
+use spalla_engine::mesh::mirror_lag;
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, check_event};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::time::Timestamp;
@@ -80,7 +81,18 @@ impl Events {
                 None => {}
             }
         }
+        if mirror_lag::asks_for_opening(&normalized.event) {
+            self.await_door(device).await;
+        }
         self.committer.commit(device, normalized, reception).await
+    }
+
+    /// Waits until the site group knows of the connection of the door that the device is or opens.
+    async fn await_door(&self, device: &DeviceId) {
+        let door = self.ingress.mesh.state().read().device(device).and_then(|known| known.opens.clone()).unwrap_or_else(|| device.clone());
+        if let Some(site) = self.ingress.site.as_ref().filter(|site| site.id().site() == Some(door.site())) {
+            self.connections.await_report(site, &door).await;
+        }
     }
 
     pub async fn process_reading(&self, known: &KnownDevice<'_>, property: &str, reading: Reading, reception: &Reception<'_>) -> Answer {
