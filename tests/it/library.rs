@@ -119,9 +119,23 @@ do: [ { pause: { wait: PT1H } } ]";
     let of_mesh = "document: { dsl: '1.0.3', namespace: it, name: lock, version: '1.0.0', tags: { form: lockdown } }
 do: [ { pause: { wait: PT1H } } ]";
     assert_eq!(api.apply(of_mesh).await.status, 200);
-    api.start_flow("it/lock", &json!({ "site": "soho", "reason": "Of the mesh" })).await;
-    let shown = page(&gwen, "/doors", "en", None).await;
-    assert!(shown.contains("Its flow locks no building") && shown.matches("Lockdown at ").count() == 1, "{shown}");
+    assert!(findings.contains("starts this flow with that button"), "{findings}");
+
+    // Neither flow takes the buttons, and neither lends them to somebody who may only start flows.
+    assert_eq!(api.apply("{ kind: person, id: rita, roles: [ reception ] }").await.status, 200);
+    let rita = api.log_in("rita").await;
+    let input = json!({ "site": "soho", "reason": "A threat" });
+    for request in [json!({ "form": "lockdown", "input": input }), json!({ "flow": "it/ask", "input": input })] {
+        assert_eq!(rita.post("/instances", &request).await.status, 403, "{request}");
+    }
+    for (form, lockdowns) in [("end-lockdown", 0), ("lockdown", 2), ("end-lockdown", 0)] {
+        let answer = gwen.post("/instances", &json!({ "form": form, "input": input })).await;
+        assert_eq!(answer.data()["lockdown"]["state"], "reached", "{}", answer.text);
+        assert_eq!(gwen.get("/whoami").await.data()["lockdowns"].as_array().map_or(0, Vec::len), lockdowns, "after {form}");
+    }
+    assert!(api.get("/instances?group=mesh").await.text.contains("it/lock:1.0.0"), "the flow of the mesh runs in addition");
+    let unknown_area = json!({ "form": "lockdown", "input": { "site": "soho", "reason": "A leak", "area": "attic" } });
+    assert_eq!(gwen.post("/instances", &unknown_area).await.data()["lockdown"]["state"], "failed");
 }
 
 #[tokio::test]

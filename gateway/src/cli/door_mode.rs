@@ -6,8 +6,14 @@ use anyhow::{Result, bail};
 use serde_json::{Value, json};
 use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, FireFlowGap, ModeInForce, ShowDoorModes};
 use spalla_api::flows::GroupQuery;
-use spalla_api::flows::instance_start::{NewInstance, StartInstance};
+use spalla_api::flows::instance_start::{InstanceStarted, LockdownResult, LockdownState, NewInstance, StartInstance};
+use spalla_api::flows::instances::ShowInstance;
 use std::process::ExitCode;
+use std::time::Duration;
+
+const OPENING_READ_INTERVAL: Duration = Duration::from_millis(200);
+/// Twice the 5 seconds that the flow gives a door for its answer.
+const OPENING_READS_MAX: usize = 50;
 
 #[derive(clap::Subcommand)]
 pub enum DoorModeCommand {
@@ -72,7 +78,9 @@ pub async fn run(client: &Client, command: DoorModeCommand, json: bool) -> Resul
         }
         DoorModeCommand::OpenForResponders { door, command, reason } => {
             let site = door.split('/').next().unwrap_or_default();
-            start(client, "open-for-responders", site, json!({ "door": door, "command": command, "reason": reason }), json).await
+            let input = json!({ "door": door, "command": command, "reason": reason });
+            let started = start(client, "open-for-responders", site, input, json).await?;
+            wait_for_opening(client, &door, started, json).await
         }
     }
 }
@@ -173,20 +181,56 @@ async fn start_for_site(
         }
         input["area"] = json!(area);
     }
+    let has_time = until.is_some();
     if let Some(until) = until {
         input["until"] = json!(until);
     }
-    start(client, form, &site, input, json).await
+    let started = start(client, form, &site, input, json).await?;
+    let (done, not_done) = match (form, has_time) {
+        ("lockdown", _) => ("the lockdown is in force", "the lockdown has NOT started"),
+        (_, true) => ("the lockdown has its new end", "the end of the lockdown was NOT changed"),
+        (_, false) => ("the lockdown has ended", "the lockdown has NOT ended"),
+    };
+    let line = match started.lockdown {
+        None => "this gateway does not report the result",
+        Some(LockdownResult { state: LockdownState::Reached, .. }) => done,
+        Some(LockdownResult { state: LockdownState::Unknown, detail, .. }) => bail!("the result is unknown: {detail}"),
+        Some(LockdownResult { detail, .. }) => bail!("{not_done}: {detail}"),
+    };
+    if !json {
+        outln!("{line}; `spalla door-mode show {site}` shows the doors");
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
-async fn start(client: &Client, form: &str, site: &str, input: Value, json: bool) -> Result<ExitCode> {
+/// Fails unless the door confirms the opening.
+async fn wait_for_opening(client: &Client, door: &str, started: InstanceStarted, json: bool) -> Result<ExitCode> {
+    let Some(id) = started.instance else { bail!("the gateway has started nothing; check {door}") };
+    let hint = format!("see `spalla instance show {id}`");
+    for _ in 0..OPENING_READS_MAX {
+        tokio::time::sleep(OPENING_READ_INTERVAL).await;
+        // An instance that has just ended can be missing from the history for a moment.
+        let Ok(details) = client.call(ShowInstance { id: id.clone() }).await else { continue };
+        let instance = details.data.instance;
+        match instance.status.as_str() {
+            "completed" if instance.has_opened_door() => {
+                if !json {
+                    outln!("{} has opened", cell(&door));
+                }
+                return Ok(ExitCode::SUCCESS);
+            }
+            "running" => {}
+            _ => break,
+        }
+    }
+    bail!("{door} has NOT confirmed an opening; {hint}")
+}
+
+async fn start(client: &Client, form: &str, site: &str, input: Value, json: bool) -> Result<InstanceStarted> {
     let body = NewInstance { flow: None, form: Some(form.into()), input, key: Some(format!("{:032x}", rand::random::<u128>())) };
     let started = client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.into()) }, body }).await?.data;
     if json {
         output::json(&started);
-    } else {
-        let instance = cell(&started.instance);
-        outln!("requested; `spalla instance show {instance}` shows the result, `spalla door-mode show {site}` the doors");
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(started)
 }

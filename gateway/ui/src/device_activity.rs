@@ -74,6 +74,7 @@ fn opening(run: &InstanceItem) -> Value {
         (_, Some("refused")) => "refused",
         (_, Some(_)) | ("faulted", _) => "failed",
         ("completed", _) if output["confirmed"] == false => "unconfirmed",
+        ("completed", _) if output["status"].is_null() && !run.has_opened_door() => "unconfirmed",
         // The output needs a permission of its own.
         ("completed", _) => {
             output["status"].as_str().filter(|status| ["accepted", "done", "unconfirmed"].contains(status)).unwrap_or("delivered")

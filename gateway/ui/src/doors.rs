@@ -107,11 +107,12 @@ impl Door {
 /// How the opening of a door went. `None` if the person cannot see it, which must not hide the doors.
 async fn opening(client: &Client, site: &str, id: Option<InstanceId>) -> Option<Value> {
     let instance = client.call_optional(ShowInstance { id: id? }).await.ok()?.data.instance;
+    let has_opened = instance.has_opened_door();
     let door = instance.business_key.unwrap_or_default();
     let query = DeviceQuery { site: Some(site.into()), ids: Some(door.clone()), ..DeviceQuery::default() };
     let found = client.call_optional(ListDevices { query }).await.ok().and_then(|mut found| found.data.pop());
     let name = found.map(|device| device.title).filter(|title| !title.is_empty()).unwrap_or(door);
-    Some(json!({ "door": name, "status": instance.status, "problem": instance.problem, "output": instance.output }))
+    Some(json!({ "door": name, "status": instance.status, "problem": instance.problem, "has_opened": has_opened }))
 }
 
 /// A door on a floor plan.
@@ -260,7 +261,10 @@ async fn open(client: Client, Form(form): Form<OpenForm>) -> Result<Response, Pa
     let console = format!("/doors?site={}", segment(site));
     let back = if form.at_door.is_empty() { format!("{console}&") } else { format!("/doors/{}/{}?", segment(site), segment(name)) };
     match lockdown::start(&client, flow, site, input, form.key.clone()).await {
-        Ok(instance) => Ok(Redirect::to(&format!("{back}opening={}", segment(&instance))).into_response()),
+        Ok(started) => {
+            let instance = started.instance.map(|id| id.to_string()).unwrap_or_default();
+            Ok(Redirect::to(&format!("{back}opening={}", segment(&instance))).into_response())
+        }
         Err(refusal) if refusal.status != 401 && form.at_door.is_empty() => {
             let refused = json!({ "reason": form.reason, "problem": refusal.problem() });
             let mut page = console_page(&client, ListQuery { site: Some(site.into()), ..ListQuery::default() }, Some(refused)).await?;

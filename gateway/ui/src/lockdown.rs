@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use spalla_api::access::areas::ListAreas;
 use spalla_api::access::door_modes::{DoorModeQuery, ShowDoorModes};
 use spalla_api::flows::GroupQuery;
-use spalla_api::flows::instance_start::{NewInstance, StartInstance};
+use spalla_api::flows::instance_start::{InstanceStarted, LockdownState, NewInstance, StartInstance};
 use spalla_api::{ErrorCode, PageQuery};
 use spalla_shared::verb::Verb;
 
@@ -66,26 +66,36 @@ struct LockdownForm {
 }
 
 async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Response, PageError> {
-    let refusal = match change_lockdown(&client, &form).await {
-        Ok(done) => return Ok(Redirect::to(&format!("/doors?site={}&done={done}", segment(&form.site))).into_response()),
+    let (done, not_done) = match form.form.split(':').next() {
+        Some("end-lockdown") => ("end-lockdown", "not-ended"),
+        Some("extend") => ("lockdown-extended", "not-extended"),
+        _ => ("lockdown", "not-started"),
+    };
+    let redirect = |done: &str| Redirect::to(&format!("/doors?site={}&done={done}", segment(&form.site))).into_response();
+    let mut refused = match change_lockdown(&client, &form).await {
+        Ok(None) => return Ok(redirect(done)),
+        Ok(Some(InstanceStarted { lockdown: None, .. })) => return Ok(redirect("lockdown-requested")),
+        Ok(Some(InstanceStarted { lockdown: Some(result), .. })) => match result.state {
+            LockdownState::Reached => return Ok(redirect(done)),
+            LockdownState::Unknown => json!({ "outcome": "unknown", "result": result }),
+            LockdownState::Waiting | LockdownState::Failed => json!({ "outcome": not_done, "result": result }),
+        },
         Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
-        Err(refusal) => refusal,
+        Err(refusal) => {
+            // Only a refusal of the request itself proves that nothing has happened.
+            let is_unknown = refusal.status >= 500 && refusal.code != ErrorCode::NoQuorum;
+            json!({ "outcome": if is_unknown { "unknown" } else { not_done }, "problem": refusal.problem() })
+        }
     };
-    // Only a refusal of the request itself proves that nothing has happened.
-    let outcome = match form.form.split(':').next() {
-        _ if refusal.status >= 500 && refusal.code != ErrorCode::NoQuorum => "unknown",
-        Some("end-lockdown") => "not-ended",
-        Some("extend") => "not-extended",
-        _ => "not-started",
-    };
-    let refused = json!({ "outcome": outcome, "problem": refusal.problem(), "area": form.area, "hours": form.hours });
+    refused["area"] = json!(form.area);
+    refused["hours"] = json!(form.hours);
     let mut page = page(&client, &form.site, &form.reason, refused).await?;
     page.extensions_mut().insert(At(format!("/doors/lockdown?site={}", segment(&form.site))));
     Ok(page)
 }
 
-/// Returns the name of the notice.
-async fn change_lockdown(client: &Client, form: &LockdownForm) -> Result<&'static str, ApiRefusal> {
+/// `None`: there was nothing to do.
+async fn change_lockdown(client: &Client, form: &LockdownForm) -> Result<Option<InstanceStarted>, ApiRefusal> {
     let (action, area) = form.form.split_once(':').unwrap_or((&form.form, if form.form == "lockdown" { &form.area } else { "" }));
     let (area, now) = (Some(area).filter(|area| !area.is_empty()), jiff::Timestamp::now().as_second());
     let input = |until_s: Option<i64>| {
@@ -96,14 +106,14 @@ async fn change_lockdown(client: &Client, form: &LockdownForm) -> Result<&'stati
     // One page has several buttons, and each of them acts once.
     let key = format!("{}-{action}-{}", form.key, area.unwrap_or_default());
     match action {
-        "end-lockdown" => start(client, "end-lockdown", &form.site, input(None), key).await.map(|_| "end-lockdown"),
+        "end-lockdown" => start(client, "end-lockdown", &form.site, input(None), key).await.map(Some),
         "extend" => {
             let me = client.me().await?;
             let mut running = me.door_modes.iter().filter(|modes| modes.site.as_str() == form.site).flat_map(|modes| &modes.lockdowns);
             let until = match running.find(|lockdown| lockdown.area.as_deref() == area).map(|lockdown| lockdown.until) {
                 Some(Some(until)) => Some((until.0.millis() / 1_000).max(now) + EXTENSION_S),
                 // Somebody has removed its end meanwhile.
-                Some(None) => return Ok("lockdown-extended"),
+                Some(None) => return Ok(None),
                 None => Some(now + EXTENSION_S),
             };
             match start(client, "lockdown", &form.site, input(until), key.clone()).await {
@@ -111,18 +121,17 @@ async fn change_lockdown(client: &Client, form: &LockdownForm) -> Result<&'stati
                 Err(refusal) if refusal.status == 409 => start(client, "end-lockdown", &form.site, input(until), key).await,
                 started => started,
             }
-            .map(|_| "lockdown-extended")
+            .map(Some)
         }
         _ => {
             let until = (form.hours > 0).then(|| now + i64::from(form.hours) * 3_600);
-            start(client, "lockdown", &form.site, input(until), key).await.map(|_| "lockdown")
+            start(client, "lockdown", &form.site, input(until), key).await.map(Some)
         }
     }
 }
 
-/// Starts the flow with the tag `form: NAME` at a site, and returns the id of its instance.
-pub async fn start(client: &Client, form: &str, site: &str, input: Value, key: String) -> Result<String, ApiRefusal> {
+/// Uses the button `form` at a site.
+pub async fn start(client: &Client, form: &str, site: &str, input: Value, key: String) -> Result<InstanceStarted, ApiRefusal> {
     let body = NewInstance { form: Some(form.into()), input, key: Some(key), ..NewInstance::default() };
-    let started = client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.into()) }, body }).await?.data;
-    Ok(started.instance.map(|id| id.to_string()).unwrap_or_default())
+    Ok(client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.into()) }, body }).await?.data)
 }

@@ -1,5 +1,6 @@
 //! Applies one committed entry: passes the command, or each timer that is due, to its handler, then runs tokens until all of them wait.
 
+mod buttons;
 pub(crate) mod plans;
 mod reactions;
 
@@ -98,6 +99,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::StartInstance { flow, input, key, by, on_behalf_of, reach } => {
             start_instance(interpreter, flow, input, key, (by, on_behalf_of.as_ref()), reach)
         }
+        Command::Press(press) => buttons::handle(interpreter, press),
         Command::Event { event, historical } => {
             // A site group gets presentations and passages as `SiteCommand::OfflineEvent`.
             // An event from another system never decides access.

@@ -69,6 +69,8 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "Reach::is_unlimited")]
         reach: Reach,
     },
+    /// A person or a program has used a button for doors.
+    Press(Box<Press>),
     /// Deduplicated by (source, id). `historical`: delivered late (buffered or resent). Such an event is recorded and correlated, but
     /// opens no door and starts no flow.
     Event {

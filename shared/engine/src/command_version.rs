@@ -117,6 +117,7 @@ impl Command {
             Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
             Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
+            Self::Press(_) => spalla_shared::semantics::BUTTONS,
             Self::Sweep => spalla_shared::semantics::GOVERNANCE,
             Self::Block(_) => spalla_shared::semantics::DOORS,
             Self::DoorReports { .. } | Self::EvacuationReport(_) => spalla_shared::semantics::DOORS,

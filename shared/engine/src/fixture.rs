@@ -128,6 +128,8 @@ fn plan(name: &str, life_safety: bool) -> Plan {
         root: Vec::new(),
         extensions: Vec::new(),
         permission: spalla_shared::verb::Verb::Start,
+        button_role: Default::default(),
+        stated_permission: None,
         unattended: false,
     }
 }

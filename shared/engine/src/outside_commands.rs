@@ -16,6 +16,10 @@ impl Command {
         let mark: Edit = &mark;
         match self {
             Self::StartInstance { input, .. } => input.edit_texts(mark),
+            Self::Press(press) => {
+                press.input.edit_texts(mark);
+                press.added.iter_mut().for_each(|added| added.input.edit_texts(mark));
+            }
             Self::Event { event, .. } | Self::Site(SiteCommand::OfflineEvent { event, .. }) => event.edit_texts(mark),
             Self::WorkItem { action, .. } => match action {
                 WorkItemAction::Choose { choice, comment }

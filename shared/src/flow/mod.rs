@@ -7,6 +7,7 @@
 //!
 //! `catalog` lists the functions that a flow can call; `profile` is the JSON Schema of flow files for editors.
 
+pub mod button;
 pub mod catalog;
 mod caught_errors;
 mod check;
@@ -30,5 +31,5 @@ pub use compile::expression_part;
 pub use compile::hash;
 pub use connection_calls::check_connection_calls;
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, Severity, lines};
-pub use lint::find_hidden_effects;
+pub use lint::{find_button_tag, find_hidden_effects};
 pub use secret_use::{Host, SecretUse};

@@ -6,6 +6,7 @@ mod events;
 
 pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
 
+use super::button::ButtonRole;
 use super::effects::Effects;
 use super::settings::SettingsSchema;
 use crate::expression::Expression;
@@ -75,10 +76,13 @@ pub struct Plan {
     pub time_zone: Option<Arc<str>>,
     pub life_safety: bool,
     pub effects: Effects,
+    pub button_role: ButtonRole,
     /// `spalla/singleton`: an expression over the flow's input. No second instance with the same value starts while one is running.
     pub singleton: Option<Expression>,
-    /// `spalla/permission`: what a person needs to start the flow.
+    /// What a person needs to start the flow: the stated permission, or else that for what its tasks do to the modes of doors.
     pub permission: Verb,
+    /// `spalla/permission`.
+    pub stated_permission: Option<Verb>,
     /// `spalla/business-key`: a key that is meaningful to people (a visit id, a number plate).
     pub business_key: Option<Expression>,
     /// `spalla/event-ttl`: how long an event is retained if no task waits for it yet, in milliseconds.

@@ -55,8 +55,9 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     let refused = wait_outcome(node, &send_command(node, "hq/front", "unlock", json!({})).await).await;
     assert!(refused.to_string().contains("refused"), "{refused}");
     assert_left_switched(&mut relay, false);
-    cli(node, &["door-mode", "open-for-responders", "hq/gate", "open", "--reason", "Police"]).await;
-    expect_command(&mut turnstile, "open").await;
+    let for_police = ["door-mode", "open-for-responders", "hq/gate", "open", "--reason", "Police"];
+    let (opened, ()) = tokio::join!(node.cli_async(&for_police), expect_command(&mut turnstile, "open"));
+    assert!(String::from_utf8_lossy(&opened.stdout).contains("hq/gate has opened"), "{opened:?}");
 
     publish(&relay, "shelly-front/status/input:0", r#"{"id":0,"state":true}"#).await;
     wait_unconfirmed(node, "hq/front open, hq/yard uncovered").await;

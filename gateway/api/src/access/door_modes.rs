@@ -1,6 +1,6 @@
 //! Lockdowns and fire releases of a building, and which of its doors have confirmed them.
 //!
-//! Flows start and end them, so that policies apply: start the flow with the form `lockdown`, `end-lockdown` or `open-for-responders`.
+//! To start or end one, start an instance with the form `lockdown` or `end-lockdown`, so that policies apply.
 
 use crate::Access::Needs;
 use crate::{Read, Scope, Time, endpoints};

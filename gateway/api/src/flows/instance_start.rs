@@ -26,7 +26,8 @@ pub struct NewInstance {
     /// `namespace/name` (the current version) or `namespace/name:version`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// Instead of `flow`: its tag `form`, for example `lockdown`.
+    /// Instead of `flow`: its tag `form`. `lockdown`, `end-lockdown`, `open-for-responders` and `open-door` are the buttons for doors, which
+    /// act by themselves and start the flows with that tag in addition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub form: Option<String>,
     #[serde(default)]
@@ -40,4 +41,28 @@ pub struct InstanceStarted {
     pub instance: Option<InstanceId>,
     pub index: u64,
     pub group: GroupId,
+    /// For the forms `lockdown` and `end-lockdown`. Release 0.2.0 does not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lockdown: Option<LockdownResult>,
+}
+
+/// Whether the building has started or ended the lockdown. `GET /api/v1/door-modes/{site}` shows which doors have confirmed that.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct LockdownResult {
+    pub state: LockdownState,
+    /// The instance that the request waits for.
+    pub waits_for: Option<InstanceId>,
+    /// For people: why the state was not reached. Empty if it was.
+    pub detail: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LockdownState {
+    Reached,
+    /// A flow can still bring it about, for example after an approval.
+    Waiting,
+    Failed,
+    /// The building has stored the request, and this gateway does not have the result yet.
+    Unknown,
 }

@@ -103,6 +103,15 @@ pub struct InstanceItem {
     pub problem: Option<Value>,
 }
 
+impl InstanceItem {
+    /// For the instance of a button that opens a door: whether the door has confirmed it. Not every caller may read the output, and a ready
+    /// flow completes only if the door has taken the command. That any other flow has completed proves nothing.
+    pub fn has_opened_door(&self) -> bool {
+        let status = self.output.as_ref().and_then(|output| output["status"].as_str());
+        self.status == "completed" && status.map_or_else(|| self.flow.starts_with("spalla/"), |status| status == "done")
+    }
+}
+
 /// Where one token of an instance is.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct InstancePosition {

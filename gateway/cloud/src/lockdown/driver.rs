@@ -12,7 +12,7 @@ use crate::requests::{AskError, NO_OPERATOR, RequestError, Requests};
 use crate::store::StoreError;
 use serde_json::json;
 use spalla_api::flows::GroupQuery;
-use spalla_api::flows::instance_start::{NewInstance, StartInstance};
+use spalla_api::flows::instance_start::{LockdownState, NewInstance, StartInstance};
 use spalla_api::people::sessions::WhoAmI;
 use spalla_broker::clock::wall_now;
 use spalla_shared::time::Timestamp;
@@ -28,6 +28,7 @@ const UNLOCKING_MAX_MS: u64 = 15_000;
 const READ_TIME_MAX: Duration = Duration::from_secs(7);
 const NOT_REACHED: &str = "no gateway of this building answers, so the order waits; check its connection and `cloud.requests`";
 const CONFLICT: u16 = 409;
+const UNPROCESSABLE: u16 = 422;
 
 /// Runs until the control plane ends. A building that answers slowly does not delay the others.
 pub(crate) async fn run(requests: Requests) {
@@ -149,7 +150,15 @@ impl Building<'_> {
             query: GroupQuery { group: None, site: Some(site.clone()) },
             body: NewInstance { flow: None, form: Some(form.into()), input, key: Some(key) },
         };
-        self.requests.ask(&self.name(), by, request).await.map(drop)
+        let result = self.requests.ask(&self.name(), by, request).await?.data.lockdown;
+        // An end can wait for approvals for days and must not be repeated. The reports of the building show the lockdown meanwhile.
+        match result {
+            Some(result) if form == "lockdown" && result.state == LockdownState::Unknown => Err(RequestError::UnknownOutcome.into()),
+            Some(result) if form == "lockdown" && result.state != LockdownState::Reached => {
+                Err(AskError::Refused { status: UNPROCESSABLE, reason: format!("the lockdown has not started: {}", result.detail) })
+            }
+            _ => Ok(()),
+        }
     }
 
     fn name(&self) -> GroupName {

@@ -1,8 +1,11 @@
 //! What people do with work items and instances.
 
 use super::deploy::Checked;
+use crate::state::lineage::Reach;
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::PersonId;
+use spalla_shared::flow::button::Button;
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -85,4 +88,26 @@ pub enum CallsCommand {
     SetSeed { seed: Arc<str> },
     /// The entries before this one may lack the end of the log. Only a restore or a recovery applies it, also to an older backup.
     Restored,
+}
+
+/// `key`, `by`, `on_behalf_of` and `reach` are those of a start of an instance.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Press {
+    pub button: Button,
+    /// The document of the flow that carries it out. `None` in the mesh group, which only starts its attached flows.
+    pub built_in: Option<Value>,
+    pub input: Value,
+    pub added: Vec<AddedFlow>,
+    pub key: Arc<str>,
+    pub by: Actor,
+    pub on_behalf_of: Option<Actor>,
+    pub reach: Reach,
+}
+
+/// A flow of the group that is attached to the button.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AddedFlow {
+    pub flow: FlowKey,
+    /// That of the button, with the fields that the gateway fills in for this flow.
+    pub input: Value,
 }

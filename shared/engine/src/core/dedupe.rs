@@ -30,6 +30,10 @@ pub fn forward_key(event: &Event) -> Arc<str> {
 pub fn start_key(key: &str) -> Arc<str> {
     format!("start:{key}").into()
 }
+/// Marks an instance that runs beside a button which opens `door`.
+pub fn opening_key(instance: &InstanceId, door: &str) -> Arc<str> {
+    format!("opening:{instance} {door}").into()
+}
 pub fn work_item_key(key: &str) -> Arc<str> {
     format!("work:{key}").into()
 }

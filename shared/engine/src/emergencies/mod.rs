@@ -1,6 +1,7 @@
 //! Lockdowns, fire releases, evacuations, roll calls and drills. They order a mode for doors; `doors::modes` carries it out.
 
 pub mod all_clear;
+pub mod buttons;
 pub(crate) mod drill;
 pub mod evacuation;
 pub mod evacuation_release;

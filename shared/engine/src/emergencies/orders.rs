@@ -39,7 +39,12 @@ impl Target {
     }
 
     pub fn matches(&self, order: &ModeOrder) -> bool {
-        !order.is_implied && order.mode == self.mode && order.site == self.site && order.area == self.area
+        !order.is_implied && self.includes(order)
+    }
+
+    /// Also true for an implied order.
+    pub fn includes(&self, order: &ModeOrder) -> bool {
+        order.mode == self.mode && order.site == self.site && order.area == self.area
     }
 
     /// Without doors of an area, a flow or an end.
@@ -236,6 +241,25 @@ pub(crate) fn instance_ended(context: &mut ApplyContext, id: &InstanceId) {
     end_implied(context, id);
     for order in context.state.door_modes.orders.iter_mut().filter(|order| order.instance.as_ref() == Some(id)) {
         (order.instance, order.until) = (None, None);
+    }
+}
+
+/// Leaves the lockdown of `holder` in force without a flow, as a cancellation does. No door opens, so no policy applies.
+pub(crate) fn take_from_holder(context: &mut ApplyContext, target: &Target, holder: &InstanceId, by: &Actor) {
+    // Otherwise the doors to which the flow has sent `lockdown` itself would stay shut after the end.
+    let holds = &mut context.state.device_commands.holds;
+    for of_door in holds.values_mut() {
+        of_door.retain(|priority, hold| *priority != Priority::Lockdown || hold.by != Actor::flow(holder));
+    }
+    holds.retain(|_, of_door| !of_door.is_empty());
+    let is_held = |order: &ModeOrder| target.includes(order) && order.instance.as_ref() == Some(holder);
+    if target.find(context.state).is_some() {
+        end(context, by, |order| order.is_implied && is_held(order));
+    }
+    for order in context.state.door_modes.orders.iter_mut().filter(|order| is_held(order)) {
+        order.instance = None;
+        order.until = None;
+        order.is_implied = false;
     }
 }
 

@@ -4,7 +4,7 @@ use super::arguments::{Arguments, invalid_argument};
 use crate::core::caller::CallOutcome;
 use crate::core::caller::Caller;
 use crate::core::context::ApplyContext;
-use crate::core::effect_lifecycle;
+use crate::core::{dedupe, effect_lifecycle};
 use crate::doors::commands::{DeviceCommand, issue};
 use crate::emergencies::orders;
 use crate::flows::policy::{self, Subject};
@@ -45,6 +45,11 @@ pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
     if args.size() > ARGS_SIZE_MAX {
         return Err(invalid_argument("args", &format!("is larger than {ARGS_SIZE_MAX} bytes")));
     }
+    if target.as_deref().is_some_and(|door| repeats_button(context, caller, door, &command)) {
+        let fields = [("status", "accepted"), ("detail", "the button opens the door"), ("at", &*context.now.to_rfc3339())]
+            .map(|(key, text)| (key, Value::from(text)));
+        return Ok(CallOutcome::Done(Ok(Value::object(fields))));
+    }
     let plan = context.state.plans.get(&caller.flow).map(AsRef::as_ref);
     let mut priority = Priority::of(context.state.rules(), plan, &command);
     if context.state.rules().opens_for_responders() && with.flag("responders") {
@@ -76,6 +81,12 @@ pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
         orders::end_implied(context, &caller.instance);
     }
     outcome
+}
+
+/// A second opening would admit a second person through a turnstile, or close a gate that takes impulses.
+fn repeats_button(context: &ApplyContext, caller: &Caller, door: &str, command: &str) -> bool {
+    let opens = context.state.command_spec(&DeviceId::new(door), command).is_ok_and(|spec| spec.class == CommandClass::Opening);
+    opens && dedupe::find(context, &dedupe::opening_key(&caller.instance, door)).is_some()
 }
 
 struct Recipients {
@@ -128,7 +139,7 @@ fn issue_to_target(
 
 /// An opening for responders outranks a lockdown, so it is for one door and one passage, and for those who may lock the building down.
 fn check_responders(state: &State, caller: &Caller, target: Option<&str>, command: &str) -> Result<(), Problem> {
-    if state.plans.get(&caller.flow).is_none_or(|plan| plan.permission != Verb::Lockdown) {
+    if state.plans.get(&caller.flow).is_none_or(|plan| plan.stated_permission != Some(Verb::Lockdown)) {
         return Err(Problem::standard(
             "authorization",
             403,

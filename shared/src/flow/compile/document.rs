@@ -4,10 +4,12 @@ use super::super::diagnostic::Diagnostic;
 use super::super::input_kinds;
 use super::super::plan::{FlowKey, Plan, Schedule, Scope};
 use super::super::settings::SettingKind;
+use super::door_tasks::{find_button_role, find_default_permission};
 use super::events::Consumer;
 use super::implied_effects::find_implied_effects;
 use super::template::has_expression;
 use super::{Compiler, hash};
+use crate::flow::button::ButtonRole;
 use crate::flow::effects::{self, Effects};
 use crate::json_pointer::join;
 use crate::semantics::{BASELINE, SETTINGS, newest_feature};
@@ -72,7 +74,7 @@ impl Compiler {
         let time_zone = metadata.get("spalla/time-zone").and_then(|site| self.text(site, &at("spalla/time-zone"), "`spalla/time-zone`"));
         let life_safety = self.priority(&metadata, &at("spalla/priority"));
         let stated = metadata.get(effects::KEY).map(|names| self.effects(names, life_safety, &at(effects::KEY)));
-        let permission = self.permission(&metadata, &at("spalla/permission"));
+        let stated_permission = self.permission(&metadata, &at("spalla/permission"));
         let singleton = metadata.get("spalla/singleton").and_then(|key| self.expression(key, &at("spalla/singleton")));
         let business_key = metadata.get("spalla/business-key").and_then(|key| self.expression(key, &at("spalla/business-key")));
         let event_ttl_ms = self.event_ttl(&metadata, &at("spalla/event-ttl"));
@@ -90,7 +92,9 @@ impl Compiler {
             time_zone,
             life_safety,
             effects: Effects::default(),
-            permission,
+            button_role: ButtonRole::default(),
+            permission: Verb::Start,
+            stated_permission,
             singleton,
             business_key,
             event_ttl_ms,
@@ -107,12 +111,9 @@ impl Compiler {
             unattended: false,
         };
         let form = document.get("tags").and_then(|tags| tags.get("form")).and_then(Value::as_str);
-        let implied = find_implied_effects(&plan, form);
-        if stated.is_some() && implied.lockdown {
-            let message = "the button for a lockdown would start this flow, but none of its tasks locks the building down";
-            self.error("bad-value", "/document/tags/form", message, "call `access.lockdown`, or remove the tag `form: lockdown`");
-        }
-        plan.effects = stated.unwrap_or(implied);
+        plan.effects = stated.unwrap_or_else(|| find_implied_effects(&plan, form));
+        plan.button_role = find_button_role(&plan, form);
+        plan.permission = stated_permission.unwrap_or_else(|| find_default_permission(&plan));
         Some(plan)
     }
 
@@ -236,10 +237,10 @@ impl Compiler {
         Effects::stated(&names)
     }
 
-    fn permission(&mut self, metadata: &Object, pointer: &str) -> Verb {
+    fn permission(&mut self, metadata: &Object, pointer: &str) -> Option<Verb> {
         let words = START_PERMISSIONS.map(Verb::as_str);
         let permission = metadata.get("spalla/permission").and_then(|value| self.one_of(value, pointer, "`spalla/permission`", &words));
-        permission.and_then(Verb::parse).unwrap_or(Verb::Start)
+        permission.and_then(Verb::parse)
     }
 
     fn event_ttl(&mut self, metadata: &Object, pointer: &str) -> u64 {

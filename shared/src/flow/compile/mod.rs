@@ -6,6 +6,7 @@ mod common_fields;
 mod custom_function;
 mod definitions;
 mod document;
+mod door_tasks;
 mod events;
 mod http;
 mod implied_effects;

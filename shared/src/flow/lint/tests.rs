@@ -142,11 +142,11 @@ fn a_word_has_an_effect_only_with_a_warning_and_none_once_the_effects_are_stated
                 assert_eq!(warnings, active.iter().filter(|is_active| **is_active).count(), "{form}, {metadata}, {choices}");
                 warned += warnings;
 
-                let stated = asking(form, &format!("{metadata}, spalla/effects: []"), choices);
-                assert_eq!(stated.is_err(), effects.lockdown, "the button for a lockdown must not start a flow that locks nothing");
-                let Ok(stated) = stated else { continue };
+                let stated = asking(form, &format!("{metadata}, spalla/effects: []"), choices).unwrap();
                 assert_eq!(stated.plan.effects, super::super::effects::Effects { is_stated: true, ..Default::default() });
-                assert!(stated.warnings.is_empty(), "{:?}", stated.warnings);
+                let codes: Vec<&str> = stated.warnings.iter().map(|warning| &*warning.code).collect();
+                let is_button = super::super::button::Button::of_form(form).is_some();
+                assert_eq!(codes, if is_button { vec!["button-tag"] } else { Vec::new() }, "{form}");
             }
         }
     }
@@ -160,5 +160,27 @@ fn stated_effects_need_no_word_and_must_be_able_to_hold() {
     assert!(effects.alarm && effects.evacuation && effects.all_clear && !effects.lockdown);
     for wrong in ["[ evacuation ]", "[ all-clear ]", "[ lockdown ]", "alarm"] {
         assert!(asking("visit", &format!("spalla/effects: {wrong}"), "[ yes ]").is_err(), "{wrong}");
+    }
+}
+
+#[test]
+fn a_flow_that_changes_the_mode_of_doors_needs_that_permission_unless_it_states_another() {
+    use crate::verb::Verb;
+    let permission = |tags: &str, metadata: &str, task: &str| {
+        let head = format!("dsl: '1.0.3', namespace: test, name: own, version: '1.0.0', tags: {{ {tags} }}");
+        let text = format!("document: {{ {head}, metadata: {{ spalla/scope: site{metadata} }} }}\ndo: [ {{ act: {{ {task} }} }} ]");
+        check(&text).unwrap().plan.permission
+    };
+    for (tags, task, expected) in [
+        ("", "call: access.lockdown, with: { site: hq }", Verb::Lockdown),
+        ("", "call: access.endLockdown, with: { site: hq }", Verb::Lockdown),
+        ("", "emit: { event: { with: { type: spalla.site.lockdown-ended } } }", Verb::Lockdown),
+        ("form: lockdown", "wait: PT1H", Verb::Lockdown),
+        ("", "call: access.release, with: { site: hq }", Verb::Open),
+        ("", "call: access.endRelease, with: { site: hq }", Verb::Open),
+        ("", "call: access.modes, with: { site: hq }", Verb::Start),
+    ] {
+        assert_eq!(permission(tags, "", task), expected, "{task}");
+        assert_eq!(permission(tags, ", spalla/permission: start", task), Verb::Start, "{task}");
     }
 }

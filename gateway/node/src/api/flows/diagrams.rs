@@ -75,7 +75,9 @@ async fn instance_with_trace(app: &App, principal: &Principal, id: InstanceId) -
 }
 
 fn find_plan(app: &App, key: &FlowKey) -> Result<Arc<Plan>, ApiError> {
-    let plan = app.group.state().read().plan(key).cloned();
+    let of_mesh = app.group.state().read().plan(key).cloned();
+    // Only the group of a building has the built-in flow of a button.
+    let plan = of_mesh.or_else(|| app.local_groups().iter().find_map(|group| group.state().read().plan(key).cloned()));
     plan.ok_or_else(|| ApiError::not_found(format!("flow `{key}` is not deployed; list deployed flows with `spalla flow list`")))
 }
 

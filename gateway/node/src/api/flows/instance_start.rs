@@ -1,16 +1,20 @@
 //! Starts a flow instance: finds the flow and the group in which it runs, and checks the permission.
 
+use super::buttons::ButtonRequest;
 use super::start_input::StartInput;
 use super::start_rights::require_start;
 use super::versions;
 use crate::api::group_selection::scope_of;
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
-use spalla_api::flows::instance_start::{InstanceStarted, StartInstance};
+use spalla_api::flows::GroupQuery;
+use spalla_api::flows::instance_start::{InstanceStarted, NewInstance, StartInstance};
 use spalla_api::{ApiError, Data};
 use spalla_engine::command::FlowSelector;
 use spalla_engine::core::permission::Place;
+use spalla_engine::emergencies::buttons::Choice;
 use spalla_engine::{Accepted, Command};
+use spalla_shared::flow::button::Button;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::SiteId;
 use spalla_shared::value::Value as FlowValue;
@@ -24,26 +28,44 @@ pub fn routes() -> Routes {
     Routes::default().serve(start)
 }
 
-async fn start(
-    app: App,
-    principal: Principal,
-    StartInstance { query, body: new }: StartInstance,
-) -> Result<Data<InstanceStarted>, ApiError> {
+async fn start(app: App, principal: Principal, StartInstance { query, body }: StartInstance) -> Result<Data<InstanceStarted>, ApiError> {
+    let button = if body.flow.is_none() { body.form.as_deref().and_then(Button::of_form) } else { None };
+    let Some(button) = button else {
+        return Ok(Data { data: start_flow(&app, &principal, &query, body, None).await? });
+    };
+    let request = ButtonRequest::admit(&app, &principal, button, &query, &body)?;
+    let started = match request.choose_flows()? {
+        Choice::BuiltIn { document, added } if request.can_press() => request.press(document, &added).await?,
+        Choice::Only(flow) => start_flow(&app, &principal, &query, body, Some(flow)).await?,
+        Choice::BuiltIn { .. } | Choice::SwitchedOff => start_flow(&app, &principal, &query, body, None).await?,
+    };
+    let lockdown = request.read_result(&started).await;
+    Ok(Data { data: InstanceStarted { lockdown, ..started } })
+}
+
+/// `chosen`: the flow for the form of the request, if that is decided.
+async fn start_flow(
+    app: &App,
+    principal: &Principal,
+    query: &GroupQuery,
+    new: NewInstance,
+    chosen: Option<FlowKey>,
+) -> Result<InstanceStarted, ApiError> {
     let by = principal.actor.clone();
     let is_form = new.form.is_some();
-    let flow = match (new.flow, new.form) {
-        (Some(flow), None) => {
+    let flow = match (new.flow.or(chosen.as_ref().map(FlowKey::full_name)), new.form) {
+        (Some(flow), form) if form.is_none() || chosen.is_some() => {
             let flow = parse_selector(&flow)?;
             if scope_of(&app.group, &flow).is_none() {
-                catch_up(&app, &principal).await;
+                catch_up(app, principal).await;
             }
             flow
         }
-        (None, Some(form)) => match current_with_form(&app, &form) {
+        (None, Some(form)) => match current_with_form(app, &form) {
             Ok(flow) => flow,
             Err(_) => {
-                catch_up(&app, &principal).await;
-                current_with_form(&app, &form)?
+                catch_up(app, principal).await;
+                current_with_form(app, &form)?
             }
         },
         _ => return Err(ApiError::invalid("give either `flow` or `form`")),
@@ -52,7 +74,7 @@ async fn start(
     let is_site_flow = default_group.id().site().is_some();
     // With a form, people choose the building, also for a flow that runs in the mesh group.
     let is_in_mesh = is_form && !is_site_flow;
-    let group = if query.is_empty() || is_in_mesh { default_group } else { app.requested_group(&query)? };
+    let group = if query.is_empty() || is_in_mesh { default_group } else { app.requested_group(query)? };
     if is_site_flow {
         // Returns at once, except in the moment after a deploy.
         let mut applied = group.applied();
@@ -60,11 +82,11 @@ async fn start(
     }
     let mut input = new.input;
     if let Some(fields) = input.as_object_mut().filter(|fields| !fields.contains_key("site")) {
-        fields.extend(only_building(&app, &principal, &flow).map(|site| ("site".to_owned(), site.as_str().into())));
+        fields.extend(only_building(app, principal, &flow).map(|site| ("site".to_owned(), site.as_str().into())));
     }
-    let reach = require_start(&app, &principal, &group, &flow, &FlowValue::from(&input))?;
+    let reach = require_start(app, principal, &group, &flow, &FlowValue::from(&input))?;
     let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
-    if let Some(start) = StartInput::of(&app.group.state().read(), &principal, &format!("{}/{}", flow.namespace, flow.name)) {
+    if let Some(start) = StartInput::of(&app.group.state().read(), principal, &format!("{}/{}", flow.namespace, flow.name)) {
         start.complete(&mut input, &key)?;
     }
     let input = FlowValue::from(&input);
@@ -75,7 +97,7 @@ async fn start(
         Accepted::Started { instance } => Some(instance),
         _ => None,
     };
-    Ok(Data { data: InstanceStarted { instance, index: receipt.index, group: group.id().clone() } })
+    Ok(InstanceStarted { instance, index: receipt.index, group: group.id().clone(), lockdown: None })
 }
 
 /// The only one of several buildings in which the caller can start a flow that asks for a `site`.

@@ -1,5 +1,6 @@
 //! Flows, their instances and work items.
 
+mod buttons;
 pub mod diagrams;
 pub mod instance_start;
 pub mod instance_trace;

@@ -156,6 +156,15 @@ pub(super) fn require_start(
     Ok(reach)
 }
 
+/// Requires `verb` at `site`, and a place among the starters of `flow` if it has any. Returns the reach of the instance.
+pub(super) fn require_at_site(app: &App, principal: &Principal, site: &SiteId, flow: FlowKey, verb: Verb) -> Result<Reach, ApiError> {
+    let mesh = app.group.state().read();
+    let start = Start { mesh: &mesh, principal, flow, verb };
+    let reach = start.reach();
+    start.require(app, &reach, &Place::Site(site.clone()))?;
+    Ok(reach)
+}
+
 /// The buildings that the input of a mesh flow names. This check protects no door: it refuses at once what the engine would refuse later.
 fn named_places(mesh: &State, verb: Verb, input: &Value) -> Vec<Place> {
     let text = |key: &str| input.get(key).and_then(Value::as_str);

@@ -205,7 +205,7 @@ fn lockdowns_of(app: &App, door_modes: &[SiteModes]) -> Vec<RunningLockdown> {
     let flows = versions::with_form(app, "lockdown");
     for group in app.local_groups().iter().filter(|_| !flows.is_empty()) {
         let state = group.state().read();
-        if state.rules().has_door_modes() && group.id().site().is_some() {
+        if state.rules().buttons_act_by_themselves() || (state.rules().has_door_modes() && group.id().site().is_some()) {
             continue;
         }
         for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {

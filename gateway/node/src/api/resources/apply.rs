@@ -33,7 +33,7 @@ use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
 use spalla_shared::flow::plan::{FlowKey, Plan};
-use spalla_shared::flow::{Diagnostic, find_hidden_effects};
+use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects};
 use spalla_shared::id::{DeviceId, InstanceId, RoleName, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
@@ -269,7 +269,7 @@ fn check_flows(state: &spalla_engine::State, resources: &[Resource], plans: &[Pl
     let mut findings = Vec::new();
     for plan in plans {
         let names = names.get_or_insert_with(|| DeclaredNames::new(state, resources));
-        for warning in names.check(plan).into_iter().chain(find_hidden_effects(plan)) {
+        for warning in names.check(plan).into_iter().chain(find_hidden_effects(plan)).chain(find_button_tag(plan)) {
             findings.push(format!("flow {}: {}; {}", plan.key, warning.message, warning.suggestion.unwrap_or_default()));
         }
     }

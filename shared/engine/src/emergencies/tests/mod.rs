@@ -1,4 +1,5 @@
 mod building;
+mod buttons;
 mod controller_holds;
 mod doors;
 mod evacuation;

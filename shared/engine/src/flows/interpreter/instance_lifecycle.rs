@@ -39,6 +39,8 @@ pub struct NewInstance {
     pub policy_history: Option<Box<PolicyHistory>>,
 }
 
+type BuildingCheck = fn(&State, &Plan, Option<&SiteId>) -> Result<(), Rejection>;
+
 /// What expressions know about an instance before it exists.
 #[derive(Clone, Copy)]
 struct Start<'a> {
@@ -51,6 +53,15 @@ impl Interpreter<'_, '_> {
     /// Starts an instance and queues its first token. Rejected with `not-found`, `limit`, `invalid` (input) or `conflict` (singleton,
     /// or switched off).
     pub fn start_instance(&mut self, new: NewInstance) -> Result<InstanceId, Rejection> {
+        self.start_checked(new, check_building)
+    }
+
+    /// As [`Self::start_instance`], for a flow of the program, which no setting switches off.
+    pub fn start_built_in(&mut self, new: NewInstance) -> Result<InstanceId, Rejection> {
+        self.start_checked(new, |_, _, _| Ok(()))
+    }
+
+    fn start_checked(&mut self, new: NewInstance, check_building: BuildingCheck) -> Result<InstanceId, Rejection> {
         let Some(plan) = self.context.state.plans.get(&new.flow).cloned() else {
             return Err(Rejection::new("not-found", format!("flow {} is not deployed", new.flow)));
         };

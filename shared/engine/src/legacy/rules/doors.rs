@@ -99,4 +99,9 @@ impl Rules {
     pub fn roll_calls_mark_visits(self) -> bool {
         self.0 >= 3
     }
+
+    /// A button for doors acts by itself. Before, it only started one flow with its tag.
+    pub fn buttons_act_by_themselves(self) -> bool {
+        self.0 >= 4
+    }
 }
