@@ -175,6 +175,7 @@ def use_visits(call):
 
 def use_emergency(call):
     call("showArea", name="main-entrance")
+    call("confirmAreaRule", name="main-entrance")
     call("forgiveInArea", {"all": True}, name="main-entrance")
     call("markInRollCall", {"marks": [{"id": "1", "name": "Bob Plumber", "state": "needs-help"}]}, site="hq")
     call("finishRollCall", {"started_at": call("showRollCall", site="hq")["started_at"]}, site="hq")

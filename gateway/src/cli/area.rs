@@ -1,10 +1,12 @@
-//! `spalla area list|show|forgive`: areas and their anti-passback state.
+//! `spalla area list|show|forgive|confirm`: areas and their anti-passback state.
 
 use super::client::Client;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::PageQuery;
-use spalla_api::access::areas::{AreaDetails, AreaPeopleQuery, AreaRow, ForgiveInArea, ForgiveRequest, ListAreas, ShowArea};
+use spalla_api::access::areas::{
+    AreaDetails, AreaPeopleQuery, AreaRow, ConfirmAreaRule, ForgiveInArea, ForgiveRequest, ListAreas, ShowArea,
+};
 use spalla_shared::resource::{AntiPassback, PassbackRule};
 use std::process::ExitCode;
 
@@ -23,6 +25,11 @@ pub enum AreaCommand {
         name: String,
         #[command(flatten)]
         target: ForgiveTarget,
+    },
+    /// Enforce a hard anti-passback rule that only warns since the upgrade to 0.3.0.
+    Confirm {
+        /// Name of the area.
+        name: String,
     },
 }
 
@@ -43,7 +50,7 @@ pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<Ex
             let columns: [Column<AreaRow>; 5] = [
                 ("AREA", |area| cell(&area.name)),
                 ("DOORS", |area| area.doors.len().to_string()),
-                ("ANTI-PASSBACK", |area| format_rule(area.anti_passback.as_ref())),
+                ("ANTI-PASSBACK", format_rule),
                 ("INSIDE", |area| cell(&area.inside)),
                 ("UNREACHABLE SITES", |area| area.unreachable_sites.iter().flatten().map(cell).collect::<Vec<_>>().join(", ")),
             ];
@@ -72,13 +79,22 @@ pub async fn run(client: &Client, command: AreaCommand, json: bool) -> Result<Ex
                 people => outln!("{people} people forgiven; their next passage is allowed"),
             }
         }
+        AreaCommand::Confirm { name } => {
+            let done = client.call(ConfirmAreaRule { name: name.clone() }).await?.data;
+            if json {
+                output::json(&done);
+            } else {
+                outln!("the anti-passback rule of {} is enforced at all its doors", cell(&name));
+            }
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn format_rule(rule: Option<&AntiPassback>) -> String {
-    match rule {
+fn format_rule(area: &AreaRow) -> String {
+    match &area.anti_passback {
         None => "-".into(),
+        Some(_) if area.awaits_confirmation => "hard, but only warns until `spalla area confirm`".into(),
         Some(AntiPassback { rule: PassbackRule::Hard, when_unreachable }) => format!("hard, when unreachable: {}", cell(when_unreachable)),
         Some(AntiPassback { rule, .. }) => cell(rule),
     }
@@ -89,7 +105,7 @@ fn show(AreaDetails { area, people, .. }: &AreaDetails) {
     for door in &area.doors {
         outln!("door           {}", cell(door));
     }
-    outln!("anti-passback  {}", format_rule(area.anti_passback.as_ref()));
+    outln!("anti-passback  {}", format_rule(area));
     for site in area.unreachable_sites.iter().flatten() {
         outln!("unreachable    {}: passages at this site are not known", cell(site));
     }
@@ -97,6 +113,7 @@ fn show(AreaDetails { area, people, .. }: &AreaDetails) {
         outln!("inside         {}", cell(&area.inside));
     }
     for person in people {
-        outln!("               {}, since {}", cell(&person.person), cell(&person.since));
+        let doubt = if person.is_in_doubt { ", in doubt" } else { "" };
+        outln!("               {}, since {}{doubt}", cell(&person.person), cell(&person.since));
     }
 }

@@ -151,7 +151,12 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
         Command::EnableSemantics { version } => {
             let before = context.state.rules();
-            semantics::enable(context, *version).inspect(|_| v2::upgrade::adopt(context, before))
+            let reply = semantics::enable(context, *version).inspect(|_| v2::upgrade::adopt(context, before));
+            if context.state.rules().has_one_passage() && !before.has_one_passage() {
+                context.state.admissions.badge_openings.clear();
+                door_control::refresh(context);
+            }
+            reply
         }
         Command::Identity(command) => identity::handle(context, command),
         Command::Secret(command) => secret::handle(context, command),

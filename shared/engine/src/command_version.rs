@@ -81,6 +81,7 @@ impl Command {
                 AntiPassbackCommand::SiteUnreachable { .. }
                 | AntiPassbackCommand::SiteCaughtUp { .. }
                 | AntiPassbackCommand::Forgive { .. } => BASELINE,
+                AntiPassbackCommand::Confirm { .. } => spalla_shared::semantics::PASSAGES,
             },
             Self::StartInstance { .. }
             | Self::Event { .. }

@@ -84,6 +84,7 @@ actions! {
         AccessRevoked "access.revoked",
     }
     Area "area" {
+        AreaConfirmed "area.confirmed",
         AreaForgiven "area.forgiven",
     }
     Audit "audit" {

@@ -52,6 +52,8 @@ own_events! {
     AdmittedDuringLockdown "spalla.device.during-lockdown",
     /// The mesh group tells the group of a door that one of its flows has opened or locked it. No flow receives this event.
     DoorOpening "spalla.door.opening",
+    /// The group of a door tells the mesh group what has followed a grant.
+    DoorPassage "spalla.door.passage",
     /// The control plane must erase a person. Its data is an `Erasure`.
     Erasure "spalla.erasure",
     FeedStopped "spalla.feed.stopped",

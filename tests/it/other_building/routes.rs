@@ -143,7 +143,7 @@ pub const REFUSED: &[(&str, &str)] = &[
 /// Needs its permission at the site in its path, or in all buildings.
 pub const DECLARED: &str = "
     ShowAlarmPicture ShowCameraStill ShowRollCallReport ShowFloorPicture UploadFloorPicture TestPrinter SendTestMessage
-    PreviewAccess ListBadges GiveBadge SetPin SetBadgeState ListRevocations ChangeGroupMembers RemoveWatchEntry TestFlow
+    ConfirmAreaRule PreviewAccess ListBadges GiveBadge SetPin SetBadgeState ListRevocations ChangeGroupMembers RemoveWatchEntry TestFlow
     RecordScenario TestDeviceCommand SwitchFlow RemoveFlow ShowAccessSystem CompareAccessSystem ListSystemRecordsOfPerson
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken

@@ -35,6 +35,15 @@ endpoints! {
         response: Data<Forgiven>,
         access: Needs(Verb::Open, Scope::Any),
     }
+
+    /// Enforces a hard anti-passback rule that `awaits_confirmation`. Recorded in the audit trail.
+    ConfirmAreaRule {
+        route: POST "/api/v1/areas/{name}/confirm",
+        path: { name: String },
+        response: Data<RuleConfirmed>,
+        errors: { 404: "No such area with a hard rule" },
+        access: Needs(Verb::Devices, Scope::Mesh),
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -50,7 +59,10 @@ pub struct AreaRow {
     pub anti_passback: Option<AntiPassback>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub interlock: bool,
-    /// Number of people inside. Only with anti-passback.
+    /// The hard rule is from before release 0.3.0, and only warns after an entry through a door that reports no passages.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_confirmation: bool,
+    /// Number of people inside, with those in doubt. Only with anti-passback.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inside: Option<usize>,
     /// Passages at these sites are not known. Only with anti-passback.
@@ -81,6 +93,9 @@ pub struct AreaPeopleQuery {
 pub struct PersonInArea {
     pub person: String,
     pub since: Time,
+    /// A door was unlocked for them, and nothing has shown that they went through it. The rule does not deny them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_doubt: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -97,5 +112,10 @@ pub struct ForgiveRequest {
 pub struct Forgiven {
     /// Number of people.
     pub forgiven: u64,
+    pub index: u64,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RuleConfirmed {
     pub index: u64,
 }

@@ -5,7 +5,7 @@ use crate::core::context::ApplyContext;
 use crate::core::context::reactions::{EffectResult, Reactions};
 use crate::doors::door_control::openings;
 use crate::doors::rules::members;
-use crate::doors::{interlock, modes, presence};
+use crate::doors::{interlock, modes, passage};
 use crate::emergencies::{evacuation, orders};
 use crate::flows::interpreter::{Host, NewInstance};
 use crate::flows::restore::Repetition;
@@ -49,8 +49,9 @@ impl Reactions for Subjects {
     fn effect_ended(&self, context: &mut ApplyContext, effect: &Effect, result: EffectResult, is_unknown: bool) -> EffectResult {
         if result.is_err() {
             remove_unsigned_credential(context.state, effect);
-            if !is_unknown && let (Owner::Door { device }, Request::DeviceCommand { args, .. }) = (&effect.owner, &effect.request) {
-                presence::cancel_opening(context, device, args.get("credentialId").and_then(Value::as_str).unwrap_or_default());
+            if let (Owner::Door { device }, Request::DeviceCommand { args, .. }) = (&effect.owner, &effect.request) {
+                let medium = args.get("credentialId").and_then(Value::as_str).unwrap_or_default();
+                passage::record_failed_opening(context, device, medium, is_unknown);
             }
         }
         if let Request::VisitMessage { visit, about, to } = &effect.request {
@@ -84,8 +85,8 @@ impl Reactions for Subjects {
         visits::doors::record_decision(context, credential, door, denial, context.now);
     }
 
-    fn passage_assumed(&self, context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool) {
-        visits::doors::record_passage(context, credential, door, enters, context.now);
+    fn passed(&self, context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool, at: Timestamp) {
+        visits::doors::record_passage(context, credential, door, enters, at);
     }
 }
 

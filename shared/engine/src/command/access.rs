@@ -66,6 +66,8 @@ pub enum AntiPassbackCommand {
     SiteCaughtUp { site: SiteId },
     /// Forgets whether a person, or everyone without `person`, is inside the area: the next passage is allowed.
     Forgive { area: AreaName, person: Option<PersonId>, by: Actor },
+    /// Enforces a hard rule from before semantics version 4 also at doors that report no passages.
+    Confirm { area: AreaName, by: Actor },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -9,6 +9,7 @@ pub mod door_control;
 pub mod identification;
 pub mod interlock;
 pub mod modes;
+pub mod passage;
 pub mod presence;
 mod queries;
 pub mod rules;

@@ -1,7 +1,7 @@
 //! Where people are: the last passage of each person, and who is inside the areas with an anti-passback rule.
 //!
 //! ```text
-//! device event `passed`, or `admitted` by a controller --> last passage per person, and per area and person
+//! `doors::passage` ---------------> last passage per person, and per area and person
 //! device event `presented` -------> anti-passback: allowed | warned (granted, and recorded in the audit trail) | denied
 //!                          -------> door opened: counts as the entry until the passage is reported, or the door is closed again
 //! SiteUnreachable, SiteCaughtUp --> which sites are unreachable: the passages of an area with doors there may be out of date
@@ -20,17 +20,15 @@ use crate::Rejection;
 use crate::command::{Accepted, AntiPassbackCommand, Reply};
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
-use crate::people::badges::lookup::{self, Standing};
 use crate::state::State;
-use crate::state::admission::{BadgeOpening, Presentation};
-use crate::state::block::BlockTarget;
+use crate::state::admission::Presentation;
 use crate::state::changes::Topic;
 use crate::state::credential::Credential;
-use crate::state::presence::{AreaSnapshot, LastSeen, Opening, Passage};
+use crate::state::presence::{AreaSnapshot, Evidence, LastSeen, Opening, Passage};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::PASSED;
-use spalla_shared::event::{DEVICE_EVENTS, Event, OwnEvent};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
 use spalla_shared::time::Timestamp;
@@ -50,7 +48,7 @@ const LIST_FULL_INTERVAL_MS: u64 = 10 * 60 * 1000;
 /// How long an exit is kept, so that an older passage that arrives late cannot put the person back inside.
 pub(crate) const EXIT_RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 /// A passage that is older when it is reported belongs to an earlier opening than the last one.
-const PASSAGE_AGE_MAX_MS: u64 = 10_000;
+pub(crate) const PASSAGE_AGE_MAX_MS: u64 = 10_000;
 
 /// Reason of a denial or warning: the person is already inside (or outside) the area.
 pub const REASON_REPEATED: &str = "anti-passback";
@@ -63,20 +61,6 @@ pub enum EntryCheck {
     /// Granted, with the reason and the area in the audit trail.
     Warned(&'static str, AreaName),
     Denied(&'static str, AreaName),
-}
-
-/// Handles a `spalla.device.passed` or `spalla.device.admitted` event. Its data names the person, see [`person`], and the `direction`, see
-/// [`is_entry`]. `credential`: the credential that the event names, if another group sent it along.
-pub(crate) fn record_passage(context: &mut ApplyContext, event: &Event, credential: Option<&Credential>, time: PassageTime) {
-    context.changed(Topic::Areas);
-    let Some(device) = event.source_device() else { return };
-    let Some(person) = person(context, &event.data, credential) else { return };
-    let inside = is_entry(context.state, event);
-    // An unknown direction does not change anti-passback.
-    if inside.is_some() {
-        record_in_areas(context.state, &device, &person, inside, time);
-    }
-    record_last_seen(context, &device, &person, inside, time);
 }
 
 /// Records where a person was seen. If the direction is unknown, the person stays inside or outside, as before.
@@ -126,21 +110,6 @@ fn raise_list_full(context: &mut ApplyContext, device: &DeviceId) {
     relay::raise(context, alarm, Receivers::GroupAndCloud(OutboxClass::Alarm));
 }
 
-/// Records that a door was opened for somebody. `until`: the door is closed again by then.
-pub(crate) fn record_opening(context: &mut ApplyContext, presentation: &Presentation, is_emergency: bool, until: Timestamp) {
-    let Presentation { reader, door, is_entry, badge, holder: Some(person), .. } = presentation else { return };
-    if !is_emergency {
-        await_entry(context, presentation, until);
-    }
-    if let Some(badge) = badge.clone() {
-        let opening = BadgeOpening { person: person.clone(), badge, is_entry: *is_entry, until };
-        context.state.admissions.badge_openings.insert(door.clone(), opening);
-    }
-    if counts_at_once(context.state, door, reader, badge.is_some(), *is_entry) {
-        record_last_seen(context, reader, person, *is_entry, PassageTime::new(context.now, 0, context.now));
-    }
-}
-
 /// Counts the presentation as the entry into the areas of its door, until the passage is reported or the time is over.
 pub(crate) fn await_entry(context: &mut ApplyContext, presentation: &Presentation, until: Timestamp) {
     let Some(person) = presentation.holder.as_ref().filter(|_| !presentation.is_exit()) else { return };
@@ -153,49 +122,13 @@ pub(crate) fn await_entry(context: &mut ApplyContext, presentation: &Presentatio
     openings.extend(areas.into_iter().map(of_area));
 }
 
-/// Whether an opening already shows where the person is. If neither the door nor its reader reports passages, nothing else would. And the roll
-/// call must rather list one too many, so the entry of a badge always counts.
-pub(crate) fn counts_at_once(state: &State, door: &DeviceId, reader: &DeviceId, has_badge: bool, is_entry: Option<bool>) -> bool {
-    has_badge && is_entry == Some(true) || !reports_passages(state, door, reader)
-}
-
-/// A passage with the holder of the badge that opened the door, if the door names no one, or only the badge.
-pub(crate) fn with_badge_holder(context: &mut ApplyContext, event: &Event) -> Option<Event> {
-    let device = event.source_device().filter(|_| event.kind.strip_prefix(DEVICE_EVENTS) == Some(PASSED))?;
-    let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
-    if !context.state.rules().site_decides_its_doors() || person(context, &event.data, None).is_some() {
-        return None;
-    }
-    let named = event.data.get("credentialId").and_then(Value::as_str);
-    let has_direction = event.data.get("direction").is_some_and(|direction| !direction.is_null());
-    let is_meant = |opening: &&BadgeOpening| {
-        let is_in_time = event.time < opening.until && context.now.since(event.time) <= PASSAGE_AGE_MAX_MS;
-        // Somebody who passes the other way is somebody else.
-        named.map_or(is_in_time && (!has_direction || is_entry(context.state, event) == opening.is_entry), |badge| badge == &*opening.badge)
-    };
-    let mut fields = event.data.as_object().cloned().unwrap_or_default();
-    if let Some(opening) = context.state.admissions.badge_openings.get(&door).filter(is_meant).cloned() {
-        context.state.admissions.badge_openings.remove(&door);
-        fields.insert("holder".into(), Value::String(opening.person.to_text()));
-        if !has_direction {
-            fields.insert("direction".into(), Value::from(opening.is_entry.map_or("unknown", direction_name)));
-        }
-    } else {
-        // The door has been opened for the next person already. A badge that is not valid may be in other hands.
-        let badge = named.filter(|badge| context.state.blocks.of(BlockTarget::Medium((*badge).into())).next().is_none())?;
-        let claim = lookup::find(context.state, badge, context.now).filter(|claim| claim.standing == Standing::Active)?;
-        fields.insert("holder".into(), Value::String(claim.holder?.to_text()));
-    }
-    Some(Event { data: Value::Object(Arc::new(fields)), ..event.clone() })
-}
-
 pub(crate) fn direction_name(is_entry: bool) -> &'static str {
     if is_entry { "in" } else { "out" }
 }
 
 pub(crate) fn reports_passages(state: &State, door: &DeviceId, reader: &DeviceId) -> bool {
     let profile = |device: &DeviceId| state.profiles.get(&state.devices.get(device)?.device.profile);
-    [door, reader].into_iter().filter_map(profile).any(|profile| profile.declares_event("passed"))
+    [door, reader].into_iter().filter_map(profile).any(|profile| profile.declares_event(PASSED))
 }
 
 /// The person has left `site` at `left_at`, whether or not a door has seen it. Their next entry is allowed.
@@ -206,7 +139,7 @@ pub(crate) fn record_absence(context: &mut ApplyContext, person: &PersonId, site
         (seen.inside, seen.at) = (false, seen.at.max(left_at));
     }
     let passages = context.state.anti_passback.passages.values_mut().filter_map(|people| people.get_mut(person));
-    passages.filter(|passage| passage.inside == Some(true)).for_each(|passage| *passage = Passage { inside: None, at });
+    passages.filter(|passage| passage.inside == Some(true)).for_each(|passage| *passage = Passage::new(None, at));
     context.changed(Topic::Areas);
 }
 
@@ -216,16 +149,30 @@ pub(crate) fn cancel_opening(context: &mut ApplyContext, door: &DeviceId, creden
     context.state.anti_passback.openings.retain(|opening| !is_cancelled(opening));
 }
 
-/// Records the passage for the areas of the door that `device` is or opens.
-fn record_in_areas(state: &mut State, device: &DeviceId, person: &PersonId, inside: Option<bool>, time: PassageTime) {
-    let passage = Passage { inside, at: time.reported };
-    let State { areas, devices, anti_passback, .. } = state;
-    let door = devices.get(device).and_then(|known| known.device.opens.as_ref()).unwrap_or(device);
+/// Records a passage for the areas of `door`.
+pub(crate) fn record_in_areas(state: &mut State, door: &DeviceId, person: &PersonId, enters: bool, evidence: Evidence, time: PassageTime) {
+    let is_in_doubt = evidence == Evidence::InDoubt;
+    let passage = Passage { inside: Some(enters || is_in_doubt), at: time.reported, evidence };
+    let State { areas, anti_passback, .. } = state;
     for area in areas.values().filter(|area| area.anti_passback.is_some() && area.doors.contains(door)) {
-        if anti_passback.last_passage(&area.name, person).is_some_and(|newer| newer.at > time.reported.max(time.converted)) {
+        let last = anti_passback.last_passage(&area.name, person);
+        // By the clock of a device, a passage can be older than its grant.
+        let tolerance_ms = if last.is_some_and(|last| last.is_in_doubt()) { PASSAGE_AGE_MAX_MS } else { 0 };
+        if last.is_some_and(|last| last.at > time.reported.max(time.converted).plus(tolerance_ms)) {
             continue;
         }
-        anti_passback.openings.retain(|opening| opening.area != area.name || opening.person != *person);
+        if is_in_doubt {
+            // An unused grant does not undo a reported entry, and one for the way out puts no one inside.
+            let changes_position = match last {
+                Some(Passage { inside: Some(true), evidence, .. }) => evidence != Evidence::Reported,
+                _ => enters,
+            };
+            if !changes_position {
+                continue;
+            }
+        } else {
+            anti_passback.openings.retain(|opening| opening.area != area.name || opening.person != *person);
+        }
         update_passage(anti_passback.passages.entry(area.name.clone()).or_default(), person, passage);
     }
 }
@@ -343,9 +290,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
                     std::mem::take(people).values().filter(|known| had_passage(known)).count()
                 }
                 // Kept with its time, so that passages before it that arrive later are ignored.
-                Some(person) => {
-                    usize::from(update_passage(people, person, Passage { inside: None, at: now }).as_ref().is_some_and(had_passage))
-                }
+                Some(person) => usize::from(update_passage(people, person, Passage::new(None, now)).as_ref().is_some_and(had_passage)),
             };
             let person = person.as_ref().map_or(Value::Null, |person| Value::String(person.to_text()));
             let data = Value::object([("person", person), ("forgiven", Value::from(i64::try_from(forgiven).unwrap_or(i64::MAX)))]);
@@ -353,8 +298,31 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &AntiPassbackCommand) 
             remove_stale_areas(context.state);
             return Ok(Accepted::Forgiven { people: forgiven as u64 });
         }
+        AntiPassbackCommand::Confirm { area, by } => {
+            if !context.state.areas.get(area).is_some_and(has_hard_rule) {
+                return Err(Rejection::new("not-found", format!("there is no area `{area}` with a hard anti-passback rule")));
+            }
+            if !context.state.anti_passback.confirmed.insert(area.clone()) {
+                return Ok(Accepted::Duplicate);
+            }
+            context.changed(Topic::Areas);
+            context.audit(by.clone(), AuditAction::AreaConfirmed, &**area, Value::Null);
+        }
     }
     Ok(Accepted::Applied)
+}
+
+pub(crate) fn has_hard_rule(area: &Area) -> bool {
+    area.anti_passback.is_some_and(|rule| rule.rule == PassbackRule::Hard)
+}
+
+/// To be called before `area` is stored. Whoever makes a rule hard wants it enforced. Declaring it again unchanged confirms nothing, because
+/// programs do that.
+pub(crate) fn confirm_new_rule(state: &mut State, area: &Area) {
+    let is_new = has_hard_rule(area) && !state.areas.get(&area.name).is_some_and(has_hard_rule);
+    if is_new && state.rules().has_one_passage() && state.group.site().is_none() {
+        state.anti_passback.confirmed.insert(area.name.clone());
+    }
 }
 
 /// Removes areas that no longer have a rule or any people.
@@ -364,6 +332,7 @@ pub(crate) fn remove_stale_areas(state: &mut State) {
     anti_passback.passages.retain(|name, people| !people.is_empty() && has_rule(name));
     anti_passback.forgiven.retain(|name, _| has_rule(name));
     anti_passback.openings.retain(|opening| has_rule(&opening.area));
+    anti_passback.confirmed.retain(|name| areas.get(name).is_some_and(has_hard_rule));
 }
 
 /// Checks the anti-passback rules for a person who may pass the door. `known`: the areas of the door as last seen by the mesh group, when a site
@@ -378,43 +347,48 @@ pub(crate) fn check_entry(context: &ApplyContext, presentation: &Presentation, k
         |opening: Option<&Opening>| entering && opening.is_some_and(|opening| opening.door != *door && context.now < opening.until);
     // The result for all areas: a denial in one of them, else a warning.
     let mut result = EntryCheck::Allowed;
-    let mut check = |area: &AreaName, rule: AntiPassback, last: Option<Passage>, known: Option<&Opening>, unreachable: bool| {
-        let own = state.anti_passback.awaited_entry(area, person, context.now);
-        let last =
-            if enters_elsewhere(own) || enters_elsewhere(known) { Some(Passage { inside: Some(true), at: context.now }) } else { last };
-        let of_area = check_area(area, rule, entering, last, unreachable);
+    let own_areas = if known.is_none() { own_snapshots(state, door) } else { Vec::new() };
+    for area in known.unwrap_or(&own_areas) {
+        let own = state.anti_passback.awaited_entry(&area.name, person, context.now);
+        let last = if enters_elsewhere(own) || enters_elsewhere(area.opening.as_ref()) {
+            Some(Passage::new(Some(true), context.now))
+        } else {
+            last_passage(&area.name).into_iter().chain(area.passage).max_by_key(|passage| (passage.at, !passage.is_in_doubt()))
+        };
+        let of_area = check_area(area, entering, last.filter(|last| !last.is_in_doubt()));
         if !matches!(result, EntryCheck::Denied(..)) && of_area != EntryCheck::Allowed {
             result = of_area;
-        }
-    };
-    match known {
-        Some(areas) => {
-            for area in areas {
-                let last = last_passage(&area.name).into_iter().chain(area.passage).max_by_key(|passage| passage.at);
-                check(&area.name, area.rule, last, area.opening.as_ref(), area.spans_sites);
-            }
-        }
-        None => {
-            for (rule, area) in areas_with_rule(state, door) {
-                let unreachable = area.doors.iter().any(|door| state.anti_passback.unreachable_sites.contains(&door.site()));
-                check(&area.name, rule, last_passage(&area.name), None, unreachable);
-            }
         }
     }
     result
 }
 
-fn check_area(area: &AreaName, rule: AntiPassback, entering: bool, last: Option<Passage>, unreachable: bool) -> EntryCheck {
+/// The areas of `door` for a group that decides without another one, and so has the passages itself.
+fn own_snapshots(state: &State, door: &DeviceId) -> Vec<AreaSnapshot> {
+    let snapshot = |(rule, area): (AntiPassback, &Area)| AreaSnapshot {
+        name: area.name.clone(),
+        rule,
+        passage: None,
+        opening: None,
+        spans_sites: area.doors.iter().any(|door| state.anti_passback.unreachable_sites.contains(&door.site())),
+        is_shared: false,
+        is_confirmed: state.anti_passback.confirmed.contains(&area.name),
+    };
+    areas_with_rule(state, door).map(snapshot).collect()
+}
+
+fn check_area(snapshot: &AreaSnapshot, entering: bool, last: Option<Passage>) -> EntryCheck {
+    let AreaSnapshot { name: area, rule, spans_sites: unreachable, is_confirmed, .. } = snapshot.clone();
     let denies = entering && rule.rule == PassbackRule::Hard;
+    // A rule from before such passages counted has never denied after one, so its people may not use the readers on their way out.
+    let is_enforced = is_confirmed || last.is_some_and(|last| last.evidence == Evidence::Reported);
     match last.and_then(|last| last.inside) {
-        _ if unreachable && denies && rule.when_unreachable == WhenUnreachable::Deny => {
-            EntryCheck::Denied(REASON_UNREACHABLE, area.clone())
-        }
-        _ if unreachable && entering => EntryCheck::Warned(REASON_UNREACHABLE, area.clone()),
+        _ if unreachable && denies && rule.when_unreachable == WhenUnreachable::Deny => EntryCheck::Denied(REASON_UNREACHABLE, area),
+        _ if unreachable && entering => EntryCheck::Warned(REASON_UNREACHABLE, area),
         // Exits are not recorded as violations while the area's state is unknown.
         _ if unreachable => EntryCheck::Allowed,
-        Some(inside) if inside == entering && denies => EntryCheck::Denied(REASON_REPEATED, area.clone()),
-        Some(inside) if inside == entering => EntryCheck::Warned(REASON_REPEATED, area.clone()),
+        Some(inside) if inside == entering && denies && is_enforced => EntryCheck::Denied(REASON_REPEATED, area),
+        Some(inside) if inside == entering => EntryCheck::Warned(REASON_REPEATED, area),
         _ => EntryCheck::Allowed,
     }
 }
@@ -434,6 +408,7 @@ pub(crate) fn area_snapshots(mesh: &State, holder: Option<&PersonId>, door: &Dev
             opening: holder.and_then(|holder| mesh.anti_passback.awaited_entry(&area.name, holder, mesh.clock)).cloned(),
             spans_sites: others.iter().any(|other| !is_connected || unreachable.contains(other)),
             is_shared: site_decides && !others.is_empty(),
+            is_confirmed: mesh.anti_passback.confirmed.contains(&area.name),
         }
     };
     areas_with_rule(mesh, door).map(snapshot).collect()

@@ -6,7 +6,7 @@ use crate::state::block::{Block, Blocks, Revoked};
 use crate::state::credential::Grant;
 use crate::state::door_control::Unlocking;
 use crate::state::door_mode::Switch;
-use crate::state::presence::LastSeen;
+use crate::state::presence::{LastSeen, Passage};
 use crate::state::{DeviceState, State};
 use spalla_shared::device::Profile;
 use spalla_shared::id::{AreaName, DeviceId, GrantId, PersonId, SiteId};
@@ -173,9 +173,18 @@ impl State {
         }
     }
 
-    /// Who is inside an area with an anti-passback rule, and since when.
-    pub fn people_in_area(&self, area: &AreaName) -> impl Iterator<Item = (&PersonId, Timestamp)> {
-        self.anti_passback.inside(area).map(|(person, passage)| (person, passage.at))
+    /// Who is or may be inside an area with an anti-passback rule, with their last passage.
+    pub fn people_in_area(&self, area: &AreaName) -> impl Iterator<Item = (&PersonId, &Passage)> {
+        self.anti_passback.inside(area)
+    }
+
+    /// Whether the hard rule of an area only warns at some door, until an operator confirms it. Only the mesh group knows that.
+    pub fn awaits_confirmation(&self, area: &Area) -> bool {
+        let infers_passages = |reader: &Device| {
+            reader.opens.as_ref().is_some_and(|door| area.doors.contains(door) && !presence::reports_passages(self, door, &reader.id))
+        };
+        let is_unconfirmed = presence::has_hard_rule(area) && !self.anti_passback.confirmed.contains(&area.name);
+        self.rules().has_one_passage() && is_unconfirmed && self.all_devices().any(infers_passages)
     }
 
     pub fn last_passage_of(&self, holder: &str) -> Option<&LastSeen> {

@@ -6,6 +6,7 @@
 
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
+use crate::doors::passage;
 use crate::doors::presence::EXIT_RETENTION_MS;
 use crate::erasure;
 use crate::people::credentials;
@@ -74,6 +75,7 @@ fn remove_expired(state: &mut State, now: Timestamp) -> bool {
     }
     state.anti_passback.passages.retain(|_, passages| !passages.is_empty());
     state.anti_passback.openings.retain(|opening| now < opening.until);
+    passage::forget_old_grants(state, now);
     state.roll_call.messages.retain(|_, message| now.since(message.at) < inside_kept_ms);
     state.dedupe_entries.retain(|_, seen| now < seen.expires_at);
     state.remove_expired_early_events(now);

@@ -3,7 +3,7 @@
 //! ```text
 //! device event -> alarm:                         queued for the cloud
 //!              -> presentation:                  `doors::control` decides
-//!              -> passage:                       presence of people, anti-passback, the visit
+//!              -> passage:                       `doors::passage` records it
 //!              -> decision of a door controller: the same, and an audit record
 //! ```
 
@@ -11,7 +11,7 @@ use crate::core::context::ApplyContext;
 use crate::doors::control::{
     ADMITTED_EVENT, PASSED_EVENT, PRESENTATION_AGE_MAX_MS, PRESENTED_EVENT, REFUSED_EVENT, handle_presentation, is_alarm, number_id,
 };
-use crate::doors::{door_control, interlock, presence};
+use crate::doors::{door_control, interlock, passage, presence};
 use crate::provisioning::{ended_access, system};
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::credential::Credential;
@@ -20,7 +20,6 @@ use spalla_shared::audit::{AccessData, AuditAction, Who};
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, GroupId};
-use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
 /// Handles a device event: queues alarms for the cloud, records passages, and decides access when a credential is presented.
@@ -32,7 +31,7 @@ pub fn handle_device_event(context: &mut ApplyContext, event: &Event, historical
     match &*event.kind {
         PRESENTED_EVENT => handle_presentation(context, event, historical, snapshot),
         _ => {
-            let named = presence::with_badge_holder(context, event);
+            let named = passage::name_person(context, event);
             record_report(context, named.as_ref().unwrap_or(event), snapshot.and_then(|snapshot| snapshot.credential.as_ref()), None);
         }
     }
@@ -46,8 +45,7 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     record_decision_of_system(context, event);
     if matches!(&*event.kind, PASSED_EVENT | ADMITTED_EVENT) {
         let time = presence::PassageTime::new(event.time, site_offset_ms.unwrap_or(0), context.now);
-        presence::record_passage(context, event, credential, time);
-        record_visitor_passage(context, event, time.reported);
+        passage::record_report(context, event, credential, time);
     }
     let action = match &*event.kind {
         ADMITTED_EVENT => AuditAction::AccessAdmitted,
@@ -89,12 +87,4 @@ fn record_decision_of_system(context: &mut ApplyContext, event: &Event) {
         let at = if context.now.since(event.time) > PRESENTATION_AGE_MAX_MS { event.time } else { context.now };
         visit_doors::record_decision(context, &CredentialId::new(credential), &door, denial, at);
     }
-}
-
-/// Tells the register of visits that the holder of the credential in the event has passed its door.
-fn record_visitor_passage(context: &mut ApplyContext, event: &Event, at: Timestamp) {
-    let Some(credential) = event.data.get("credentialId").and_then(Value::as_str) else { return };
-    let Some((device, enters)) = event.source_device().zip(presence::is_entry(context.state, event)) else { return };
-    let door = context.state.devices.get(&device).and_then(|known| known.device.opens.clone()).unwrap_or(device);
-    visit_doors::record_passage(context, &CredentialId::new(credential), &door, enters, at);
 }

@@ -6,6 +6,7 @@ use crate::core::context::ApplyContext;
 use crate::core::relay::{self, audience};
 use crate::doors::control;
 use crate::doors::door_control::openings;
+use crate::doors::passage;
 use crate::emergencies::muster;
 use crate::erasure::scrub;
 use crate::events;
@@ -136,6 +137,9 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
                     relay::enqueue_event(interpreter.context, event, Some(from));
                 }
             }
+        }
+        RelayPayload::DeviceEvent { event, .. } if passage::is_sequel(interpreter.context.state, event) => {
+            passage::receive(interpreter.context, event, offset_ms);
         }
         RelayPayload::DeviceEvent { event, historical } => {
             drop(events::handle(interpreter, &mark_late(event, late), late || *historical, DoorHandling::RecordReport { offset_ms }));

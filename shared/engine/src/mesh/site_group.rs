@@ -14,7 +14,7 @@ use crate::declare::{deletion, deploy};
 use crate::doors::control;
 use crate::doors::door_control;
 use crate::doors::identification::PIN_HASH;
-use crate::doors::{interlock, presence};
+use crate::doors::{interlock, passage, presence};
 use crate::erasure;
 use crate::events;
 use crate::events::DoorHandling;
@@ -129,7 +129,7 @@ fn remove_nodes(context: &mut ApplyContext, nodes: &[NodeId]) -> Reply {
 /// Handles a device event, and queues it for the mesh group.
 fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool, known: Option<&AccessSnapshot>) -> Reply {
     let new = dedupe::find(interpreter.context, &dedupe::event_key(event)).is_none();
-    let named = if new { presence::with_badge_holder(interpreter.context, event) } else { None };
+    let named = if new { passage::name_person(interpreter.context, event) } else { None };
     let event = named.as_ref().unwrap_or(event);
     if new && event.data.size() <= DATA_SIZE_MAX {
         // Queued before the events that it causes, so that the mesh group receives them in order.

@@ -1,4 +1,4 @@
-//! Which doors a schedule or a guard keeps unlocked, and what the contacts of doors with alarms have reported. Used in site groups only.
+//! Which doors a schedule or a guard keeps unlocked, and what the contacts of doors have reported. Used in site groups only.
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::DeviceId;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub struct DoorControlState {
     /// Doors with an unlock schedule or a hold.
     pub unlocking: BTreeMap<DeviceId, Unlocking>,
-    /// Doors with alarms.
+    /// Doors with alarms, and since semantics version 4 those with a contact and a reader.
     pub watches: BTreeMap<DeviceId, DoorWatch>,
     /// The door in `watches` of each contact.
     pub contacts: BTreeMap<DeviceId, DeviceId>,
@@ -41,6 +41,23 @@ pub struct DoorWatch {
     pub held_at: Option<Timestamp>,
     /// This opening has had its alarm.
     pub has_alarm: bool,
+    /// The last closing, until the door opens again. This and the next two fields exist since semantics version 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closing: Option<Closing>,
+    /// The contact has changed at least once, so something is wired to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_moved: bool,
+    /// Grants while the contact has never moved.
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub grants_without_movement: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Closing {
+    /// A contact that opens before this time continues the opening.
+    pub settles_at: Timestamp,
+    /// [`DoorWatch::held_at`] of that opening.
+    pub held_at: Option<Timestamp>,
 }
 
 impl DoorControlState {

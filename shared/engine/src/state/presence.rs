@@ -40,17 +40,21 @@ pub struct AntiPassbackState {
     pub openings: Vec<Opening>,
     /// Sites that are unreachable, or whose passages the mesh group has not received completely. Used in the mesh group only.
     pub unreachable_sites: BTreeSet<SiteId>,
+    /// Areas whose hard rule also denies after an [`Evidence::Inferred`] entry. Used in the mesh group only, since semantics version 4.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub confirmed: BTreeSet<AreaName>,
 }
 
 impl AntiPassbackState {
     pub fn is_empty(&self) -> bool {
-        self.passages.is_empty() && self.unreachable_sites.is_empty() && self.forgiven.is_empty() && self.openings.is_empty()
+        let has_positions = !self.passages.is_empty() || !self.forgiven.is_empty() || !self.openings.is_empty();
+        !has_positions && self.unreachable_sites.is_empty() && self.confirmed.is_empty()
     }
 
     /// The last passage of a person, or when the person or the whole area was forgiven, whichever is later.
     pub(crate) fn last_passage(&self, area: &AreaName, person: &PersonId) -> Option<Passage> {
         let passage = self.passages.get(area).and_then(|people| people.get(person)).copied();
-        let forgiven = self.forgiven.get(area).map(|at| Passage { inside: None, at: *at });
+        let forgiven = self.forgiven.get(area).map(|at| Passage::new(None, *at));
         passage.into_iter().chain(forgiven).max_by_key(|passage| passage.at)
     }
 
@@ -71,6 +75,45 @@ pub struct Passage {
     /// `None`: the person was forgiven.
     pub inside: Option<bool>,
     pub at: Timestamp,
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub evidence: Evidence,
+}
+
+impl Passage {
+    pub fn new(inside: Option<bool>, at: Timestamp) -> Self {
+        Self { inside, at, evidence: Evidence::Reported }
+    }
+
+    pub fn is_in_doubt(&self) -> bool {
+        self.evidence == Evidence::InDoubt
+    }
+}
+
+/// What shows that a person has gone through a door. Before semantics version 4, areas knew only reported passages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Evidence {
+    /// A device has reported `passed` or `admitted`.
+    #[default]
+    Reported,
+    /// A grant and an opening of the door, or the grant alone at a door without a contact.
+    Inferred,
+    /// A grant that nothing has followed. The person may be on either side: they are listed as inside, and no rule denies them for it.
+    InDoubt,
+}
+
+impl Evidence {
+    /// Its name in the events that a site relays.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Reported => "reported",
+            Self::Inferred => "inferred",
+            Self::InDoubt => "in-doubt",
+        }
+    }
+
+    pub fn parse(text: &str) -> Option<Self> {
+        [Self::Reported, Self::Inferred, Self::InDoubt].into_iter().find(|evidence| evidence.as_str() == text)
+    }
 }
 
 /// A door that was opened for a person to enter an area.
@@ -97,4 +140,7 @@ pub struct AreaSnapshot {
     /// Whether the area has doors at other sites. Since semantics version 3.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_shared: bool,
+    /// See [`AntiPassbackState::confirmed`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_confirmed: bool,
 }

@@ -2,7 +2,9 @@
 
 use crate::api::{App, Routes, pagination, propose};
 use crate::auth::Principal;
-use spalla_api::access::areas::{AreaDetails, AreaRow, ForgiveInArea, Forgiven, ListAreas, PersonInArea, ShowArea};
+use spalla_api::access::areas::{
+    AreaDetails, AreaRow, ConfirmAreaRule, ForgiveInArea, Forgiven, ListAreas, PersonInArea, RuleConfirmed, ShowArea,
+};
 use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::{Accepted, AntiPassbackCommand, Command, State};
@@ -12,7 +14,7 @@ use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(list).serve(show).serve(forgive)
+    Routes::default().serve(list).serve(show).serve(forgive).serve(confirm)
 }
 
 async fn list(app: App, principal: Principal, ListAreas { query }: ListAreas) -> Result<Page<AreaRow>, ApiError> {
@@ -30,9 +32,16 @@ async fn show(app: App, principal: Principal, ShowArea { name, query }: ShowArea
         let state = app.group.state().read();
         let missing = || ApiError::not_found(format!("area `{name}` does not exist; list areas with `spalla area list`"));
         let area = state.area(&name).and_then(|area| seen(area, &principal.sites(&state, Verb::View))).ok_or_else(missing)?;
-        let inside = state.people_in_area(&area.name).map(|(person, at)| (person.to_string(), (person, at))).collect();
+        let inside = state.people_in_area(&area.name).map(|(person, passage)| (person.to_string(), (person, passage))).collect();
         let (inside, next) = pagination::cut(inside, query.after.as_deref(), pagination::limit(query.limit.or(Some(PAGE_LEN_MAX))))?;
-        let people = inside.into_iter().map(|(person, at)| PersonInArea { person: person.to_string(), since: at.into() }).collect();
+        let people = inside
+            .into_iter()
+            .map(|(person, passage)| PersonInArea {
+                person: person.to_string(),
+                since: passage.at.into(),
+                is_in_doubt: passage.is_in_doubt(),
+            })
+            .collect();
         AreaDetails { area: row(&app, &state, &area), people, next }
     };
     Ok(app.read(details))
@@ -48,6 +57,12 @@ async fn forgive(app: App, principal: Principal, ForgiveInArea { name, body }: F
     let (receipt, accepted) = propose(&app, Command::AntiPassback(command)).await?;
     let forgiven = if let Accepted::Forgiven { people } = accepted { people } else { 0 };
     Ok(Data { data: Forgiven { forgiven, index: receipt.index } })
+}
+
+async fn confirm(app: App, principal: Principal, ConfirmAreaRule { name }: ConfirmAreaRule) -> Result<Data<RuleConfirmed>, ApiError> {
+    let command = AntiPassbackCommand::Confirm { area: name.into(), by: principal.actor };
+    let (receipt, _) = propose(&app, Command::AntiPassback(command)).await?;
+    Ok(Data { data: RuleConfirmed { index: receipt.index } })
 }
 
 /// The area with its doors at `sites`. `None`: all its doors are in other buildings.
@@ -69,6 +84,7 @@ fn row(app: &App, state: &State, area: &Area) -> AreaRow {
         doors: area.doors.clone(),
         anti_passback: area.anti_passback,
         interlock: area.interlock,
+        awaits_confirmation: state.awaits_confirmation(area),
         inside: area.anti_passback.map(|_| state.people_in_area(&area.name).count()),
         unreachable_sites,
     }

@@ -27,7 +27,7 @@ use spalla_engine::declare::export::differing;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::validation::Deployment;
-use spalla_engine::doors::rules::{equipment, preview};
+use spalla_engine::doors::rules::{equipment, preview, unserved};
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
@@ -167,7 +167,8 @@ impl Request {
             let findings = findings
                 .chain(preview::unknown_departments(state, &resources))
                 .chain(preview::ended_rules(state, &resources))
-                .chain(equipment::removed_keys(state, &resources));
+                .chain(equipment::removed_keys(state, &resources))
+                .chain(unserved::find_rules(state, &resources));
             let findings =
                 findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));
             let findings = findings.chain(returns).chain(super::conditions::findings(&resources));

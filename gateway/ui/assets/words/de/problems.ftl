@@ -23,3 +23,5 @@ problem-newer-profile = Für den Gerätetyp { $subject } gibt es eine neuere Fas
 problem-newer-profile-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
 problem-newer-connector = Für den Konnektor { $subject } gibt es eine neuere Fassung
 problem-newer-connector-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
+problem-passback-unconfirmed = Die Zutrittswiederholsperre warnt in { $title } nur
+problem-passback-unconfirmed-step = Vor dem Upgrade war die Regel an manchen Türen wirkungslos. Sobald alle beim Hinausgehen die Leser benutzen, setzen Sie sie durch: spalla area confirm { $subject }

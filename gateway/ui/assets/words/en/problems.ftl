@@ -23,3 +23,5 @@ problem-newer-profile = The device type { $subject } has a newer version
 problem-newer-profile-step = Look at the difference. Then use version { $new }, or keep version { $old }.
 problem-newer-connector = The connector { $subject } has a newer version
 problem-newer-connector-step = Look at the difference. Then use version { $new }, or keep version { $old }.
+problem-passback-unconfirmed = Anti-passback only warns in { $title }
+problem-passback-unconfirmed-step = The rule had no effect at some doors before the upgrade. Once people use the readers on their way out, enforce it: spalla area confirm { $subject }

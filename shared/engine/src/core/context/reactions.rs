@@ -32,6 +32,6 @@ pub(crate) trait Reactions {
     fn pass_rule(&self, state: &State, now: Timestamp, credential: &CredentialId, door: &DeviceId, leaves: bool) -> Option<PassRule>;
     /// `denial`: the reason why the door stays closed.
     fn access_decided(&self, context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, denial: Option<Arc<str>>);
-    /// A door that reports no passages has opened for the credential, which counts as one.
-    fn passage_assumed(&self, context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool);
+    /// The holder of the credential counts as having gone through the door.
+    fn passed(&self, context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool, at: Timestamp);
 }

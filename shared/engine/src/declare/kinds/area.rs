@@ -50,6 +50,7 @@ impl Deployable for Area {
 
     fn declare(&self, context: &mut ApplyContext, _: &Actor) -> bool {
         context.state.index.rules.replace_area(context.state.areas.get(&self.name), Some(self));
+        presence::confirm_new_rule(context.state, self);
         let changed = replace(&mut context.state.areas, &self.name, self.clone());
         presence::remove_stale_areas(context.state);
         changed

@@ -11,7 +11,8 @@ use crate::core::context::ApplyContext;
 use crate::doors::identification::{self, Identified};
 use crate::doors::modes::{self, DoorMode};
 use crate::doors::presence::{self, EntryCheck};
-use crate::doors::{blocks, door_control, interlock};
+use crate::doors::{blocks, door_control, interlock, passage};
+use crate::legacy::v3;
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{AreaAnswer, Denial, Permit, Presentation, WaitingAdmission};
@@ -37,7 +38,7 @@ pub(super) fn decide(
             let (holder, badge) = identification::shown(context.state, &presentation.reader, &event.data, context.now);
             (presentation.holder, presentation.badge) = (presentation.holder.take().or(holder), badge);
             if historical {
-                return record::in_trail(context, &presentation, event.source.clone(), Err(denial));
+                return record::in_trail(context, &presentation, event.source.clone(), Err(denial), None);
             }
             Err(denial)
         }
@@ -213,7 +214,9 @@ fn admit(
         if !presentation.is_exit() {
             door_control::record_admission(context, door, holder);
         }
-        presence::record_opening(context, presentation, permit.is_emergency, until);
+        if !context.state.rules().has_one_passage() {
+            v3::passages::record_opening(context, presentation, permit.is_emergency, until);
+        }
     }
     Ok(permit)
 }
@@ -221,5 +224,11 @@ fn admit(
 fn conclude(context: &mut ApplyContext, presentation: &Presentation, decision: Result<Permit, Denial>) {
     let source = format!("/sites/{}/devices/{}", presentation.reader.site(), presentation.reader.name());
     record::in_visit(context, presentation, &decision);
-    record::in_trail(context, presentation, source.into(), decision);
+    let evidence = match (&decision, opening::command_of(context.state, &presentation.door)) {
+        (Ok(permit), Ok((_, opening_ms))) if context.state.rules().has_one_passage() => {
+            passage::record_grant(context, presentation, permit, opening_ms)
+        }
+        _ => None,
+    };
+    record::in_trail(context, presentation, source.into(), decision, evidence);
 }

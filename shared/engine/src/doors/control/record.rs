@@ -2,8 +2,10 @@
 
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
-use crate::doors::presence;
+use crate::doors::{passage, presence};
+use crate::legacy::v3;
 use crate::state::admission::{Denial, Permit, Presentation};
+use crate::state::presence::Evidence;
 use spalla_shared::audit::{AccessData, AuditAction, Who};
 use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, DeviceId, GroupId};
@@ -12,19 +14,23 @@ use std::sync::Arc;
 
 /// An old presentation is no news about a visitor, so the caller leaves this out for it.
 pub(crate) fn in_visit(context: &mut ApplyContext, presentation: &Presentation, decision: &Result<Permit, Denial>) {
-    let Presentation { reader, door, credential, .. } = presentation;
+    let Presentation { door, credential, .. } = presentation;
     context.reactions.access_decided(context, credential, door, decision.as_ref().err().map(|denial| denial.reason.clone()));
-    // The roll call must rather list one too many: an opened entrance counts at once, an exit only if nothing will report the passage.
-    if let (Ok(permit), Some(enters)) = (decision, presentation.is_entry)
-        && !permit.is_holder_in_doubt
-        && (enters || !presence::reports_passages(context.state, door, reader))
+    if let Ok(permit) = decision
+        && !context.state.rules().has_one_passage()
     {
-        context.reactions.passage_assumed(context, credential, door, enters);
+        v3::passages::assume_in_visit(context, presentation, permit);
     }
 }
 
-/// `source`: that of the reader's events.
-pub(crate) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, source: Arc<str>, decision: Result<Permit, Denial>) {
+/// `source`: that of the reader's events. `evidence`: what the grant shows about the passage, for the mesh group.
+pub(crate) fn in_trail(
+    context: &mut ApplyContext,
+    presentation: &Presentation,
+    source: Arc<str>,
+    decision: Result<Permit, Denial>,
+    evidence: Option<Evidence>,
+) {
     let Presentation { reader, door, .. } = presentation;
     let is_entry = if context.state.rules().audits_direction() { presentation.is_entry } else { None };
     let presented = AccessData {
@@ -53,7 +59,10 @@ pub(crate) fn in_trail(context: &mut ApplyContext, presentation: &Presentation, 
     };
     let data = data.to_value();
     context.audit(Actor::device(reader), action, door.as_str(), data.clone());
-    let event = context.new_event(kind, source, Some(door.as_str().into()), data);
+    let mut event = context.new_event(kind, source, Some(door.as_str().into()), data);
+    if let Some(evidence) = evidence {
+        passage::attach_evidence(&mut event, evidence);
+    }
     relay::raise(context, event, Receivers::AllGroups);
 }
 
@@ -72,9 +81,12 @@ pub(crate) fn record_decision_of_site(context: &mut ApplyContext, site: &GroupId
     if !is_granted {
         // The mesh group may have kept the door for this person.
         presence::cancel_opening(context, &door, text("badge").or(text("credentialId")).unwrap_or_default());
+    } else if context.state.rules().has_one_passage() && passage::evidence_in(event).is_some() {
+        passage::receive(context, event, offset_ms);
     } else if let Some(holder) = text("holder").filter(|_| event.data.get("holderInDoubt").is_none()) {
+        // One of the two groups has an older semantics version.
         let is_entry = text("direction").map(|direction| direction == presence::direction_name(true));
-        if presence::counts_at_once(context.state, &door, &reader, text("badge").is_some(), is_entry) {
+        if v3::passages::counts_at_once(context.state, &door, &reader, text("badge").is_some(), is_entry) {
             let time = presence::PassageTime::new(event.time, offset_ms, context.now);
             presence::record_last_seen(context, &reader, &holder.into(), is_entry, time);
         }

@@ -1,11 +1,11 @@
 //! The alarms `forced` and `held`, for doors with the key `alarms`.
 //!
 //! ```text
-//! contact opens -> no opening, exit request or hold explains it within two seconds -> `spalla.device.forced`
-//!               -> it is still open after `held_after_seconds`                     -> `spalla.device.held`
+//! door opens -> no opening, exit request or hold explains it within two seconds -> `spalla.device.forced`
+//!            -> it is still open after `held_after_seconds`                     -> `spalla.device.held`
 //! ```
-//! Each opening of a door raises at most one alarm, and none after the device has reported one itself. The events have the contact as their
-//! source, as its own would have, so that flows and the control plane treat both alike.
+//! An opening lasts until the door has settled, see [`contact`]. Each raises at most one alarm, and none after the device has reported one
+//! itself. The events have the contact as their source, as its own would have, so that flows and the control plane treat both alike.
 
 use super::openings::{FORCED_DELAY_MS, PASSAGE_MS, alarms_of, expect_passage, new_event, update};
 use crate::core::context::ApplyContext;
@@ -13,6 +13,7 @@ use crate::core::relay::{self, Receivers};
 use crate::doors::interlock::CONTACT_PROPERTY;
 use crate::doors::modes::observation::{REPORTS_MAX, Readings};
 use crate::doors::modes::{self, DoorMode};
+use crate::doors::passage::contact::{self, ContactReading, Movement, SETTLE_MS};
 use crate::state::State;
 use crate::state::door_control::DoorWatch;
 use crate::state::precedence::Mode;
@@ -81,33 +82,45 @@ fn report(state: &State, event: &Event) -> Option<(DeviceId, Report)> {
     state.door_control.watches.contains_key(door).then(|| (door.clone(), report))
 }
 
-pub(super) fn handle_event(context: &mut ApplyContext, event: &Event) {
+pub(super) fn handle_event(context: &mut ApplyContext, event: &Event, historical: bool) {
     let Some((door, report)) = report(context.state, event) else { return };
-    let (now, at) = (context.now, event.time.min(context.now));
+    let at = event.time.min(context.now);
     match report {
         Report::Contact { is_open } => {
-            let (alarms, is_kept_open) = (alarms_of(context.state, &door), is_kept_open(context.state, &door, now));
             // An event reports a change. A reading can also repeat the state, so it needs the one before it.
             let is_change = event.kind.starts_with(DEVICE_EVENTS) || event.data.get("previous").and_then(Value::as_bool) == Some(!is_open);
-            update(context, &door, |watch| {
-                if watch.is_open == Some(is_open) {
-                    return;
-                }
-                if is_open {
-                    let is_unexplained = (is_change || watch.is_open.is_some()) && watch.expected_until < at && !is_kept_open;
-                    if alarms.forced && watch.reports_exits && is_unexplained && watch.forced_at.is_none() {
-                        watch.forced_at = Some(now.plus(FORCED_DELAY_MS));
-                    }
-                    watch.has_alarm = false;
-                }
-                // Closing the door quickly does not undo forcing it.
-                watch.held_at = held_at(alarms, now).filter(|_| is_open);
-                (watch.is_open, watch.reported_at) = (Some(is_open), at);
-            });
+            if let Some(movement) = contact::record(context, &door, ContactReading { is_open, is_change, at, historical }) {
+                watch_movement(context, &door, movement, at);
+            }
         }
         Report::Unlocked => expect_passage(context, &door, at),
         Report::Alarm => update(context, &door, |watch| (watch.forced_at, watch.held_at, watch.has_alarm) = (None, None, true)),
     }
+}
+
+fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movement, at: Timestamp) {
+    let now = context.now;
+    let alarms = alarms_of(context.state, door);
+    let is_kept_open = is_kept_open(context.state, door, now);
+    update(context, door, |watch| {
+        let is_explained = at <= watch.expected_until || is_kept_open;
+        match movement {
+            // Closing the door quickly does not undo forcing it.
+            Movement::Closed => watch.held_at = None,
+            Movement::Bounced(closing) if !is_explained => {
+                let continued = held_at(alarms, now).and(closing.held_at);
+                watch.held_at = continued.map(|due| due.max(now.plus(SETTLE_MS)));
+            }
+            Movement::FoundOpen | Movement::Opened | Movement::Bounced(_) => {
+                let is_forced = movement == Movement::Opened && !is_explained;
+                if is_forced && alarms.forced && watch.reports_exits && watch.forced_at.is_none() {
+                    watch.forced_at = Some(now.plus(FORCED_DELAY_MS));
+                }
+                watch.has_alarm = false;
+                watch.held_at = held_at(alarms, now);
+            }
+        }
+    });
 }
 
 /// The last readings that the gateway `node` has of watched contacts about which `site` knows nothing. Most contacts report only changes, and
@@ -168,7 +181,9 @@ pub(crate) fn handle_due(context: &mut ApplyContext, door: &DeviceId) {
 pub(super) fn refresh(context: &mut ApplyContext) {
     let (now, state) = (context.now, &*context.state);
     let devices = || state.devices.values().map(|declared| &declared.device);
-    let watched = devices().filter(|device| device.alarms.is_some_and(|alarms| alarms != DoorAlarms::default()));
+    let with_alarms = devices().filter(|device| device.alarms.is_some_and(|alarms| alarms != DoorAlarms::default()));
+    // Of two doors that name the same contact, the one with alarms gets it.
+    let watched = contact::doors_with_readers(state).chain(with_alarms);
     let contacts: BTreeMap<DeviceId, DeviceId> =
         watched.map(|door| (door.contact.as_ref().unwrap_or(&door.id).clone(), door.id.clone())).collect();
     if contacts.is_empty() && state.door_control.watches.is_empty() {

@@ -3,6 +3,7 @@
 //! ```text
 //! unlock schedule, first person in, a guard's hold -> is_unlocked -> modes::reconcile      (unlocking)
 //! contact, openings, exit requests                 -> the alarms `forced` and `held`       (alarms, openings)
+//! contact                                          -> the passages of its grants           (`doors::passage`)
 //! exit button                                      -> audit record, opening                (exits)
 //! ```
 //! The gateway commits a device event to the site group if [`needs_event`] is true for the state of that group.
@@ -33,7 +34,7 @@ pub fn may_need_event(event: &Event) -> bool {
 pub(crate) fn handle_device_event(context: &mut ApplyContext, event: &Event, historical: bool) {
     if is_active(context.state) {
         exits::handle(context, event, historical);
-        alarms::handle_event(context, event);
+        alarms::handle_event(context, event, historical);
     }
 }
 

@@ -5,6 +5,7 @@ use super::{needs_event, record_admission, refresh};
 use crate::command::{Command, Entry, HoldCommand, Reply, SiteCommand};
 use crate::core::context::ApplyContext;
 use crate::doors::modes::observation::Readings;
+use crate::doors::passage::contact::SETTLE_MS;
 use crate::fixture::{call, event, test_state};
 use crate::record::RecordBody;
 use crate::state::effect::{Outcome, Request};
@@ -14,7 +15,7 @@ use serde_json::{from_value, json};
 use spalla_shared::device::EventSpec;
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::{Device, DoorAlarms, UnlockSchedule};
-use spalla_shared::semantics::DOORS;
+use spalla_shared::semantics::VERSION;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ impl Building {
     /// The schedule `day` is on from 09:00 to 17:00. Anna is in the group `staff`. `hq/reader` is also an exit button.
     fn new(change: impl FnOnce(&mut Device)) -> Self {
         let mut state = test_state();
-        (state.group, state.semantics, state.clock) = (GroupId::of_site(&"hq".into()), DOORS, START);
+        (state.group, state.semantics, state.clock) = (GroupId::of_site(&"hq".into()), VERSION, START);
         let day = json!({ "name": "day", "hours": [{ "days": ["mon", "tue"], "from": "09:00", "until": "17:00" }] });
         state.access_rules.schedules.insert("day".into(), Arc::new(from_value(day).unwrap()));
         state.people.change_all(|person| &*person.id == "anna", |person| person.access_groups = Some(["staff".into()].into()));
@@ -303,6 +304,7 @@ fn a_door_that_is_held_open_has_its_full_time_after_the_hold() {
     assert_eq!(building.alarms(), [""; 0]);
     building.wait(SECOND);
     building.contact(false);
+    building.wait(SETTLE_MS);
     building.contact(true);
     building.wait(2 * SECOND);
     assert_eq!(building.alarms(), ["held", "forced"]);

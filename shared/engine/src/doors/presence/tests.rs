@@ -228,7 +228,7 @@ fn passages_of_a_reconnected_site_count_before_the_hard_rule_applies_again() {
     let items = vec![item(1, &first_entry), item(2, &second_entry)];
     let from = GroupId::of_site(&"plant".into());
     mesh.apply(Command::Relay(RelayCommand::Deliver { from, items, upto_seq: 2 })).reply.expect("delivered");
-    assert_eq!(mesh.state.anti_passback.passages["floor"]["vera"], Passage { inside: Some(true), at: Timestamp(102 * HOUR) });
+    assert_eq!(mesh.state.anti_passback.passages["floor"]["vera"], Passage::new(Some(true), Timestamp(102 * HOUR)));
     mesh.apply_anti_passback(AntiPassbackCommand::SiteCaughtUp { site: "plant".into() }).expect("accepted");
     assert_eq!(mesh.present("hq", "in"), "anti-passback");
 
@@ -317,8 +317,7 @@ fn site_group_rejects_anti_passback_commands() {
 #[test]
 fn people_of_an_area_are_bounded_and_the_oldest_passage_is_removed_first() {
     let mut log = Log::mesh(PassbackRule::Hard, WhenUnreachable::Deny);
-    let full =
-        (0..PEOPLE_MAX).map(|n| (PersonId::from(format!("p{n}")), Passage { inside: Some(true), at: Timestamp(n as i64) })).collect();
+    let full = (0..PEOPLE_MAX).map(|n| (PersonId::from(format!("p{n}")), Passage::new(Some(true), Timestamp(n as i64)))).collect();
     log.state.anti_passback.passages.insert("floor".into(), full);
     log.pass("hq", "in");
     let people = &log.state.anti_passback.passages["floor"];

@@ -19,6 +19,12 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// A grant and the contact of its door make a passage, which areas, the roll call, visits and door alarms all follow. Before, areas
+    /// counted only what devices reported, the others had their own guesses, and each edge of a contact was an opening.
+    pub fn has_one_passage(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A lockdown or a fire release is a mode that the group of the building enforces. Before, a flow sent commands, and its instance was
     /// all that showed the lockdown.
     pub fn has_door_modes(self) -> bool {

@@ -4,6 +4,7 @@
 use crate::core::context::ApplyContext;
 use crate::doors::control::{check_age, credential, is_verified, opening, record};
 use crate::doors::presence::{self, EntryCheck};
+use crate::legacy::v3;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Permit, Presentation};
 use spalla_shared::event::Event;
@@ -19,7 +20,7 @@ pub(crate) fn decide(
     if !historical {
         record::in_visit(context, presentation, &decision);
     }
-    record::in_trail(context, presentation, event.source.clone(), decision);
+    record::in_trail(context, presentation, event.source.clone(), decision, None);
 }
 
 /// Checks the presentation, the credential, its grants and the anti-passback rules, in this order, and opens the door.
@@ -40,6 +41,6 @@ fn admit(
         }
     }
     let until = opening::open(context, presentation, permit.is_emergency, snapshot)?;
-    presence::record_opening(context, presentation, permit.is_emergency, until);
+    v3::passages::record_opening(context, presentation, permit.is_emergency, until);
     Ok(permit)
 }

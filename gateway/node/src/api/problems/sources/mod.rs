@@ -3,6 +3,7 @@
 mod disk;
 mod gateways;
 mod library;
+mod passback;
 
 use super::source::Source;
 use spalla_shared::health::ProblemKind;
@@ -14,6 +15,7 @@ pub const SOURCES: &[Source] = &[
     gateways::SOURCE,
     // What is declared.
     library::SOURCE,
+    passback::SOURCE,
 ];
 
 pub fn kinds() -> impl Iterator<Item = &'static ProblemKind> {
