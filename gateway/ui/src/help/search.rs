@@ -1,4 +1,5 @@
-//! Searches the plain text of all pages for users. Each page that has a section with all searched words is one result, so nothing is cut off.
+//! Searches the plain text of all pages for users. Each page that has a section with the searched words is one result, so nothing is cut off.
+//! People also search by describing a symptom: filler words need not occur, and a page for troubleshooting is found by its introduction.
 //!
 //! A searched word matches the start of a word. The manual is in English, so only ASCII letters are compared without case, and a text has
 //! the same offsets in both cases.
@@ -12,6 +13,13 @@ use std::sync::LazyLock;
 
 /// Further words of a search are ignored, because each costs one pass over the manual. No title has so many.
 const WORDS_MAX: usize = 16;
+/// Words that say nothing about the subject, and that people and the manual choose differently.
+const FILLERS: [&str; 24] = [
+    "a", "an", "the", "my", "i", "it", "is", "are", "do", "does", "not", "no", "can", "cannot", "can't", "don't", "doesn't", "isn't", "won't",
+    "will", "to", "of", "how", "why",
+];
+/// The pages in this folder begin with the symptoms that they are for.
+const TROUBLESHOOTING: &str = "troubleshooting/";
 /// Words of a passage that a result shows before the first match, and in all.
 const WORDS_BEFORE: usize = 12;
 const WORDS_SHOWN: usize = 40;
@@ -65,24 +73,41 @@ struct Passage {
     is_code: bool,
 }
 
-/// Where a section has all searched words; the best place is first.
+struct Query {
+    /// As they were typed.
+    all: Vec<String>,
+    /// Without fillers, unless there is nothing else.
+    words: Vec<String>,
+}
+
+/// Where a section has the searched words; the best place is first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     WholeTitle,
     Title,
+    Symptom,
     Heading,
     Passage,
+    MostOfSymptom,
     Scattered,
+    /// A passage has more than half of the words. Shown only if nothing has all.
+    Most,
 }
 
 /// The best result is first. Pages of the same rank keep the order of the contents, in which guides precede the reference.
 pub fn find(wanted: &str) -> Vec<Found> {
-    let mut words = split_words(wanted);
-    words.truncate(WORDS_MAX);
-    if words.is_empty() {
+    let mut all = split_words(wanted);
+    all.truncate(WORDS_MAX);
+    if all.is_empty() {
         return Vec::new();
     }
-    let mut found: Vec<(Rank, Found)> = PAGES.iter().filter_map(|page| search_page(page, &words)).collect();
+    let telling: Vec<String> = all.iter().filter(|word| !FILLERS.contains(&word.as_str())).cloned().collect();
+    let query = Query { words: if telling.is_empty() { all.clone() } else { telling }, all };
+    let search = |worst: Rank| PAGES.iter().filter_map(|page| search_page(page, &query, worst)).collect::<Vec<_>>();
+    let mut found = search(Rank::Scattered);
+    if found.is_empty() {
+        found = search(Rank::Most);
+    }
     found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, found)| found).collect()
 }
@@ -92,9 +117,11 @@ pub fn title(text: &str) -> String {
     read_sections(text.lines().next().unwrap_or_default()).pop().unwrap_or_default().heading.text
 }
 
-fn search_page(page: &'static Page, words: &[String]) -> Option<(Rank, Found)> {
+fn search_page(page: &'static Page, query: &Query, worst: Rank) -> Option<(Rank, Found)> {
+    let words = &query.words;
     let title = page.sections.first()?.heading.text.as_str();
-    let mut ranked: Vec<(Rank, usize)> = (0..page.sections.len()).filter_map(|at| Some((rank_section(page, at, words)?, at))).collect();
+    let mut ranked: Vec<(Rank, usize)> = (0..page.sections.len()).filter_map(|at| Some((rank_section(page, at, query)?, at))).collect();
+    ranked.retain(|(rank, _)| *rank <= worst);
     ranked.sort();
     let (&(rank, best), others) = ranked.split_first()?;
     let heading = |at: usize| (at > 0).then(|| &page.sections[at].heading);
@@ -106,25 +133,33 @@ fn search_page(page: &'static Page, words: &[String]) -> Option<(Rank, Found)> {
     Some((rank, Found { page: &page.name, title, section: heading(best), excerpt, others }))
 }
 
-fn rank_section(page: &Page, at: usize, words: &[String]) -> Option<Rank> {
+fn rank_section(page: &Page, at: usize, query: &Query) -> Option<Rank> {
+    let words = &query.words;
     let section = &page.sections[at];
     let title = &page.sections[0].heading.text;
     let has_all = |text: &str| count_words(text, words) == words.len();
     if has_all(&section.heading.text) {
         return Some(match at {
-            0 if split_words(title) == words => Rank::WholeTitle,
+            0 if split_words(title) == query.all => Rank::WholeTitle,
             0 => Rank::Title,
             _ => Rank::Heading,
         });
     }
-    if section.passages.iter().any(|passage| has_all(&passage.text)) {
-        return Some(Rank::Passage);
+    let best_count = section.passages.iter().map(|passage| count_words(&passage.text, words)).max().unwrap_or_default();
+    let has_most = best_count * 2 > words.len();
+    // A single word names a subject, not a symptom.
+    let is_symptom = at == 0 && query.all.len() > 1 && page.name.starts_with(TROUBLESHOOTING);
+    if best_count == words.len() {
+        return Some(if is_symptom { Rank::Symptom } else { Rank::Passage });
+    }
+    if is_symptom && has_most {
+        return Some(Rank::MostOfSymptom);
     }
     // The title can supply some of the words, as in "restore backup". With all of them, it would make every section a result.
     let texts = section.passages.iter().map(|passage| passage.text.as_str()).chain([section.heading.text.as_str()]);
     let own = texts.collect::<Vec<_>>().join("\n");
     let is_found = count_words(&own, words) > 0 && has_all(&format!("{title}\n{own}"));
-    is_found.then_some(Rank::Scattered)
+    if is_found { Some(Rank::Scattered) } else { has_most.then_some(Rank::Most) }
 }
 
 /// The first passage with the most searched words; prose precedes code.

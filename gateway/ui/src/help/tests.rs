@@ -184,6 +184,31 @@ fn titles_rank_before_headings_and_headings_before_text() {
     assert!(search::find("lockdown xyzzy").is_empty() && search::find("“?”").is_empty());
 }
 
+#[test]
+fn a_symptom_in_the_words_of_users_finds_its_troubleshooting_page_first() {
+    for (symptom, page) in [
+        ("card not working", "door"),
+        ("card does not open", "door"),
+        ("my card doesn't work", "door"),
+        ("card not working today", "door"),
+        ("door stuck", "door"),
+        ("badge refused", "door"),
+        ("access denied", "door"),
+        ("visitor no email", "visitor"),
+        ("qr code not working", "visitor"),
+        ("email not sent", "mail"),
+        ("forgot password", "login"),
+        ("can't log in", "login"),
+        ("reader offline", "device"),
+        ("flow hangs", "flow"),
+        ("server down", "gateway"),
+    ] {
+        let first = search::find(symptom).first().map(|found| found.page.to_owned());
+        assert_eq!(first, Some(format!("troubleshooting/{page}")), "{symptom}");
+    }
+    assert!(!search::find("restore backup xyzzy").is_empty(), "most of the words are enough");
+}
+
 /// The codes of the API that pages show.
 #[test]
 fn every_error_has_an_explanation() {
