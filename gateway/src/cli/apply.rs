@@ -1,7 +1,6 @@
 //! `spalla apply -f PATH…`: applies all files in one request, all or none.
 
 use super::client::Client;
-use super::device::print_findings;
 use super::documents::Documents;
 use super::output::{self, cell, outln};
 use anyhow::Result;
@@ -51,7 +50,7 @@ pub async fn run(client: &Client, ApplyArgs { file: paths, dry_run, reason, emer
         outln!("{declared} applied, {changed_count} changed");
         changed.iter().for_each(|name| outln!("  {name}"));
     }
-    print_findings(&body.data.findings);
+    body.data.findings.iter().for_each(|finding| outln!("warning: {}", cell(finding)));
     for line in body.data.schedules.iter().flatten().chain(&body.data.secrets).chain(&body.data.policies) {
         outln!("{line}");
     }

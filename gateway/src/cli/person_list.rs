@@ -138,6 +138,7 @@ fn print_plan(plan: &Plan, args: &ImportArgs) {
     let line = |one: &Planned| {
         let detail = match one.effect {
             Effect::Inactive => "added as deactivated".into(),
+            Effect::Goes if one.is_second_entry => "second entry of somebody who leaves".into(),
             Effect::Goes if one.row.is_none() => "not in the list".into(),
             _ => one.changes.join(", "),
         };

@@ -15,8 +15,8 @@ use std::sync::LazyLock;
 const WORDS_MAX: usize = 16;
 /// Words that say nothing about the subject, and that people and the manual choose differently.
 const FILLERS: [&str; 24] = [
-    "a", "an", "the", "my", "i", "it", "is", "are", "do", "does", "not", "no", "can", "cannot", "can't", "don't", "doesn't", "isn't", "won't",
-    "will", "to", "of", "how", "why",
+    "a", "an", "the", "my", "i", "it", "is", "are", "do", "does", "not", "no", "can", "cannot", "can't", "don't", "doesn't", "isn't",
+    "won't", "will", "to", "of", "how", "why",
 ];
 /// The pages in this folder begin with the symptoms that they are for.
 const TROUBLESHOOTING: &str = "troubleshooting/";
