@@ -10,7 +10,7 @@ use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
 use spalla_engine::command::SkippedEntry;
-use spalla_engine::core::log_offset::SLOW_CLOCK_RATE_TENTHS;
+use spalla_engine::state::civil_clock::SLOW_CLOCK_RATE_TENTHS;
 use spalla_engine::mesh::skipped_entry::find_suspect;
 use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;

@@ -1,5 +1,6 @@
 //! One Raft group, as the rest of the gateway uses it.
 
+use crate::agreed_clock::TimeOfDay;
 use crate::halt::Halt;
 use crate::span::SpanContext;
 use async_trait::async_trait;
@@ -36,6 +37,10 @@ pub trait Group: Send + Sync + 'static {
     fn now(&self) -> Timestamp {
         // Enough for tests, which replace the group.
         wall_now().max(self.state().read().log_time())
+    }
+    /// The wall clock that the gateways agree on. The same for all groups of a gateway, and never later than [`Self::now`]. It may go back.
+    fn time_of_day(&self) -> TimeOfDay {
+        TimeOfDay::of_machine()
     }
     /// Index of the newest applied entry.
     fn applied(&self) -> watch::Receiver<u64>;

@@ -12,6 +12,7 @@
 //! handles the requests of other gateways. `membership`, `incarnation`, `group_snapshot` and `offline_recovery` carry out operations on groups;
 //! the gateway decides when.
 
+mod agreed_clock;
 mod applier;
 mod bulk_changes;
 mod catch_up;
@@ -24,7 +25,6 @@ mod halt;
 mod incarnation;
 mod interrupted_change;
 mod learner_pace;
-mod log_clock;
 mod log_purge;
 mod log_store;
 mod membership;
@@ -51,13 +51,13 @@ mod types;
 mod wiped_disk_check;
 mod wire;
 
+pub use agreed_clock::{Doubt, TimeOfDay};
 pub use applier::{Engine, NullSink, RecordSink};
 pub use bulk_changes::{BULK_RECORDS_MIN, decides_large_change, is_large_deploy};
 pub use error::{GroupError, StartError};
 pub use group::{COMMAND_LEN_MAX, Group, GroupRef, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 pub use group_snapshot::GroupSnapshot;
 pub use halt::{ApplyProgress, Halt};
-pub use log_clock::CLOCK_STEP_MS;
 pub use mesh::{Mesh, MeshConfig};
 pub use peers::Gateway;
 pub use placement::{GroupPlacement, VOTERS_MAX, remote_replicas};

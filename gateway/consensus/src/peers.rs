@@ -4,7 +4,7 @@
 //! The members come from the configuration at first, and from the roster in the mesh log as soon as there is one: gateways join and leave
 //! while this one runs. An address in the configuration file applies to this gateway only, and takes precedence over the roster.
 
-use crate::log_clock::LogClock;
+use crate::agreed_clock::AgreedClock;
 use crate::wire::REMOVED;
 use bytes::Bytes;
 use parking_lot::RwLock;
@@ -38,7 +38,7 @@ pub struct Peers {
     /// Runs the connections, whichever runtime requests one.
     runtime: Handle,
     peers: RwLock<BTreeMap<NodeId, (Gateway, Arc<PeerConnections>)>>,
-    pub clock: LogClock,
+    pub clock: AgreedClock,
     /// Gateways that the configuration file names.
     configured: BTreeSet<NodeId>,
     roster: RwLock<Roster>,
@@ -56,7 +56,7 @@ impl Peers {
             tls: RwLock::new(tls.clone()),
             runtime: Handle::current(),
             peers: RwLock::default(),
-            clock: LogClock::new(),
+            clock: AgreedClock::new(),
             configured: gateways.iter().map(|gateway| gateway.node).collect(),
             roster: RwLock::default(),
             refused: RwLock::default(),

@@ -1,6 +1,7 @@
 //! This gateway's replica of one group. Implements [`Group`]: takes commands for [`propose`](crate::propose), and reports the applied
 //! state, the leader and the members.
 
+use crate::agreed_clock::{Doubt, TimeOfDay};
 use crate::applier::StateView;
 use crate::catch_up::CatchUp;
 use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
@@ -20,7 +21,6 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{RaftMetrics, ServerState};
 use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
-use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::RpcError;
 use spalla_engine::core::semantics;
 use spalla_engine::{Command, State};
@@ -227,9 +227,10 @@ impl Replica {
     /// expired.
     pub fn next_timestamp(&self) -> Timestamp {
         self.first_timestamp.call_once(|| {
-            let (wall_time, log_time) = (wall_now(), self.view.clock.time_at(std::time::Instant::now()));
-            if self.last_leader_contact.lock().is_none() && log_time > wall_time.plus(CLOCK_LAG_MAX_MS) {
-                tracing::warn!(group = %self.id, %wall_time, %log_time, "clock is behind the log time; the log time keeps advancing");
+            let (time, log_time) = (self.time_of_day(), self.view.clock.time_at(std::time::Instant::now()));
+            let may_be_behind = time.doubt == Some(Doubt::Start) || log_time > time.now.plus(CLOCK_LAG_MAX_MS);
+            if self.last_leader_contact.lock().is_none() && may_be_behind {
+                tracing::warn!(group = %self.id, wall_time = %time.now, %log_time, "clock is behind the log time; the log time keeps advancing");
                 self.view.clock.observe(log_time.plus(OPENING_EXPIRY_MAX_MS), std::time::Instant::now());
             }
         });
@@ -376,7 +377,11 @@ impl Group for Replica {
 
     fn now(&self) -> Timestamp {
         let log_time = self.view.clock.time_at(std::time::Instant::now());
-        self.peers.clock.now(log_time).max(log_time)
+        self.time_of_day().now.max(log_time)
+    }
+
+    fn time_of_day(&self) -> TimeOfDay {
+        self.peers.clock.read()
     }
 
     fn applied(&self) -> watch::Receiver<u64> {

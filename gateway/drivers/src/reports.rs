@@ -39,7 +39,7 @@ pub trait Gateway: Send + Sync + 'static {
     /// Shows installers why the device does not work, until the next call.
     fn problem(&self, device: &DeviceId, trouble: Option<Trouble>);
 
-    /// The wall clock.
+    /// The time of day that the gateways agree on.
     fn now(&self) -> Timestamp;
 
     /// Reads the times that a device reports without an offset.
@@ -125,7 +125,7 @@ pub struct Transmission<'a> {
 #[derive(Debug)]
 pub struct Reception<'a> {
     pub transmission: Transmission<'a>,
-    /// When this copy arrived, by the wall clock.
+    /// When this copy arrived, by [`Gateway::now`].
     pub at: Timestamp,
     pub arrived: Instant,
     /// When the first copy arrived. `None`: this is the first one that the gateway knows of.

@@ -173,6 +173,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::ConnectionAlarm { alarm, is_raised } => connection_alarms::handle(context, alarm, *is_raised),
         Command::SkipEntry(skipped) => skipped_entry::handle(interpreter, skipped),
         Command::Erase { erasure, by } => erasure::handle(context, erasure, by),
+        Command::ReportTimeOfDay { lead_ms, is_in_doubt } => crate::mesh::time_of_day::handle(context, *lead_ms, *is_in_doubt),
         Command::Sweep => crate::erasure::retention::sweep(context),
         Command::Delete { resource, checked, by } => deletion::handle(context, resource, *checked, by),
         Command::Visit(command) => visits::entry::handle(context, command),

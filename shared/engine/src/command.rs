@@ -245,6 +245,11 @@ pub enum Command {
     },
     /// Removes what has expired of visitors and other holders of passes.
     Sweep,
+    /// The leader reports by how much the log is ahead of the time of day, and whether it doubts that time.
+    ReportTimeOfDay {
+        lead_ms: u64,
+        is_in_doubt: bool,
+    },
     /// A command with the result of the guesses that it needs. Accepted by the mesh group only.
     Planned {
         plan: Box<Plan>,

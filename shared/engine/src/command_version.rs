@@ -119,6 +119,7 @@ impl Command {
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
             Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
             Self::Press(_) => spalla_shared::semantics::BUTTONS,
+            Self::ReportTimeOfDay { .. } => spalla_shared::semantics::TIME_OF_DAY,
             Self::Sweep => spalla_shared::semantics::GOVERNANCE,
             Self::Block(_) => spalla_shared::semantics::DOORS,
             Self::DoorReports { .. } | Self::EvacuationReport(_) => spalla_shared::semantics::DOORS,

@@ -92,6 +92,7 @@ impl Command {
             | Self::ConnectionAlarm { .. }
             | Self::SkipEntry(_)
             | Self::Erase { .. }
+            | Self::ReportTimeOfDay { .. }
             | Self::Sweep
             | Self::Delete { .. } => {}
         }

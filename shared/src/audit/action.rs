@@ -180,6 +180,7 @@ actions! {
     }
     Log "log" {
         LogEntrySkipped "log.entry-skipped",
+        LogTimeOfDay "log.time-of-day",
     }
     LoginCode "login-code" {
         LoginCodeCreated "login-code.created",

@@ -81,7 +81,7 @@ pub struct NodeStatus {
     /// Its wall clock, milliseconds since 1970.
     #[schema(value_type = i64)]
     pub clock: Timestamp,
-    /// Its wall clock is far ahead of the other gateways or of the log, so it does not use it.
+    /// Its wall clock is far from those of the other gateways, or has jumped, so it does not use it.
     #[serde(default)]
     pub is_clock_refused: bool,
     /// Size in bytes of its data folder, and free and total bytes of the disk with the data folder.

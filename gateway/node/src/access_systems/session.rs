@@ -6,7 +6,6 @@ use crate::ingress::Ingress;
 use crate::mesh::secrets::badge_key::is_short_code;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use spalla_broker::clock::wall_now;
 use spalla_drivers::{Answer, ConnectionId, Event, Gateway, Reading, Reception, Transmission, Trouble};
 use spalla_engine::core::dedupe;
 use spalla_engine::doors::control::PRESENTATION_AGE_MAX_MS;
@@ -190,7 +189,7 @@ impl Session {
             // The id may be long, or name a person.
             let id = hex::encode(&Sha256::digest(id.as_bytes())[..16]);
             let time = event.get("time").and_then(Value::as_f64).map(|seconds| Timestamp((seconds * 1_000.0) as i64));
-            let age_ms = time.map_or(0, |time| wall_now().since(time));
+            let age_ms = time.map_or(0, |time| self.gateway.now().since(time));
             if age_ms / 1_000 > EVENT_AGE_MAX_S as u64 || !profile.declares_event(&name) {
                 continue;
             }
@@ -226,7 +225,7 @@ impl Session {
         fields.push(("card", short("card").filter(|card| !is_short_code(card.trim_start_matches('0')))));
         let own = self.system.connection.access.as_ref().zip(reported.get("record").and_then(record_id));
         if !own.is_some_and(|(access, id)| (access.ids.from..=access.ids.to).contains(&id)) {
-            let holder = lookup::reported_holder(&self.ingress.mesh.state().read(), device, reported, wall_now());
+            let holder = lookup::reported_holder(&self.ingress.mesh.state().read(), device, reported, self.gateway.now());
             // Two people with one name are two on the roll call.
             let name = match (short("name"), short("record").or(short("user"))) {
                 (Some(name), Some(id)) => Some(format!("{name} ({id})")),

@@ -5,7 +5,7 @@ use super::commands::acks::AckRouter;
 use super::connections::ConnectionReporter;
 use super::directory::{Directory, KnownDevice, Owner};
 use super::driver_services::{self, DriverServices};
-use super::events::{EventCommitter, Events};
+use super::events::{EventCommitter, Events, own_time_of};
 use super::message_watch::{MessageWatch, WatchedMessage};
 use super::metrics::DeviceMetrics;
 use super::telemetry::Telemetry;
@@ -168,7 +168,7 @@ impl Gateway for Port {
     }
 
     fn now(&self) -> Timestamp {
-        wall_now()
+        self.hub.ingress.mesh.time_of_day().now
     }
 
     fn clock_of(&self, device: &DeviceId, received_at: Timestamp) -> DeviceClock {
@@ -194,7 +194,7 @@ impl Gateway for Port {
     }
 
     fn receive<'a>(&self, transmission: Transmission<'a>) -> Reception<'a> {
-        self.hub.ingress.repetitions.identify(transmission, Instant::now(), wall_now())
+        self.hub.ingress.repetitions.identify(transmission, Instant::now(), self.now())
     }
 
     async fn event(&self, device: &DeviceId, name: &str, event: Event, reception: &Reception<'_>) -> Answer {
@@ -236,7 +236,7 @@ impl Gateway for Port {
     fn availability(&self, device: &DeviceId, part: Option<usize>, online: bool, reception: &Reception<'_>) {
         if self.owns(device) {
             let online = part.map_or(online, |part| self.hub.connections.set_availability(device, part, online));
-            self.hub.telemetry.record_online(device, online, reception.at);
+            self.hub.telemetry.record_online(device, online, own_time_of(reception));
         }
     }
 }

@@ -1,10 +1,11 @@
 //! Drives the timers of one group on its leader: proposes `TimersDue` when the next timer is due, and `ResumeYielded` while
-//! instances are ready to run.
+//! instances are ready to run. Before either, it reports the time of day if the state has another one.
 //!
 //! Decides nothing: `apply` determines which timers fire, from the timestamp that the leader assigns to the entry.
 
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
+use spalla_engine::mesh::time_of_day;
 use std::time::Duration;
 
 /// Longest sleep: bounds how late a timer fires after the wall clock was set forward.
@@ -24,14 +25,16 @@ pub async fn drive_timers(group: GroupRef) {
             continue;
         }
         applied.borrow_and_update();
-        let (ready, due) = {
+        let (now, time) = (group.now(), group.time_of_day());
+        let (report, ready, due) = {
             let state = group.state().read();
-            (state.has_yielded_instances(), state.next_due())
+            (time_of_day::plan_report(&state, now, time.now, time.doubt.is_some()), state.has_yielded_instances(), state.next_due())
         };
-        let wait = due.map(|due| Duration::from_millis(due.since(group.now())));
-        let command = match wait {
+        let wait = due.map(|due| Duration::from_millis(due.since(now)));
+        let command = match (report, wait) {
+            (Some(report), _) => report,
             _ if ready => Command::ResumeYielded,
-            Some(Duration::ZERO) => Command::TimersDue,
+            (_, Some(Duration::ZERO)) => Command::TimersDue,
             _ => {
                 tokio::select! {
                     () = tokio::time::sleep(wait.map_or(SLEEP_MAX, |wait| wait.min(SLEEP_MAX))) => {}

@@ -1,6 +1,5 @@
 //! Reads the times of the logs of running groups, to convert between them.
 
-use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::Command;
 use spalla_engine::core::log_offset::LogOffset;
@@ -8,7 +7,7 @@ use spalla_shared::time::Timestamp;
 
 /// Do not hold the state of either group.
 pub fn offset_between(from: &GroupRef, to: &GroupRef) -> LogOffset {
-    LogOffset::new(from.now(), to.now(), wall_now())
+    LogOffset::new(from.now(), to.now(), from.time_of_day().now)
 }
 
 /// A replica that is catching up does not know the time of its log. Alarms must not wait for it, so this asks the leader.

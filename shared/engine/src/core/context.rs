@@ -69,6 +69,11 @@ impl<'a> ApplyContext<'a> {
         }
     }
 
+    /// For schedules, holidays and dates. Unlike `now`, it can go back.
+    pub fn time_of_day(&self) -> Timestamp {
+        self.state.civil_clock.time_of_day(self.now)
+    }
+
     /// A number that is unique within this entry.
     pub fn next_ordinal(&mut self) -> u32 {
         self.ordinal += 1;

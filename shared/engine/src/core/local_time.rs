@@ -101,18 +101,19 @@ pub fn describe_schedule(state: &State, plan: &Plan) -> Option<String> {
     Some(format!("{}: the schedule `{cron}` is in {} ({reason})", plan.key, zone.name))
 }
 
-/// The value of `$local`: the time of the log entry in the time zone of the flow. `site`: the building of the instance.
+/// The value of `$local`: the time of day of the log entry in the time zone of the flow. `site`: the building of the instance.
 pub fn local(state: &State, plan: &Plan, site: Option<&SiteId>) -> Value {
     let zone = of_flow_at(state, Some(plan), site);
-    clock_value(&zone.name, &zone.rules, state.clock)
+    clock_value(&zone.name, &zone.rules, state.civil_clock.time_of_day(state.clock))
 }
 
 /// The value of `$sites`: the local time and the title of each declared site, by name.
 pub fn sites(state: &State) -> Value {
+    let now = state.civil_clock.time_of_day(state.clock);
     Value::object(state.sites.iter().map(|(name, site)| {
         let title = if site.title.is_empty() { name } else { &site.title };
         let title = (state.rules().sites_have_titles()).then(|| ("title", Value::String(title.clone())));
-        (name.clone(), Value::object(clock_fields(&site.time_zone, &site.rules, state.clock).into_iter().chain(title)))
+        (name.clone(), Value::object(clock_fields(&site.time_zone, &site.rules, now).into_iter().chain(title)))
     }))
 }
 

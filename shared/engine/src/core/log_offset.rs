@@ -1,12 +1,10 @@
 //! Converts times from the log of one group to that of another. After a leader's clock was ahead, its log stays ahead for a while.
 
 use crate::state::access_snapshot::AccessSnapshot;
+use crate::state::civil_clock::SLOW_CLOCK_RATE_TENTHS;
 use crate::state::presence::LastSeen;
 use spalla_shared::time::Timestamp;
 
-/// While the leaders' clocks are behind the log, the log time advances at nine tenths of the normal rate until the clocks have caught up:
-/// one hour takes ten. During that time, deadlines are at most one ninth longer.
-pub const SLOW_CLOCK_RATE_TENTHS: u32 = 9;
 /// The times of two groups are read one after the other. So small a difference must not change the order of reports.
 const TOLERANCE_MS: u64 = 100;
 /// The clocks of two gateways can differ by this much without a fault.

@@ -50,14 +50,14 @@ pub(crate) fn current_plans(state: &State) -> impl Iterator<Item = (&FlowKey, &A
 
 /// Sets the timer for the flow's next start. `due` is when the previous one was due.
 pub(crate) fn set_timer(context: &mut ApplyContext, flow: &FlowKey, schedule: Option<&Schedule>, due: Option<Timestamp>) {
-    let now = context.now;
+    let (now, clock) = (context.now, context.state.civil_clock);
     let next = match schedule {
         // Keeps the rhythm of the first start. Missed starts are skipped.
         Some(Schedule::Every { millis }) => {
             due.map(|due| due.plus((*millis).max(1))).filter(|next| *next > now).or(Some(now.plus((*millis).max(1))))
         }
-        Some(Schedule::Cron(text)) => next_of_cron(text, &time_zone_of(context.state, flow), now),
-        Some(Schedule::Daily(setting)) => next_daily(context.state, flow, setting, now),
+        Some(Schedule::Cron(text)) => next_of_cron(text, &time_zone_of(context.state, flow), context.time_of_day()).map(|at| clock.log_time(at)),
+        Some(Schedule::Daily(setting)) => next_daily(context.state, flow, setting, context.time_of_day()).map(|at| clock.log_time(at)),
         Some(Schedule::After { millis }) => Some(now.plus(*millis)),
         Some(Schedule::On(_)) | None => None,
     };

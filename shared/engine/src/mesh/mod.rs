@@ -14,4 +14,5 @@ pub mod routing;
 pub mod sharing;
 pub mod site_group;
 pub mod skipped_entry;
+pub mod time_of_day;
 pub mod uplink;

@@ -14,6 +14,7 @@ mod building;
 pub mod calls;
 pub mod changed_people;
 pub mod changes;
+pub mod civil_clock;
 pub mod connection_alarm;
 pub mod credential;
 pub mod declared_people;
@@ -75,6 +76,7 @@ use badge::Badges;
 use block::{Blocks, Revocations};
 use calls::CallState;
 use changes::Changes;
+use civil_clock::CivilClock;
 use credential::{Credential, Grant};
 use declared_people::DeclaredPeople;
 use device_command::DeviceCommandState;
@@ -132,6 +134,8 @@ pub struct State {
     pub applied: u64,
     /// The newest time of an entry. Never goes back.
     pub clock: Timestamp,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub civil_clock: CivilClock,
     pub nodes: BTreeMap<NodeId, Node>,
     /// The newest semantics version that each gateway's build supports. A gateway that has not reported one supports only the baseline.
     #[serde(default)]
@@ -411,6 +415,7 @@ impl State {
             semantics: semantics::BASELINE,
             applied: 0,
             clock: Timestamp::default(),
+            civil_clock: CivilClock::default(),
             nodes: BTreeMap::new(),
             supported_semantics: BTreeMap::new(),
             roster: Roster::default(),

@@ -53,6 +53,16 @@ fn schedule_follows_the_time_zone_of_the_sites_as_they_change() {
 }
 
 #[test]
+fn schedules_and_expressions_follow_the_time_of_day_while_the_log_is_ahead() {
+    let mut group = Harness::new(&[&scheduled("").replace("n: 1", "hour: '${ $local.hour }'")]);
+    group.advance(8 * 3_600_000);
+    group.apply(crate::Command::ReportTimeOfDay { lead_ms: 8 * 3_600_000, is_in_doubt: false }).reply.unwrap();
+    assert_eq!(group.state.time_of_day_at(group.state.next_due().unwrap()), at("2026-11-23T22:30:00Z"));
+    let instance = group.start("{}");
+    assert_eq!(json(&group.completed(&instance)), json(r#"{"hour":9}"#));
+}
+
+#[test]
 fn flow_uses_the_time_zone_of_its_site() {
     for (metadata, next) in [
         ("spalla/time-zone: tokyo", "2026-11-23T13:30:00.000Z"),

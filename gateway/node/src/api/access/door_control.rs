@@ -63,10 +63,10 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
 
 fn current(site: &State, door: &DeviceId, now: Timestamp) -> DoorUnlocking {
     let known = site.unlocking_of(door);
-    let lasting = |until: Option<Timestamp>| until.filter(|until| now < *until).map(Time);
+    let lasting = |until: Option<Timestamp>| until.filter(|until| now < *until).map(|until| Time(site.time_of_day_at(until)));
     let scheduled_until = known.and_then(|known| lasting(known.scheduled_until));
     let unlock = site.device(door).and_then(|device| device.unlock.as_ref()).filter(|unlock| unlock.first_person_in.is_some());
-    let is_on = unlock.is_some_and(|unlock| schedules::is_on(site, &unlock.schedule, &door.site(), now));
+    let is_on = unlock.is_some_and(|unlock| schedules::is_on(site, &unlock.schedule, &door.site(), site.time_of_day_at(now)));
     DoorUnlocking {
         awaits_first_person: known.is_some() && is_on && scheduled_until.is_none(),
         scheduled_until,

@@ -9,7 +9,6 @@ use spalla_api::access::muster::{
 };
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page, Read, Time};
-use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::core::log_offset::log_time_at;
@@ -197,7 +196,8 @@ fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
 }
 
 async fn mark(app: App, principal: Principal, MarkInRollCall { site, body }: MarkInRollCall) -> Result<Data<RollCallChanged>, ApiError> {
-    let (now, wall_now) = (app.local_group(&GroupId::of_site(&SiteId::new(&*site)))?.now(), wall_now());
+    let group = app.local_group(&GroupId::of_site(&SiteId::new(&*site)))?;
+    let (now, wall_now) = (group.now(), group.time_of_day().now);
     let marks = body.marks.into_iter().map(|mark| new_mark(mark, wall_now, now)).collect::<Result<_, _>>()?;
     commit(&app, &site, MusterCommand::Mark { marks, by: principal.actor }).await
 }

@@ -17,6 +17,7 @@ use crate::auth::signed_claims::{self, Purpose};
 use crate::ingress::Ingress;
 use credentials::{verify_presented, with_card_holder};
 use normalize::{NormalizedEvent, Origin, from_device, from_reading, time_of_repetition};
+use spalla_broker::clock::wall_now;
 use spalla_drivers::{Answer, Event, Reading, Reception};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::mesh::mirror_lag;
@@ -30,6 +31,8 @@ use std::time::Duration;
 /// Time for a device to send its stored events after it has connected. Later passages get the time of reception: with the time of a slow
 /// device clock, an exit would be older than the entry before it, and anti-passback would refuse the next entry.
 const STORED_EVENTS_TIMEOUT: Duration = Duration::from_secs(60);
+/// Two readings of one clock for the same moment differ by no more.
+const ROUNDING_MS: u64 = 100;
 /// The state of a blocked lock or barrier, and the name of its alarm.
 const JAMMED: &str = "jammed";
 
@@ -41,6 +44,12 @@ pub(super) struct Events {
     pub committer: EventCommitter,
 }
 
+/// When a transmission arrived by the clock of this machine, with which telemetry measures the age of readings.
+pub(super) fn own_time_of(reception: &Reception<'_>) -> Timestamp {
+    let own = Timestamp(wall_now().millis().saturating_sub(i64::try_from(reception.arrived.elapsed().as_millis()).unwrap_or(i64::MAX)));
+    if own.millis().abs_diff(reception.at.millis()) <= ROUNDING_MS { reception.at } else { own }
+}
+
 impl Events {
     pub async fn process_event(&self, known: &KnownDevice<'_>, name: &str, reported: Event, reception: &Reception<'_>) -> Answer {
         let (device, profile, now) = (known.id, known.profile.as_deref(), reception.at);
@@ -50,7 +59,7 @@ impl Events {
             self.ingress.client_audit.record(Actor::device(device), ClientAuditAction::PublishDenied, reception.transmission.address);
             return Answer::Refused(rejection.reason());
         }
-        self.telemetry.record_event(device, now);
+        self.telemetry.record_event(device, own_time_of(reception));
         let origin = Origin { device, id: self.ingress.repetitions.next_event_id(reception), now };
         let alarm = profile.is_some_and(|profile| profile.is_alarm(name));
         let age = reception.arrived.saturating_duration_since(reception.first_arrived);
@@ -99,8 +108,9 @@ impl Events {
         let (device, Reading { value, time }, now) = (known.id, reading, reception.at);
         let spec = known.profile.as_ref().and_then(|profile| profile.capabilities.iter().find_map(|c| c.state.get(property)));
         let stale_after_ms = spec.and_then(|spec| spec.stale_after_ms).unwrap_or(STALE_AFTER_DEFAULT_MS);
-        let observed_at = time.unwrap_or(now).min(now);
-        let previous = match self.telemetry.record(device, property, value.clone(), observed_at, now, stale_after_ms) {
+        let (age_ms, received_at) = (now.since(time.unwrap_or(now)), own_time_of(reception));
+        let observed_at = Timestamp(received_at.millis().saturating_sub_unsigned(age_ms));
+        let previous = match self.telemetry.record(device, property, value.clone(), observed_at, received_at, stale_after_ms) {
             Ok(previous) => previous,
             Err(error) => {
                 self.metrics.counters.telemetry_full.inc();
@@ -121,7 +131,7 @@ impl Events {
         }
         let mut normalized = from_reading(&origin, property, value, previous, time);
         // A stored reading from the past describes a state, not a change: it must not start a flow late.
-        normalized.historical |= reception.transmission.is_stored_state && now.since(observed_at) > 0;
+        normalized.historical |= reception.transmission.is_stored_state && age_ms > 0;
         self.committer.commit(device, normalized, reception).await
     }
 

@@ -1,6 +1,5 @@
 //! Converts what a device reports into a CloudEvent, and decides by its time whether it is historical.
 
-use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_drivers::{Event as ReportedEvent, Reception};
 use spalla_engine::Command;
@@ -41,26 +40,24 @@ pub(super) struct NormalizedEvent {
 impl NormalizedEvent {
     /// The event for the log of `group`.
     pub fn event_for(&self, group: &GroupRef, reception: &Reception) -> Event {
-        let event =
-            if self.has_device_time { self.event.clone() } else { in_log_time(group, &self.event, reception.first_arrived.elapsed()) };
+        let keeps_date = self.has_device_time && self.historical;
+        let event = if keeps_date { self.event.clone() } else { self.in_log_time(group, reception) };
         Event { time: not_after(group.now(), &event.kind, event.time), ..event }
+    }
+
+    /// After a clock was ahead, log time stays ahead until the time of day catches up. Without the conversion, new events would look old in
+    /// that log, and no card would open a door.
+    fn in_log_time(&self, group: &GroupRef, reception: &Reception) -> Event {
+        let log_time = group.now();
+        let ahead_ms = log_time.since(group.time_of_day().now);
+        let time = if ahead_ms < CLOCK_TOLERANCE_MS { self.event.time } else { self.event.time.plus(ahead_ms) };
+        let age = reception.first_arrived.elapsed();
+        Event { time: if self.has_device_time { time } else { not_older_than(age, log_time, &self.event.kind, time) }, ..self.event.clone() }
     }
 
     pub fn command_for(&self, group: &GroupRef, reception: &Reception) -> Command {
         Command::Event { event: self.event_for(group, reception), historical: self.historical }
     }
-}
-
-/// The event with its time converted to log time. After a leader's clock was ahead, log time stays ahead until the clocks catch up;
-/// without the conversion, new events would look old in that log and no card would open a door.
-///
-/// Applies only to events that this gateway timestamped. An event with the device's own time may really be that old if this
-/// gateway's clock is behind.
-fn in_log_time(group: &GroupRef, event: &Event, age: Duration) -> Event {
-    let log_time = group.now();
-    let ahead_ms = log_time.since(wall_now());
-    let time = if ahead_ms < CLOCK_TOLERANCE_MS { event.time } else { event.time.plus(ahead_ms) };
-    Event { time: not_older_than(age, log_time, &event.kind, time), ..event.clone() }
 }
 
 /// If the clock has jumped ahead since its reception, a passage would count as older than the previous one of that person, and be ignored.

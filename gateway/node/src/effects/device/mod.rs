@@ -77,8 +77,8 @@ impl<'a> RunningCommand<'a> {
         }
         let remaining = expires_at.since(context.group.now());
         let started_at = wall_now();
-        // By the wall clock, which the device compares with its own. Earlier than `expires_at` if log time is ahead of the clocks.
-        let device_expires_at = expires_at.min(started_at.plus(remaining));
+        // By the time of day, which the device compares with its own clock. Earlier than `expires_at` if log time is ahead.
+        let device_expires_at = expires_at.min(context.group.time_of_day().now.plus(remaining));
         let remaining = Duration::from_millis(remaining);
         // Encode before an attempt is recorded: if encoding fails, nothing has been sent.
         let (id, issued_at) = (&effect.key, effect.issued_at);

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use spalla_api::mesh::member_status::{DeviceListener, GroupStatus, HaltStatus, MemberStatus, MemberVoting, MeshStatus, NodeStatus};
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
-use spalla_consensus::{CLOCK_STEP_MS, GroupRef, Halt, Member};
+use spalla_consensus::{GroupRef, Halt, Member};
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_history::disk::{DiskSpace, disk_space, folder_size};
 use spalla_history::{HistoryCoverage, describe_missing, history_lost_without};
@@ -83,7 +83,7 @@ impl Members {
             uptime_s: self.started.elapsed().as_secs(),
             applied: self.group.applied_index(),
             clock: wall_now(),
-            is_clock_refused: wall_now() > self.group.now().plus(CLOCK_STEP_MS),
+            is_clock_refused: self.group.time_of_day().is_own_clock_refused(),
             data_size,
             disk_free,
             disk_size,
@@ -264,7 +264,7 @@ fn summary(name: &str, member: &MemberStatus, version: &str) -> String {
                 parts.push("its site group has no leader, so its doors admit no one: start or remove unreachable gateways".into());
             }
             if node_status.is_clock_refused {
-                parts.push("its clock is far ahead and is not used: correct it, or if it is right, start once with --trust-clock".into());
+                parts.push("its clock is far off and is not used: correct it, or if it is right, start once with --trust-clock".into());
             }
             if node_status.version != version {
                 parts.push(format!("runs version {}", node_status.version));

@@ -1,6 +1,14 @@
 # Each kind of problem has what is wrong, and the next step.
 
 # The machine of a gateway
+problem-clock-wrong = Die Uhr von Gateway { $gateway } in { $place } geht falsch
+problem-clock-wrong-step = Sie weicht um { $seconds } s ab, deshalb verwendet das Gateway die Zeit der anderen. Gleichen Sie sie mit einem Zeitserver ab.
+problem-clock-in-doubt = Gateway { $gateway } in { $place } kennt die Uhrzeit nicht
+problem-clock-in-doubt-step = Solange entriegeln Zeitpläne keine Türen. Prüfen Sie die Uhr jedes Gateways, und gleichen Sie sie mit einem Zeitserver ab.
+problem-clocks-differ = Keine andere Uhr zeigt die Zeit von Gateway { $gateway } in { $place }
+problem-clocks-differ-step = Prüfen Sie die Uhr jedes Gateways, und gleichen Sie sie mit einem Zeitserver ab.
+problem-log-ahead = Die Zeiten in den Aufzeichnungen gehen { $count } Min. vor
+problem-log-ahead-step = Eine Uhr ging falsch. Zeitpläne folgen wieder der richtigen Zeit, aber Ausweise für Besucher können zu früh enden. Der Unterschied sinkt um 6 Minuten pro Stunde.
 problem-disk-low = Die Festplatte in { $place } wird voll
 problem-disk-low-step = Gateway { $gateway } hat weniger als { $percent } % frei. Schaffen Sie Platz, oder bewahren Sie weniger Verlauf auf.
 problem-disk-nearly-full = Die Festplatte in { $place } ist fast voll

@@ -1,6 +1,14 @@
 # Each kind of problem has what is wrong, and the next step.
 
 # The machine of a gateway
+problem-clock-wrong = The clock of gateway { $gateway } at { $place } is wrong
+problem-clock-wrong-step = It is { $seconds } s off, so the gateway uses the time of the others. Synchronise it with a time server.
+problem-clock-in-doubt = Gateway { $gateway } at { $place } does not know the time of day
+problem-clock-in-doubt-step = Schedules do not unlock doors meanwhile. Check the clock of each gateway, and synchronise them with a time server.
+problem-clocks-differ = No other clock shows the time of gateway { $gateway } at { $place }
+problem-clocks-differ-step = Check the clock of each gateway, and synchronise them with a time server.
+problem-log-ahead = The times in records are { $count } min ahead
+problem-log-ahead-step = A clock was wrong. Schedules follow the right time again, but passes can end too early. The difference shrinks by 6 minutes each hour.
 problem-disk-low = The disk at { $place } is filling up
 problem-disk-low-step = Gateway { $gateway } has less than { $percent } % free. Free some space, or keep less history.
 problem-disk-nearly-full = The disk at { $place } is nearly full

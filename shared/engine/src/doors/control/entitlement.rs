@@ -44,7 +44,7 @@ pub(super) fn of_credential(
     if has_left(context.state, holder) {
         return Err(credential::REVOKED.into());
     }
-    match rules::decide(context.state, holder.strip_prefix("user:").unwrap_or(holder), &presentation.door, context.now) {
+    match rules::decide(context.state, holder.strip_prefix("user:").unwrap_or(holder), &presentation.door, context.time_of_day()) {
         Decision::Denied { rule } => Err(Denial { rule: Some(rule), ..REASON_DENYING_RULE.into() }),
         _ => Ok(permit),
     }
@@ -59,7 +59,7 @@ pub(super) fn of_person(
 ) -> Result<Permit, Denial> {
     check_blocks(context.state, presentation)?;
     let by_rule = |rule: Arc<str>| Permit { rule: Some(rule), ..Permit::default() };
-    let decision = rules::decide(context.state, person, &presentation.door, context.now);
+    let decision = rules::decide(context.state, person, &presentation.door, context.time_of_day());
     if presentation.is_exit() {
         return Ok(if let Decision::Allowed { rule } = decision { by_rule(rule) } else { let_out() });
     }
@@ -87,7 +87,7 @@ pub(super) fn of_invalid_badge(state: &State, presentation: &Presentation, reaso
     // A PIN would not help somebody who is blocked or denied, so the record must not suggest one.
     if let Some(person) = presentation.holder.as_deref().filter(|_| reason == REASON_NO_PIN) {
         check_blocks(state, presentation)?;
-        if let Decision::Denied { rule } = rules::decide(state, person, &presentation.door, presentation.at) {
+        if let Decision::Denied { rule } = rules::decide(state, person, &presentation.door, state.civil_clock.time_of_day(presentation.at)) {
             return Err(Denial { rule: Some(rule), ..REASON_DENYING_RULE.into() });
         }
     }

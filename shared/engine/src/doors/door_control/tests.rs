@@ -158,6 +158,31 @@ fn a_schedule_unlocks_and_locks_the_door_on_time() {
 }
 
 #[test]
+fn a_schedule_follows_the_time_of_day_and_unlocks_nothing_in_doubt() {
+    let mut building = Building::scheduled(None);
+    building.state.semantics = spalla_shared::semantics::VERSION;
+    let report = |building: &mut Building, time_of_day: Timestamp, is_in_doubt: bool| {
+        let plan = |building: &Building| crate::mesh::time_of_day::plan_report(&building.state, building.now, time_of_day, is_in_doubt);
+        let command = plan(building).expect("the state has another time");
+        building.apply(command).unwrap();
+        assert_eq!(plan(building), None);
+    };
+    // At 08:00, a wrong clock moves the log to 16:00.
+    building.now = START.plus(8 * HOUR);
+    building.wait(0);
+    assert!(building.is_unlocked());
+    report(&mut building, START.plus(8 * HOUR), true);
+    assert!(!building.is_unlocked());
+    report(&mut building, START, false);
+    // The log now takes 54 minutes for an hour.
+    for (millis, is_unlocked) in [(HOUR * 9 / 10 - 1, false), (1, true), (8 * HOUR * 9 / 10 - 1, true), (1, false)] {
+        building.wait(millis);
+        assert_eq!(building.is_unlocked(), is_unlocked, "{}", building.now);
+    }
+    assert_eq!(building.commands, ["release", "resume", "release", "resume"]);
+}
+
+#[test]
 fn only_a_member_who_is_admitted_in_the_interval_unlocks_the_door() {
     let mut building = Building::scheduled(Some("staff"));
     building.admit("anna");

@@ -191,6 +191,7 @@ fn store(context: &mut ApplyContext, door: &DeviceId, before: Unlocking, after: 
     match (before.scheduled_until, after.scheduled_until) {
         (None, Some(until)) => {
             let person = first_person.map(|person| ("person", Value::from(person)));
+            let until = context.state.civil_clock.time_of_day(until);
             let data = Value::object([("until", Value::from(until.to_rfc3339()))].into_iter().chain(person));
             context.audit(Actor::system(), AuditAction::DoorScheduleStarted, door.as_str(), data);
         }
@@ -211,10 +212,13 @@ fn next_state(state: &State, door: &DeviceId, before: Unlocking, has_first_perso
     }
     let held_until = before.held_until.filter(|until| now < *until);
     let Some(unlock) = schedule_of(state, door) else { return Unlocking { scheduled_until: None, held_until, due: held_until } };
-    let site = door.site();
-    let change = schedules::next_change(state, &unlock.schedule, &site, now).filter(|change| now < *change).unwrap_or(now.plus(RECHECK_MS));
+    let (site, clock) = (door.site(), state.civil_clock);
+    let time_of_day = clock.time_of_day(now);
+    let change = schedules::next_change(state, &unlock.schedule, &site, time_of_day).map(|change| clock.log_time(change));
+    let change = change.filter(|change| now < *change).unwrap_or(now.plus(RECHECK_MS));
+    let is_on = !clock.is_in_doubt && schedules::is_on(state, &unlock.schedule, &site, time_of_day);
     // The end is compared, and not only the timer: after an outage, the schedule can be in its next interval.
     let is_occupied = unlock.first_person_in.is_none() || has_first_person || before.scheduled_until.is_some_and(|until| now < until);
-    let scheduled_until = (is_occupied && schedules::is_on(state, &unlock.schedule, &site, now)).then_some(change);
+    let scheduled_until = (is_occupied && is_on).then_some(change);
     Unlocking { scheduled_until, held_until, due: Some(held_until.map_or(change, |until| until.min(change))) }
 }

@@ -26,7 +26,7 @@ pub fn record(context: &mut ApplyContext, person: &str, door: &DeviceId, decisio
     let mut found = Vec::new();
     for (mode, action) in [(PolicyMode::Enforce, AuditAction::PolicyDenied), (PolicyMode::Monitor, AuditAction::PolicyWouldDeny)] {
         for policy in at_door(state, mode, door) {
-            let reason = objection(state, policy, (declared, holder, door), context.now, &mut budget);
+            let reason = objection(state, policy, (declared, holder, door), context.time_of_day(), &mut budget);
             found.extend(reason.map(|reason| (action, policy.name.clone(), reason)));
         }
     }

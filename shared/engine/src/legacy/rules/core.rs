@@ -3,6 +3,11 @@
 use super::Rules;
 
 impl Rules {
+    /// Schedules follow the time of day that the leader reports. Before, they followed the time of the log.
+    pub fn has_time_of_day(self) -> bool {
+        self.0 >= 4
+    }
+
     /// Each kind of deduplication key has its own limit. Before, all kinds shared one, so many events displaced the keys of API calls.
     pub fn limits_keys_by_kind(self) -> bool {
         self.0 >= 2

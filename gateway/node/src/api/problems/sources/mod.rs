@@ -1,5 +1,6 @@
 //! Every source of problems has a file here, and a line in [`SOURCES`].
 
+mod clock;
 mod disk;
 mod gateways;
 mod library;
@@ -10,6 +11,7 @@ use spalla_shared::health::ProblemKind;
 
 pub const SOURCES: &[Source] = &[
     // The machine of a gateway.
+    clock::SOURCE,
     disk::SOURCE,
     // The mesh.
     gateways::SOURCE,
