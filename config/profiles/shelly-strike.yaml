@@ -4,8 +4,10 @@
 # the web page with a password. `toggle_after` makes the relay end each opening by itself.
 kind: profile
 name: shelly-strike
-version: 2
+version: 3
 title: Door strike on a Shelly Gen2 relay
+# Without a time server, `ts` counts the seconds since the relay started.
+stores_events: false
 capabilities:
   - id: strike
     type: lock

@@ -19,7 +19,7 @@ do: [ { ask: { call: human.approval, with: { to: 'user:max', question: 'Fine?' }
 async fn a_leaver_is_deleted_after_the_period_and_an_old_list_does_not_bring_them_back() {
     let mut mesh = Mesh::init(PROGRAM, &["hq"]);
     let machine = Machine::new(mesh.folder.path(), "machine", &Machine::build_library(mesh.folder.path()));
-    mesh.nodes[0].start_with_env(&machine.env());
+    mesh.nodes[0].start_trusting_clock(&machine.env());
     mesh.wait_ready().await;
     let (node, api) = (&mesh.nodes[0], &mesh.nodes[0].api);
     let people = [("anna", 1001), ("lena", 1002), ("max", 1003), ("otto", 1004)].map(|(id, card)| card_holder(id, card));

@@ -65,6 +65,7 @@ fn door() -> Profile {
         capabilities: vec![capability],
         driver: None,
         lost_after_ms: None,
+        stores_events: None,
         modes: None,
     }
 }

@@ -82,6 +82,13 @@ impl Node {
         self.spawn(command);
     }
 
+    /// As [`Self::start_with_env`], for a test that lets days pass by setting the clock of a single gateway.
+    pub fn start_trusting_clock(&mut self, variables: &[(&str, &Path)]) {
+        let mut command = Command::new("sh");
+        command.arg("-c").arg("exec \"$0\" \"$@\" --trust-clock").arg(&self.program).envs(variables.iter().copied());
+        self.spawn(command);
+    }
+
     /// Starts the gateway with additional environment variables.
     pub fn start_with_env(&mut self, variables: &[(&str, &Path)]) {
         let mut command = Command::new(&self.program);

@@ -112,7 +112,7 @@ impl AgreedClock {
         }
     }
 
-    /// Uses the wall clock, however far it is from the log. For the start of a gateway.
+    /// Uses the wall clock, however far it is from the log and wherever it jumps, unless most clocks contradict it.
     pub fn confirm(&self) {
         self.state.lock().is_confirmed = true;
     }
@@ -161,8 +161,10 @@ impl ClockState {
     }
 
     fn judge(&mut self, own: Reading) -> TimeOfDay {
-        let Some(references) = &self.references else { return TimeOfDay { now: own.time, own_offset_ms: 0, doubt: None, is_disputed: false } };
-        let (now, doubt) = if self.is_confirmed { (own.time, None) } else { self.choose_time(references, own) };
+        let Some(references) = &self.references else {
+            return TimeOfDay { now: own.time, own_offset_ms: 0, doubt: None, is_disputed: false };
+        };
+        let (now, doubt) = self.choose_time(references, own);
         let own_offset_ms = own.time.millis().saturating_sub(now.millis());
         let is_other_time = |other: &Reading| distance_ms(other.time_at(own.at), now) > STEP_MAX_MS;
         let is_disputed = !references.others.is_empty() && references.others.iter().all(is_other_time);
@@ -172,7 +174,6 @@ impl ClockState {
                 "the time of day is in doubt, so no schedule unlocks a door. Correct the clock; if it is right, start once with `spalla run --trust-clock`"
             );
         }
-        self.is_confirmed = false;
         // A time that is continued keeps its reading. Each new one would lose a fraction of a millisecond.
         let continued = self.newest.map(|(newest, _)| newest).filter(|newest| newest.time_at(own.at) == now);
         self.newest = Some((continued.unwrap_or(Reading { time: now, at: own.at }), doubt));
@@ -185,6 +186,9 @@ impl ClockState {
         clocks.sort_unstable();
         if let Some(agreed) = find_majority(&clocks) {
             return (if distance_ms(agreed, own.time) <= TOLERANCE_MS { own.time } else { agreed }, None);
+        }
+        if self.is_confirmed {
+            return (own.time, None);
         }
         let continued = self.newest.map_or(references.logged, |(newest, _)| newest.time_at(own.at));
         let is_in_reach = |time: Timestamp| continued < EARLIEST || distance_ms(time, continued) <= UNCONFIRMED_STEP_MAX_MS;
@@ -324,6 +328,6 @@ mod tests {
         let mut confirmed = Gateway::start();
         confirmed.clock.is_confirmed = true;
         assert_eq!(confirmed.read(400 * DAY, &[]), (400 * DAY, None));
-        assert_eq!(confirmed.read(400 * DAY, &[]), (400 * DAY, None));
+        assert_eq!(confirmed.read(401 * DAY, &[]), (401 * DAY, None));
     }
 }

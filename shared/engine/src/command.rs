@@ -72,7 +72,7 @@ pub enum Command {
     /// A person or a program has used a button for doors.
     Press(Box<Press>),
     /// Deduplicated by (source, id). `historical`: delivered late (buffered or resent). Such an event is recorded and correlated, but
-    /// opens no door and starts no flow.
+    /// opens no door, and starts no flow but those that bring an alarm to people.
     Event {
         event: Event,
         historical: bool,

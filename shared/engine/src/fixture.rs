@@ -95,6 +95,7 @@ fn profile(
         capabilities: vec![capability],
         driver: None,
         lost_after_ms: None,
+        stores_events: None,
         modes: None,
     }
 }
@@ -119,6 +120,7 @@ fn plan(name: &str, life_safety: bool) -> Plan {
         singleton: None,
         business_key: None,
         event_ttl_ms: 0,
+        start_within_ms: None,
         input: InputSpec::default(),
         output: OutputSpec::default(),
         timeout: None,

@@ -97,6 +97,7 @@ mod tests {
             capabilities: vec![capability],
             driver: None,
             lost_after_ms: None,
+            stores_events: None,
             modes: None,
         }
     }

@@ -33,6 +33,9 @@ pub struct Profile {
     /// The device is reported as lost after it has been disconnected for this long. Default: 1 minute.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_after_ms: Option<u64>,
+    /// `false`: the device sends each message at once or never, so its clock does not decide whether a message is late. Default: `true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stores_events: Option<bool>,
     /// For a door. `None`: [`Profile::in_mode`] derives them from the commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub modes: Option<DoorModes>,

@@ -87,6 +87,8 @@ pub struct Plan {
     pub business_key: Option<Expression>,
     /// `spalla/event-ttl`: how long an event is retained if no task waits for it yet, in milliseconds.
     pub event_ttl_ms: u64,
+    /// `spalla/start-within`: a start by the time of the schedule that is later than this is skipped, in milliseconds.
+    pub start_within_ms: Option<u64>,
     /// `spalla/settings`.
     pub settings: SettingsSchema,
     /// The flow declares settings, or reads `$settings` or `$site`. Its instances remember their building, and use its time zone.

@@ -34,6 +34,9 @@ pub struct DeviceView {
     pub properties: BTreeMap<String, Reading>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<DeviceProblem>,
+    /// By how much the time in its newest message with one was ahead of the reception. Negative if it was behind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clock_offset_ms: Option<i64>,
 }
 
 /// Why a driver cannot work with a device.

@@ -164,6 +164,7 @@ mod tests {
                 capabilities: vec![panel],
                 driver: None,
                 lost_after_ms: Some(10_000),
+                stores_events: None,
                 modes: None,
             };
             state.profiles.insert("panel".into(), Arc::new(profile));

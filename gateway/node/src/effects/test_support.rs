@@ -233,6 +233,7 @@ fn profile() -> Profile {
         capabilities,
         driver: None,
         lost_after_ms: None,
+        stores_events: None,
         modes: None,
     }
 }

@@ -71,8 +71,8 @@ pub struct Confirmations {
     /// disks, the unreachable ones may have the only copy of the data.
     #[arg(long)]
     new_mesh: bool,
-    /// Use the clock of this machine although it is far ahead of the mesh, for example after a year of storage. Check it first: the time of
-    /// a mesh never goes back.
+    /// Until the gateway stops, use the clock of this machine although it is far ahead or jumps, for example after a year of storage.
+    /// Check it first: the time of a log never goes back.
     #[arg(long)]
     trust_clock: bool,
     /// Write the history anew before the start, so that its unused parts keep nothing of erased people. A large history takes minutes, and

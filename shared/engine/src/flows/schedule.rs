@@ -50,14 +50,26 @@ pub(crate) fn current_plans(state: &State) -> impl Iterator<Item = (&FlowKey, &A
 
 /// Sets the timer for the flow's next start. `due` is when the previous one was due.
 pub(crate) fn set_timer(context: &mut ApplyContext, flow: &FlowKey, schedule: Option<&Schedule>, due: Option<Timestamp>) {
+    set_timer_within(context, flow, schedule, due, 0);
+}
+
+/// As [`set_timer`], but a time of day in the last `window_ms` still counts. Its timer is due at once.
+pub(crate) fn set_timer_within(
+    context: &mut ApplyContext,
+    flow: &FlowKey,
+    schedule: Option<&Schedule>,
+    due: Option<Timestamp>,
+    window_ms: u64,
+) {
     let (now, clock) = (context.now, context.state.civil_clock);
+    let after = clock.time_of_day(Timestamp(now.millis().saturating_sub_unsigned(window_ms)));
     let next = match schedule {
         // Keeps the rhythm of the first start. Missed starts are skipped.
         Some(Schedule::Every { millis }) => {
             due.map(|due| due.plus((*millis).max(1))).filter(|next| *next > now).or(Some(now.plus((*millis).max(1))))
         }
-        Some(Schedule::Cron(text)) => next_of_cron(text, &time_zone_of(context.state, flow), context.time_of_day()).map(|at| clock.log_time(at)),
-        Some(Schedule::Daily(setting)) => next_daily(context.state, flow, setting, context.time_of_day()).map(|at| clock.log_time(at)),
+        Some(Schedule::Cron(text)) => next_of_cron(text, &time_zone_of(context.state, flow), after).map(|at| clock.log_time(at)),
+        Some(Schedule::Daily(setting)) => next_daily(context.state, flow, setting, after).map(|at| clock.log_time(at)),
         Some(Schedule::After { millis }) => Some(now.plus(*millis)),
         Some(Schedule::On(_)) | None => None,
     };

@@ -244,3 +244,19 @@ pub fn webhook_event(id: &str) -> Event {
         extensions: BTreeMap::new(),
     }
 }
+
+#[test]
+fn a_late_alarm_starts_only_the_flow_that_brings_it_to_people() {
+    let flow = |name: &str, metadata: &str| {
+        let head = format!("document: {{ dsl: '1.0.3', namespace: test, name: {name}, version: '1.0.0', metadata: {{ {metadata} }} }}");
+        format!(
+            "{head}\nschedule: {{ on: {{ one: {{ with: {{ type: spalla.device.fire-confirmed }} }} }} }}\ndo: [ {{ a: {{ wait: {{ days: 1 }} }} }} ]"
+        )
+    };
+    let flows = [flow("alarm", "spalla/effects: [ alarm ]"), flow("release", "spalla/priority: life-safety"), flow("other", "")];
+    let mut group = Harness::new(&[&flows[0], &flows[1], &flows[2]]);
+    let event = crate::fixture::event("spalla.device.fire-confirmed", "/sites/hq/devices/panel", group.at, "{}");
+    group.apply(crate::Command::Event { event, historical: true }).reply.unwrap();
+    let started: Vec<(&str, bool)> = group.state.instances.values().map(|instance| (&*instance.flow.name, instance.late)).collect();
+    assert_eq!(started, [("alarm", true)]);
+}

@@ -63,6 +63,26 @@ fn schedules_and_expressions_follow_the_time_of_day_while_the_log_is_ahead() {
 }
 
 #[test]
+fn a_start_after_its_window_is_skipped_and_recorded_only_if_the_flow_asks() {
+    use crate::record::RecordBody;
+    let window = "spalla/start-within: PT30M";
+    for (metadata, back_at, input, skipped) in [
+        ("", "2026-11-24T08:00:00Z", Some("{}"), 0),
+        (window, "2026-11-23T23:00:00Z", Some(r#"{"due":"2026-11-23T22:30:00.000Z"}"#), 0),
+        (window, "2026-11-23T23:00:01Z", None, 1),
+        (window, "2026-11-25T22:40:00Z", Some(r#"{"due":"2026-11-25T22:30:00.000Z"}"#), 1),
+    ] {
+        let mut group = Harness::new(&[&scheduled(metadata).replace("set: { n: 1 }", "wait: { days: 9 }")]);
+        group.advance(at(back_at).since(group.at));
+        let inputs: Vec<Value> = group.state.instances.values().map(|instance| instance.input.clone()).collect();
+        assert_eq!(inputs, Vec::from_iter(input.map(json)), "{back_at}");
+        let is_skip = |record: &&RecordBody| matches!(record, RecordBody::Audit(record) if &*record.action == "instance.start-rejected");
+        assert_eq!(group.records.iter().filter(is_skip).count(), skipped, "{back_at}");
+        assert!(group.next_start().ends_with("T22:30:00.000Z"), "{back_at}");
+    }
+}
+
+#[test]
 fn flow_uses_the_time_zone_of_its_site() {
     for (metadata, next) in [
         ("spalla/time-zone: tokyo", "2026-11-23T13:30:00.000Z"),

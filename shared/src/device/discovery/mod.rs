@@ -199,6 +199,7 @@ fn profile(name: &str, title: &str, topic: &str, capabilities: Vec<Capability>, 
         capabilities,
         driver: None,
         lost_after_ms: None,
+        stores_events: None,
         modes: None,
     }
 }

@@ -24,13 +24,15 @@ use std::sync::Arc;
 pub const EVENT_TTL_DEFAULT_MS: u64 = 5 * 60_000;
 /// Maximum of `spalla/event-ttl`. Every replica keeps the retained events in its state.
 const EVENT_TTL_MAX_MS: u64 = 24 * 3_600_000;
+/// Minimum of `spalla/start-within`. With less, the election of a leader would skip starts.
+const START_WINDOW_MIN_MS: u64 = 10_000;
 /// Minimum of `schedule.every`. A shorter interval would start instances faster than they end.
 const SCHEDULE_EVERY_MIN_MS: u64 = 1_000;
 
 /// Versions of the DSL before 1.0.0. Flows of the official SDKs still have them.
 const PRERELEASES: [&str; 5] = ["1.0.0-alpha1", "1.0.0-alpha2", "1.0.0-alpha3", "1.0.0-alpha4", "1.0.0-alpha5"];
 
-const METADATA: [&str; 11] = [
+const METADATA: [&str; 12] = [
     "spalla/scope",
     "spalla/sites",
     "spalla/time-zone",
@@ -39,6 +41,7 @@ const METADATA: [&str; 11] = [
     "spalla/singleton",
     "spalla/business-key",
     "spalla/event-ttl",
+    "spalla/start-within",
     "spalla/settings",
     input_kinds::KEY,
     effects::KEY,
@@ -78,6 +81,7 @@ impl Compiler {
         let singleton = metadata.get("spalla/singleton").and_then(|key| self.expression(key, &at("spalla/singleton")));
         let business_key = metadata.get("spalla/business-key").and_then(|key| self.expression(key, &at("spalla/business-key")));
         let event_ttl_ms = self.event_ttl(&metadata, &at("spalla/event-ttl"));
+        let start_within_ms = self.start_window(&metadata, schedule.as_ref(), &at("spalla/start-within"));
         self.check_input_kinds(&metadata, input.schema.as_deref(), &at(input_kinds::KEY));
         let tasks = std::mem::take(&mut self.tasks).into_iter().collect::<Option<Vec<_>>>();
         let key = key?;
@@ -98,6 +102,7 @@ impl Compiler {
             singleton,
             business_key,
             event_ttl_ms,
+            start_within_ms,
             settings: std::mem::take(&mut self.settings),
             uses_settings: self.uses_settings,
             input,
@@ -250,6 +255,17 @@ impl Compiler {
             self.error("bad-value", pointer, "`spalla/event-ttl` can be at most one day", "write `PT24H` or less");
         }
         millis
+    }
+
+    fn start_window(&mut self, metadata: &Object, schedule: Option<&Schedule>, pointer: &str) -> Option<u64> {
+        let millis = self.duration_ms(metadata.get("spalla/start-within")?, pointer)?;
+        if matches!(schedule, None | Some(Schedule::On(_))) {
+            let message = "`spalla/start-within` needs a schedule that starts the flow at a time";
+            self.error("bad-value", pointer, message, "add a `schedule` with `cron`, `every` or `after`, or remove the key");
+        } else if millis < START_WINDOW_MIN_MS {
+            self.error("bad-value", pointer, "`spalla/start-within` must be at least 10 seconds", "write `PT10S` or more");
+        }
+        Some(millis)
     }
 
     fn check_evaluate(&mut self, value: Option<&Value>) {

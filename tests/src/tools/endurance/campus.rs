@@ -167,7 +167,7 @@ impl Campus {
     /// Returns whether the door has opened; `None` if the model forbids that, which is checked at the end.
     pub async fn present(&self, door: &str, badge: &Badge, is_entitled: bool) -> Option<bool> {
         let (id, key) = (self.new_id(), (door.to_owned(), if door == STORE { String::new() } else { badge.id.clone() }));
-        // Only some: after a jump of the clocks, cards with a time open nothing for hours.
+        // Only some: while most clocks are wrong, cards with a time open nothing.
         let has_time = self.sends_times.get() && fastrand::Rng::with_seed(id).u8(..8) == 0;
         let mut event = json!({ "id": format!("event-{id}"), "data": badge.data });
         if has_time {

@@ -72,7 +72,7 @@ impl Office {
         // As if somebody exported the audit trail.
         mesh.configure(0, |config| config.history.delete_unexported_audit = true);
         let machine = Machine::new(mesh.folder.path(), "machine", &Machine::build_library(mesh.folder.path()));
-        mesh.nodes[0].start_with_env(&machine.env());
+        mesh.nodes[0].start_trusting_clock(&machine.env());
         mesh.wait_ready().await;
         let (api, leavers) = (&mesh.nodes[0].api, Arc::new(AtomicUsize::new(0)));
         let Entrance { reader, door } = Entrance::connect(api, &declare_entrances(&mesh, &[0]).await[0]).await;

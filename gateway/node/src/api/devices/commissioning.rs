@@ -7,6 +7,7 @@ use crate::declare::deploy::update;
 use crate::devices::telemetry::Quality;
 use spalla_api::devices::commissioning::{CheckDevice, DeviceCheck, DeviceChecks, RecordDoorTest, RecordedDoorTest};
 use spalla_api::{ApiError, Data, Read};
+use spalla_engine::core::log_offset::SKEW_MAX_MS;
 use spalla_engine::doors::control::opening_command;
 use spalla_engine::doors::interlock::CONTACT_PROPERTY;
 use spalla_shared::device::convention::{Codec, CompiledConvention, OutgoingCommand};
@@ -25,6 +26,7 @@ async fn check(app: App, CheckDevice { site, name }: CheckDevice) -> Result<Read
     let device = find_device(&app, &id)
         .ok_or_else(|| ApiError::not_found(format!("device `{id}` does not exist; list devices with `spalla device list`")))?;
     let required = [Some(check_connection(&app, &id).await), check_egress(&app, &device), check_contact(&app, &device).await];
+    let clock = check_clock(&app, &device).await;
     let required = required.into_iter().flatten().map(|(name, result)| DeviceCheck {
         name: name.into(),
         ok: result.is_ok(),
@@ -33,7 +35,7 @@ async fn check(app: App, CheckDevice { site, name }: CheckDevice) -> Result<Read
         cover: None,
     });
     let covers = check_opening(&app, &device).into_iter().chain(check_covers(&app, &device)).collect();
-    Ok(app.read(DeviceChecks { id, checks: required.collect(), covers }))
+    Ok(app.read(DeviceChecks { id, checks: required.chain(clock).collect(), covers }))
 }
 
 async fn record(
@@ -64,6 +66,24 @@ async fn check_connection(app: &App, id: &DeviceId) -> Finding {
     }
     let missing = || "not connected; check its power, its network, and the user name and password that are set on it".to_owned();
     ("connection", attached.map(|at| format!("connected to gateway {}", at.node)).ok_or_else(missing))
+}
+
+/// `None`: the device has sent no time.
+async fn check_clock(app: &App, device: &Device) -> Option<DeviceCheck> {
+    let offset_ms = telemetry_of(app, &device.id).await.0?.clock_offset_ms?;
+    let is_off = offset_ms.unsigned_abs() > SKEW_MAX_MS;
+    let is_ignored = app.group.state().read().profile(&device.profile).is_some_and(|profile| profile.stores_events == Some(false));
+    let text = if is_off {
+        let direction = if offset_ms > 0 { "ahead" } else { "behind" };
+        let effect = if is_ignored { "the time of reception is used instead" } else { "such messages open nothing" };
+        format!(
+            "the time in its last message was {} s {direction}, and {effect}; set its clock and its time zone",
+            offset_ms.unsigned_abs() / 1_000
+        )
+    } else {
+        "the time in its last message was right".to_owned()
+    };
+    Some(DeviceCheck { name: "clock".into(), ok: !is_off || is_ignored, is_warning: is_off && is_ignored, text, cover: None })
 }
 
 /// Software must never be the only way out. `None`: the device is not a door.

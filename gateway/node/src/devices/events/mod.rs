@@ -1,6 +1,7 @@
 //! Turns what devices report into events of the log: checks it against the profile, converts it (`normalize`), verifies presented
 //! credentials (`credentials` and `numbers`; tokens, PINs and short codes are removed here), and commits it (`commit`).
 
+mod age;
 mod commit;
 mod credentials;
 mod freshness;
@@ -12,12 +13,13 @@ pub(super) use commit::EventCommitter;
 use super::connections::ConnectionReporter;
 use super::directory::KnownDevice;
 use super::metrics::DeviceMetrics;
-use super::telemetry::{STALE_AFTER_DEFAULT_MS, Telemetry};
+use super::telemetry::{Quality, STALE_AFTER_DEFAULT_MS, Telemetry};
 use crate::auth::signed_claims::{self, Purpose};
 use crate::ingress::Ingress;
 use credentials::{verify_presented, with_card_holder};
 use normalize::{NormalizedEvent, Origin, from_device, from_reading, time_of_repetition};
 use spalla_broker::clock::wall_now;
+use spalla_consensus::Doubt;
 use spalla_drivers::{Answer, Event, Reading, Reception};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::mesh::mirror_lag;
@@ -31,10 +33,10 @@ use std::time::Duration;
 /// Time for a device to send its stored events after it has connected. Later passages get the time of reception: with the time of a slow
 /// device clock, an exit would be older than the entry before it, and anti-passback would refuse the next entry.
 const STORED_EVENTS_TIMEOUT: Duration = Duration::from_secs(60);
+/// The MQTT client of a device that stores no events can still hold a few messages, and sends them as soon as it has connected.
+const SEND_QUEUE_TIME: Duration = Duration::from_secs(1);
 /// Two readings of one clock for the same moment differ by no more.
 const ROUNDING_MS: u64 = 100;
-/// The state of a blocked lock or barrier, and the name of its alarm.
-const JAMMED: &str = "jammed";
 
 pub(super) struct Events {
     pub ingress: Arc<Ingress>,
@@ -63,13 +65,23 @@ impl Events {
         let origin = Origin { device, id: self.ingress.repetitions.next_event_id(reception), now };
         let alarm = profile.is_some_and(|profile| profile.is_alarm(name));
         let age = reception.arrived.saturating_duration_since(reception.first_arrived);
-        let device_time = self.device_time(device, name, &reported, reception);
+        if !reported.historical {
+            self.record_clock(device, reported.time, reception);
+        }
+        let device_time = self.device_time(known, name, &reported, reception);
+        let derived_id = if alarm { device_time.and_then(|time| age::derive_alarm_id(name, time, &reported.data, now)) } else { None };
         let time = device_time.or(reception.first_at.map(|first_at| time_of_repetition(first_at, age, now, alarm)));
         // A presentation opens a door, which must not happen long after a person stood there. A resend without a time was first sent to
         // another gateway, or before this one restarted.
         let historical = reported.historical || name == PRESENTED && time.is_none() && reception.transmission.is_resend;
-        let reported = Event { time, historical, data: with_card_holder(&self.ingress.mesh, device, reported.data, now), ..reported };
+        // A gateway whose time is behind would take what the device has stored during an outage for new.
+        let is_unverifiable = device_time.is_some() && !alarm && self.ingress.mesh.time_of_day().doubt == Some(Doubt::Start);
+        let data = with_card_holder(&self.ingress.mesh, device, reported.data, now);
+        let reported = Event { id: reported.id.or(derived_id), time, historical: historical || is_unverifiable, data };
         let mut normalized = NormalizedEvent { has_device_time: device_time.is_some(), ..from_device(&origin, name, reported, alarm) };
+        if alarm && self.is_in_alarm(device, name) {
+            normalized.historical = false;
+        }
         let has_badges = || self.ingress.mesh.state().read().rules().has_card_numbers();
         if matches!(name, ADMITTED | "refused") && has_badges() {
             numbers::remove_pin(&mut normalized.event.data);
@@ -106,6 +118,8 @@ impl Events {
 
     pub async fn process_reading(&self, known: &KnownDevice<'_>, property: &str, reading: Reading, reception: &Reception<'_>) -> Answer {
         let (device, Reading { value, time }, now) = (known.id, reading, reception.at);
+        self.record_clock(device, time, reception);
+        let time = if age::is_sent_at_once(known.profile.as_deref(), reception) { reception.first_at } else { time };
         let spec = known.profile.as_ref().and_then(|profile| profile.capabilities.iter().find_map(|c| c.state.get(property)));
         let stale_after_ms = spec.and_then(|spec| spec.stale_after_ms).unwrap_or(STALE_AFTER_DEFAULT_MS);
         let (age_ms, received_at) = (now.since(time.unwrap_or(now)), own_time_of(reception));
@@ -120,11 +134,14 @@ impl Events {
         };
         self.metrics.counters.readings.inc();
         let origin = Origin { device, id: self.ingress.repetitions.next_event_id(reception), now };
-        // Most locks report a jam only as a state. A report that is sent again finds its own value as the previous one.
-        let has_jammed = value.as_str() == Some(JAMMED) && (previous != value || reception.first_at.is_some());
-        if has_jammed && known.profile.as_ref().is_some_and(|profile| profile.is_door() && !profile.is_alarm(JAMMED)) {
+        // A report that is sent again finds its own value as the previous one.
+        let is_new = previous != value || reception.first_at.is_some();
+        if is_new && let Some(name) = known.profile.as_deref().and_then(|profile| age::find_alarm(profile, property, &value)) {
             let id = Some(self.ingress.repetitions.next_event_id(reception));
-            let alarm = from_device(&origin, JAMMED, Event { id, time, historical: false, data: Value::empty_object() }, true);
+            let is_outdated = self.telemetry.latest(device, property, received_at).value != value;
+            let mut alarm = from_device(&origin, name, Event { id, time, historical: is_outdated, data: Value::empty_object() }, true);
+            // A retained state is the present one, however long ago it began.
+            alarm.historical &= is_outdated || !reception.transmission.is_stored_state;
             if let answer @ Answer::TryAgain(_) = self.committer.commit(device, alarm, reception).await {
                 return answer;
             }
@@ -136,10 +153,29 @@ impl Events {
     }
 
     /// The time that the device reports. `None`: it reports none, or the time of reception is more accurate.
-    fn device_time(&self, device: &DeviceId, name: &str, reported: &Event, reception: &Reception<'_>) -> Option<Timestamp> {
+    fn device_time(&self, known: &KnownDevice<'_>, name: &str, reported: &Event, reception: &Reception<'_>) -> Option<Timestamp> {
         let is_passage = matches!(name, PASSED | ADMITTED);
-        let has_just_happened = is_passage && !reported.historical && !reception.transmission.is_stored_state && self.is_live(device);
-        reported.time.filter(|_| !has_just_happened)
+        let is_live_passage = is_passage && !reception.transmission.is_stored_state && self.is_live(known.id);
+        let has_just_connected = self.connections.connected_for(known.id).is_some_and(|duration| duration < SEND_QUEUE_TIME);
+        let is_sent_at_once = !has_just_connected && age::is_sent_at_once(known.profile.as_deref(), reception);
+        let has_just_happened = !reported.historical && (is_live_passage || is_sent_at_once);
+        if has_just_happened { None } else { reported.time }
+    }
+
+    /// Remembers for `device check` by how much the time in a message differs from the time of day.
+    fn record_clock(&self, device: &DeviceId, time: Option<Timestamp>, reception: &Reception<'_>) {
+        if let Some(time) = time
+            && age::is_direct(reception)
+        {
+            let received_at = reception.first_at.unwrap_or(reception.at);
+            self.telemetry.set_clock_offset(device, time.millis().saturating_sub(received_at.millis()));
+        }
+    }
+
+    /// Whether the state of a panel shows that an alarm still lasts, whatever its age.
+    fn is_in_alarm(&self, device: &DeviceId, alarm: &str) -> bool {
+        let status = self.telemetry.latest(device, age::STATUS, wall_now());
+        status.quality == Quality::Live && status.value.as_str().is_some_and(|status| status == age::IN_ALARM || status == alarm)
     }
 
     /// Whether the device has had the time to send what it stored while it was disconnected: what it sends now has just happened.

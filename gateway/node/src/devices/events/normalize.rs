@@ -1,5 +1,6 @@
 //! Converts what a device reports into a CloudEvent, and decides by its time whether it is historical.
 
+use super::age::ALARM_HISTORICAL_AFTER_MS;
 use spalla_consensus::GroupRef;
 use spalla_drivers::{Event as ReportedEvent, Reception};
 use spalla_engine::Command;
@@ -18,8 +19,6 @@ const CLOCK_TOLERANCE_MS: u64 = 1_000;
 /// from as far in the future: then one of the two clocks is wrong, and if it is ours, the event may be as old as our clock is
 /// behind.
 const HISTORICAL_AFTER_MS: u64 = 10_000;
-/// The same limit for alarms, applied to the past only: a fire alarm that arrives late or twice is better than none.
-const ALARM_HISTORICAL_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The source of an event and the time of its reception.
 pub(super) struct Origin<'a> {
@@ -52,7 +51,10 @@ impl NormalizedEvent {
         let ahead_ms = log_time.since(group.time_of_day().now);
         let time = if ahead_ms < CLOCK_TOLERANCE_MS { self.event.time } else { self.event.time.plus(ahead_ms) };
         let age = reception.first_arrived.elapsed();
-        Event { time: if self.has_device_time { time } else { not_older_than(age, log_time, &self.event.kind, time) }, ..self.event.clone() }
+        Event {
+            time: if self.has_device_time { time } else { not_older_than(age, log_time, &self.event.kind, time) },
+            ..self.event.clone()
+        }
     }
 
     pub fn command_for(&self, group: &GroupRef, reception: &Reception) -> Command {

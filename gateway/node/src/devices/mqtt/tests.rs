@@ -379,13 +379,52 @@ async fn a_new_event_is_recent_even_if_log_time_is_ahead_of_the_clocks() {
     let ahead = wall_now().plus(7_200_000);
     fixture.group.change(|state| state.clock = ahead);
     let old = format!(r#"{{"time":{}}}"#, wall_now().millis() - 11_000);
-    for payload in ["{}", old.as_str()] {
+    let new = format!(r#"{{"time":{}}}"#, wall_now().millis());
+    for payload in ["{}", old.as_str(), new.as_str()] {
         fixture.mqtt.publish(&reader(), &message("event/presented", payload)).await;
     }
     let committed = fixture.group.events();
     let ages: Vec<u64> = committed.iter().map(|(event, _)| ahead.since(event.time)).collect();
-    assert_eq!(committed.iter().map(|(_, historical)| *historical).collect::<Vec<_>>(), [false, true]);
-    assert!(ages[0] < 1_000 && ages[1] >= 10_000, "{ages:?}");
+    assert_eq!(committed.iter().map(|(_, historical)| *historical).collect::<Vec<_>>(), [false, true, false]);
+    assert!(ages[0] < 1_000 && ages[1] >= 10_000 && ages[2] < PRESENTATION_AGE_MAX_MS, "{ages:?}");
+}
+
+#[tokio::test]
+async fn the_clock_of_a_device_that_stores_no_events_makes_no_live_event_late() {
+    let fixture = fixture();
+    fixture.group.change(|state| Arc::make_mut(state.profiles.get_mut("test").unwrap()).stores_events = Some(false));
+    for offset_ms in [-wall_now().millis() + 1_539_420, -15_000, 3_600_000] {
+        let time = wall_now().millis() + offset_ms;
+        let live = message("event/presented", &format!(r#"{{"time":{time}}}"#));
+        let stored = message("event/presented", &format!(r#"{{"time":{time},"historical":true}}"#));
+        for (sent, is_late) in [(live.clone(), false), (Message { is_resend: true, ..live }, true), (stored, true)] {
+            fixture.mqtt.publish(&reader(), &sent).await;
+            assert_eq!(fixture.group.events().last().unwrap().1, is_late, "{offset_ms} ms: {sent:?}");
+        }
+        let shown = fixture.hub.telemetry.device(&DeviceId::new(READER), wall_now()).unwrap().clock_offset_ms.unwrap();
+        assert!(shown.abs_diff(offset_ms) < PRESENTATION_AGE_MAX_MS, "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn an_old_or_replayed_alarm_is_not_new_unless_the_panel_is_in_alarm() {
+    let fixture = fixture();
+    let publish = async |sent: Message| {
+        let before = fixture.group.events().len();
+        fixture.mqtt.publish(&reader(), &sent).await;
+        fixture.group.events().into_iter().skip(before).find(|(event, _)| &*event.kind == "spalla.device.forced")
+    };
+    let alarm = |age_ms: i64| message("event/forced", &format!(r#"{{"time":{}}}"#, wall_now().millis() - age_ms));
+    let recent = alarm(1_000);
+    let (first, replayed) = (publish(recent.clone()).await.unwrap(), publish(recent).await.unwrap());
+    assert!(!first.1 && first.0.id == replayed.0.id, "the log drops the second one");
+    assert!(publish(alarm(360_000)).await.unwrap().1);
+
+    assert!(publish(message("state/status", r#""alarm""#)).await.is_none(), "it does not say which alarm");
+    assert!(!publish(alarm(360_000)).await.unwrap().1);
+
+    assert!(!publish(Message { retain: true, ..message("state/status", r#""forced""#) }).await.unwrap().1);
+    assert!(publish(message("state/status", r#""forced""#)).await.is_none(), "it is still the same alarm");
 }
 
 /// The time of its first reception is a time of this gateway's clock.

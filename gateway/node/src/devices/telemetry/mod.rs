@@ -58,6 +58,7 @@ struct DeviceEntry {
     events: u64,
     format: Option<Format>,
     problem: Option<DeviceProblem>,
+    clock_offset_ms: Option<i64>,
     properties: BTreeMap<String, Property>,
     /// Number of the newest change of its connection or of a state, see [`Telemetry::state_changes`].
     changed: u64,
@@ -157,6 +158,12 @@ impl Telemetry {
                 self.mark_changed(entry);
             }
             entry.last_seen = Some(at);
+        }
+    }
+
+    pub fn set_clock_offset(&self, device: &DeviceId, offset_ms: i64) {
+        if let Some(entry) = entry_of(&mut self.devices.write(), device) {
+            entry.clock_offset_ms = Some(offset_ms);
         }
     }
 
@@ -313,6 +320,7 @@ impl DeviceEntry {
             last_seen: self.last_seen,
             events: self.events,
             problem: self.problem.clone(),
+            clock_offset_ms: self.clock_offset_ms,
             properties: self.properties.iter().map(|(name, stored)| (name.clone(), self.reading(stored, now))).collect(),
         }
     }

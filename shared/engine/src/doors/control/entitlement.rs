@@ -87,7 +87,8 @@ pub(super) fn of_invalid_badge(state: &State, presentation: &Presentation, reaso
     // A PIN would not help somebody who is blocked or denied, so the record must not suggest one.
     if let Some(person) = presentation.holder.as_deref().filter(|_| reason == REASON_NO_PIN) {
         check_blocks(state, presentation)?;
-        if let Decision::Denied { rule } = rules::decide(state, person, &presentation.door, state.civil_clock.time_of_day(presentation.at)) {
+        if let Decision::Denied { rule } = rules::decide(state, person, &presentation.door, state.civil_clock.time_of_day(presentation.at))
+        {
             return Err(Denial { rule: Some(rule), ..REASON_DENYING_RULE.into() });
         }
     }

@@ -9,7 +9,7 @@ use crate::state::instance::{Frame, ListenProgress, TaskProgress};
 use crate::state::interests::{attribute_matches, matches_statically, may_match_without_type};
 use crate::state::lineage::Lineage;
 use crate::state::{EarlyEvent, State};
-use spalla_shared::event::{CHANGED, Event};
+use spalla_shared::event::{CHANGED, DEVICE_EVENTS, Event};
 use spalla_shared::flow::plan::{AttributeMatch, EventFilter, FlowKey, Listen, ReadingChange, TaskId, TaskKind};
 use spalla_shared::id::InstanceId;
 use spalla_shared::small_map::SmallMap;
@@ -33,8 +33,8 @@ struct StaticMatch {
 }
 
 impl Interpreter<'_, '_> {
-    /// Delivers an event to flows. `starts`: schedules may start flows with it; false for an event that arrives late.
-    pub fn deliver_event(&mut self, event: &Event, starts: bool) {
+    /// Delivers an event to flows. One that is not current wakes waiting tasks, but starts only the flows that bring an alarm to people.
+    pub fn deliver_event(&mut self, event: &Event, is_current: bool) {
         let Some(retention_ms) = self.context.state.interests.retention_ms(Some(self.context.state), &mut self.budget, event) else {
             return;
         };
@@ -42,8 +42,8 @@ impl Interpreter<'_, '_> {
             return;
         }
         let mut consumed_by = self.offer_to_listeners(event);
-        if starts {
-            consumed_by.extend(self.start_scheduled(event));
+        if is_current || (self.context.state.rules().raises_late_alarms() && event.kind.starts_with(DEVICE_EVENTS)) {
+            consumed_by.extend(self.start_scheduled(event, !is_current));
         }
         self.consumers.extend(consumed_by.iter().cloned());
         // A task that starts to wait for a lasting state gets it from `offer_lasting_states`.

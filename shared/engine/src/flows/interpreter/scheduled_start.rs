@@ -25,22 +25,31 @@ impl Interpreter<'_, '_> {
         let current = state.current_flows.contains(&flow);
         let plan = state.plans.get(&flow).filter(|plan| current && plan.runs_in(&state.group)).cloned();
         let Some(plan) = plan else { return };
+        let due_text = Value::from(state.civil_clock.time_of_day(due).to_rfc3339());
+        if let Some(window_ms) = plan.start_within_ms
+            && self.context.now.since(due) > window_ms
+        {
+            let message = "the start is later than `spalla/start-within` allows, and is skipped";
+            let data = Value::object([("code", Value::from("too-late")), ("message", Value::from(message)), ("due", due_text)]);
+            self.context.audit(Actor::system(), AuditAction::InstanceStartRejected, flow.to_string(), data);
+            return schedule::set_timer_within(self.context, &flow, plan.schedule.as_ref(), Some(due), window_ms);
+        }
         if !matches!(plan.schedule, Some(Schedule::After { .. })) {
             schedule::set_timer(self.context, &flow, plan.schedule.as_ref(), Some(due));
         }
+        let input = if plan.start_within_ms.is_some() { Value::object([("due", due_text)]) } else { Value::empty_object() };
         let lineage = restore::lineage_since(self.context.state, due, Lineage::default());
-        if self.start_by_schedule(&flow, Value::empty_object(), None, lineage).is_none()
-            && matches!(plan.schedule, Some(Schedule::After { .. }))
-        {
+        if self.start_by_schedule(&flow, input, None, lineage, false).is_none() && matches!(plan.schedule, Some(Schedule::After { .. })) {
             // No instance was started whose end would set the next timer.
             schedule::set_timer(self.context, &flow, plan.schedule.as_ref(), None);
         }
     }
 
-    /// Starts the flows whose `schedule.on` matches with this event.
-    pub fn start_scheduled(&mut self, event: &Event) -> Vec<InstanceId> {
+    /// Starts the flows whose `schedule.on` matches with this event. The instances of a late one cannot open doors.
+    pub fn start_scheduled(&mut self, event: &Event, is_late: bool) -> Vec<InstanceId> {
         let plans: Vec<(FlowKey, Arc<Plan>)> = schedule::current_plans(self.context.state)
             .filter(|(_, plan)| matches!(plan.schedule, Some(Schedule::On(_))))
+            .filter(|(_, plan)| !is_late || (plan.effects.alarm && !plan.life_safety))
             .map(|(key, plan)| (key.clone(), plan.clone()))
             .collect();
         let attributes = event.to_value();
@@ -51,14 +60,21 @@ impl Interpreter<'_, '_> {
             self.starts_total += 1;
             let site = self.context.state.site_of_event(&attributes);
             let lineage = Lineage::of_events(self.context.state, &events);
-            started.extend(self.start_by_schedule(&flow, Value::array(events), site, lineage));
+            started.extend(self.start_by_schedule(&flow, Value::array(events), site, lineage, is_late));
         }
         started
     }
 
     /// Starts a flow by its schedule. No caller gets a rejection, so it is counted and audited, unless the flow is a singleton that is
     /// running, or is switched off in the building.
-    fn start_by_schedule(&mut self, flow: &FlowKey, input: Value, site: Option<SiteId>, lineage: Lineage) -> Option<InstanceId> {
+    fn start_by_schedule(
+        &mut self,
+        flow: &FlowKey,
+        input: Value,
+        site: Option<SiteId>,
+        lineage: Lineage,
+        late: bool,
+    ) -> Option<InstanceId> {
         let new = NewInstance {
             flow: flow.clone(),
             input,
@@ -67,7 +83,7 @@ impl Interpreter<'_, '_> {
             parent: None,
             depth: 0,
             events_from: None,
-            late: false,
+            late,
             lineage,
             policy_history: None,
         };

@@ -3,6 +3,11 @@
 use super::Rules;
 
 impl Rules {
+    /// An event of a device that arrives late starts the flows with the effect `alarm`. Before, it started no flow.
+    pub fn raises_late_alarms(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An instance acts only in the buildings in which its starter may start it. Before, every instance acted everywhere.
     pub fn flows_have_reach(self) -> bool {
         self.0 >= 3
