@@ -92,7 +92,14 @@ impl FuzzBroker {
         self.runtime.block_on(async {
             let (mut client, server) = tokio::io::duplex(64 * 1024);
             let address = ([127, 0, 0, 1], 1).into();
-            let peer = PeerInfo { address, certificate_name: None, certificates: None, waiting: None, is_logged_in: Arc::default() };
+            let peer = PeerInfo {
+                address,
+                local_ip: None,
+                certificate_name: None,
+                certificates: None,
+                waiting: None,
+                is_logged_in: Arc::default(),
+            };
             let serving = tokio::spawn(connection::serve(self.broker.core.clone(), server, peer));
             client.write_all(bytes).await.ok();
             client.shutdown().await.ok();

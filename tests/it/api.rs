@@ -135,12 +135,14 @@ async fn http_errors(node: &Node, anna: &Api) {
 /// Every documented path exists, and only those listed here answer without a login.
 async fn openapi_documents_every_route(node: &Node) {
     let document = node.api.send(node.api.anonymous("GET", "/api/v1/openapi.json")).await.expect("a response");
+    let doors = async || node.api.send(node.api.anonymous("GET", "/readyz/doors")).await.filter(|response| response.status == 200);
+    spalla_tests::until("the gateway can open doors", doors).await;
     let paths = document.body["paths"].as_object().expect("paths");
     for (path, methods) in paths {
         for method in methods.as_object().expect("methods").keys() {
             let concrete = path.replace("{id}", "none").replace("{action}", "none");
             let response = node.api.send(node.api.anonymous(&method.to_uppercase(), &concrete)).await.expect("a response");
-            let open = ["/healthz", "/readyz", "/metrics"].contains(&path.as_str());
+            let open = ["/healthz", "/readyz", "/readyz/doors", "/metrics"].contains(&path.as_str());
             let expected = match path.as_str() {
                 // Whoever logs in has no token yet.
                 "/api/v1/login" if method == "get" => 200,

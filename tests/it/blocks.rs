@@ -252,7 +252,10 @@ fn init_with_two_sites_explains_the_risk_and_offers_a_witness() {
     };
     let (is_done, text) = init("two", &["--site", "leeds", "--site", "pune"]);
     assert!(
-        is_done && ["tolerates no failure", "--witness HOST", "spalla mesh invite --site witness"].iter().all(|part| text.contains(part)),
+        is_done
+            && ["only the first gateway votes", "--witness HOST", "spalla mesh invite --site witness"]
+                .iter()
+                .all(|part| text.contains(part)),
         "{text}"
     );
     let (is_done, text) = init("three", &["--site", "leeds", "--site", "pune", "--witness", "127.0.0.1"]);

@@ -68,6 +68,7 @@ mod semantics_versions;
 mod shutdown;
 mod site_groups;
 mod snapshots;
+mod spares;
 mod state_queries;
 mod tidy;
 mod traces;

@@ -99,12 +99,9 @@ async fn a_replaced_gateway_cannot_return() {
 
     let removed = json_output(&mesh.nodes[1].cli(&["mesh", "remove", "3", "--json"]));
     assert_eq!(removed["node"], 3, "{removed}");
-    // Otherwise the removal continues in the background, and the new voters are not known yet.
-    if removed["done"] == true {
-        assert!(removed["warning"].as_str().is_some_and(|warning| warning.contains("witness")), "{removed}");
-    }
+    assert!(removed["warning"].as_str().is_some_and(|warning| warning.contains("witness")), "{removed}");
     wait_removed(&mesh.nodes[0], 3).await;
-    wait_voters(&mesh.nodes[0], &[1, 2]).await;
+    wait_voters(&mesh.nodes[0], &[1]).await;
     // The removed gateway cannot report its devices as offline, so the mesh does it.
     mesh.nodes[0].wait_device_offline("depot/reader-9").await;
     let status = mesh.nodes[0].api.get("/status").await;
@@ -152,8 +149,7 @@ async fn the_leader_can_be_removed_but_not_a_gateway_that_the_quorum_needs() {
     mesh.nodes[third].start();
     mesh.nodes[third].wait_ready().await;
     wait_three_voters(&mesh.nodes[0]).await;
-    // Until the change from two to three voters is complete, it also needs a majority of the old two voters, that is both. Pausing one of
-    // them too early would block the change.
+    // Until the change to three voters is complete, it also needs the former only voter. Pausing that too early would block the change.
     for about in ["the change is under way", "the change is done"] {
         write_note(&mesh.nodes[0], about).await;
     }
@@ -182,8 +178,12 @@ async fn the_leader_can_be_removed_but_not_a_gateway_that_the_quorum_needs() {
 }
 
 #[tokio::test]
-async fn one_of_two_gateways_has_no_vote_by_the_time_it_is_removed() {
-    let mut mesh = Mesh::start(PROGRAM, &SITES[..2]).await;
+async fn one_of_two_voters_has_no_vote_by_the_time_it_is_removed() {
+    let mut mesh = Mesh::start(PROGRAM, &SITES[..1]).await;
+    let second = mesh.add_gateway(0, "plant", &["--voter"]).await;
+    mesh.nodes[second].start();
+    mesh.wait_ready().await;
+    wait_voters(&mesh.nodes[0], &[1, 2]).await;
     apply_note_flow(&mesh).await;
     let leader = mesh.leader().await;
     let (node, other) = (&mesh.nodes[leader], &mesh.nodes[1 - leader]);

@@ -24,6 +24,8 @@ const CLIENT_ID_LEN_MAX: usize = 256;
 /// What the transport layer knows about a client.
 pub(crate) struct PeerInfo {
     pub address: SocketAddr,
+    /// The address of this machine that the client has connected to.
+    pub local_ip: Option<std::net::IpAddr>,
     /// Common name of the client's certificate.
     pub certificate_name: Option<String>,
     /// The verified client certificates.

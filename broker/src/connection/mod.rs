@@ -116,6 +116,7 @@ where
         receive_max: connect.receive_max,
         packet_size_max: connect.packet_size_max,
         alias_max: connect.alias_max,
+        local_ip: peer.local_ip,
         certificates: peer.certificates.clone(),
         close: close.clone(),
     };

@@ -245,6 +245,7 @@ mod tests {
             receive_max: 10,
             packet_size_max: 1000,
             alias_max: 0,
+            local_ip: None,
             certificates: None,
             close: tokio::sync::watch::Sender::new(None),
         }

@@ -73,7 +73,9 @@ fn start_connection(core: &Arc<Core>, socket: TcpStream, address: SocketAddr, co
     };
     core.open_sockets.fetch_add(1, Ordering::Relaxed);
     let socket_guard = SocketGuard(core.clone());
-    let peer = PeerInfo { address, certificate_name: None, certificates: None, waiting: Some(waiting), is_logged_in: Arc::default() };
+    let local_ip = socket.local_addr().ok().map(|local| local.ip().to_canonical());
+    let peer =
+        PeerInfo { address, local_ip, certificate_name: None, certificates: None, waiting: Some(waiting), is_logged_in: Arc::default() };
     socket.set_nodelay(true).ok();
     let acceptor = config.tls.as_ref().map(|tls| tls.lock().acceptor.clone());
     let ListenerConfig { websocket, address: listener, .. } = *config;

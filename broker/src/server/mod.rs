@@ -299,6 +299,16 @@ impl Broker {
         connected.len()
     }
 
+    /// Disconnects the clients that have connected to this address of the machine, and returns their number.
+    pub fn disconnect_at(&self, local_ip: std::net::IpAddr, reason: &str) -> usize {
+        let mut connections = self.core.registry.connections();
+        connections.retain(|connection| connection.local_ip == Some(local_ip));
+        for connection in &connections {
+            connection.close(CloseReason::Administrative(reason.to_owned()));
+        }
+        connections.len()
+    }
+
     /// The principals that have a session, connected or not.
     pub fn principals(&self) -> Vec<Arc<str>> {
         self.core.registry.principals()

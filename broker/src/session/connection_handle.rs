@@ -19,6 +19,8 @@ pub(crate) struct ConnectionHandle {
     pub packet_size_max: u32,
     /// Highest topic alias that may be sent to the client.
     pub alias_max: u16,
+    /// The address of this machine that the client has connected to.
+    pub local_ip: Option<std::net::IpAddr>,
     /// The client's TLS certificates; verified again when a revocation list changes.
     pub certificates: Option<Arc<VerifiedCertificates>>,
     pub close: watch::Sender<Option<CloseReason>>,

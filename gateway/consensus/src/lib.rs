@@ -60,7 +60,7 @@ pub use group_snapshot::GroupSnapshot;
 pub use halt::{ApplyProgress, Halt};
 pub use mesh::{Mesh, MeshConfig};
 pub use peers::Gateway;
-pub use placement::{GroupPlacement, VOTERS_MAX, remote_replicas};
+pub use placement::{GroupPlacement, VOTERS_FOR_FAILOVER, VOTERS_MAX, remote_replicas};
 pub use replica::ReplicaStatus;
 pub use skip_entry::SkipRequest;
 pub use tuning::Tuning;

@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 
 /// With an odd number of voters, just under half of them can fail. More than five only make each commit slower.
 pub const VOTERS_MAX: usize = 5;
+/// The fewest voters that can lose one. Two voters need each other, so they fail twice as often as one.
+pub const VOTERS_FOR_FAILOVER: usize = 3;
 /// Gateways of other sites with a replica of a site group: it survives a fire at the site, and the loss of one replica.
 const REMOTE_REPLICA_COUNT: usize = 2;
 
@@ -24,7 +26,8 @@ impl GroupPlacement {
         std::iter::once(Self::mesh(gateways)).chain(sites.into_iter().map(|site| Self::site(site, gateways))).collect()
     }
 
-    /// The mesh group: the first gateway of each of the first five sites votes, all others are learners.
+    /// The mesh group: the first gateway of each of the first five sites votes. With fewer than three sites, further gateways make up three
+    /// voters. Of two gateways, only the first one votes.
     pub fn mesh(gateways: &[Gateway]) -> Self {
         let mut sites: BTreeSet<&SiteId> = BTreeSet::new();
         let (mut voters, mut learners) = (Vec::new(), Vec::new());
@@ -35,7 +38,9 @@ impl GroupPlacement {
                 learners.push(gateway.node);
             }
         }
-        Self { id: GroupId::mesh(), voters, learners }
+        let lacking = VOTERS_FOR_FAILOVER.saturating_sub(voters.len());
+        voters.extend(learners.drain(..lacking.min(learners.len())));
+        Self { id: GroupId::mesh(), voters, learners }.without_second_voter()
     }
 
     /// A site group: the site's own gateways vote, two gateways of other sites are learners. If the site has an even number of voters, the
@@ -50,7 +55,14 @@ impl GroupPlacement {
             voters.extend(remote.next());
         }
         learners.extend(remote);
-        Self { id, voters, learners }
+        Self { id, voters, learners }.without_second_voter()
+    }
+
+    fn without_second_voter(mut self) -> Self {
+        if self.voters.len() == 2 {
+            self.learners.extend(self.voters.pop());
+        }
+        self
     }
 
     pub fn contains(&self, node: NodeId) -> bool {
@@ -103,6 +115,17 @@ mod tests {
         let three = GroupPlacement::site(&"hq".into(), &gateways(&["hq", "hq", "hq", "plant"]));
         assert_eq!((three.voters.len(), three.learners), (3, vec![NodeId(4)]));
         let only = GroupPlacement::site(&"hq".into(), &gateways(&["hq", "hq"]));
-        assert_eq!((only.voters.len(), only.learners.len()), (2, 0), "there is no other site");
+        assert_eq!((only.voters.len(), only.learners.len()), (1, 1), "there is no other site");
+    }
+
+    #[test]
+    fn no_group_starts_with_two_voters() {
+        let layouts: [(&[&str], usize); 5] =
+            [(&["hq"], 1), (&["hq", "plant"], 1), (&["hq", "hq"], 1), (&["hq", "hq", "plant"], 3), (&["hq", "hq", "hq"], 3)];
+        for (sites, mesh_voters) in layouts {
+            let plans = GroupPlacement::all(&gateways(sites));
+            assert_eq!((plans[0].voters.len(), plans[0].learners.len()), (mesh_voters, sites.len() - mesh_voters), "{sites:?}");
+            assert!(plans.iter().all(|plan| plan.voters.len() != 2), "{plans:?}");
+        }
     }
 }

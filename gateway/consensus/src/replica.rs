@@ -218,8 +218,15 @@ impl Replica {
         self.catch_up.lock().note_commit(committed, self.view.applied_index());
     }
 
+    /// Whether the leader sends heartbeats only every few seconds. That of the mesh group does so only while it is alone, because its
+    /// heartbeats also show which gateways and buildings are reachable.
+    pub fn has_rare_heartbeats(&self, metrics: &RaftMetrics<Types>) -> bool {
+        let is_alone = metrics.membership_config.membership().nodes().count() <= 1;
+        Self::has_single_voter(metrics) && (is_alone || self.id.site().is_some())
+    }
+
     fn silence_max(&self, metrics: &RaftMetrics<Types>) -> Duration {
-        if Self::has_single_voter(metrics) { self.tuning.single_voter_silence_max() } else { self.tuning.election_max }
+        if self.has_rare_heartbeats(metrics) { self.tuning.single_voter_silence_max() } else { self.tuning.election_max }
     }
 
     /// The time for a leader to stamp a command with. If this gateway's clock is behind the log, it cannot tell how long the group had no

@@ -86,7 +86,7 @@ fn leadership(replica: &Replica, metrics: &RaftMetrics<Types>) -> Leadership {
 /// This gateway's role in the votes of the group.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum VotingRole {
-    /// There are several voters, or a change to one voter is not committed yet: openraft's clock is used.
+    /// There are several voters, a change to one voter is not committed yet, or learners need frequent heartbeats: openraft's clock is used.
     MultiVoter,
     /// The only voter, and the leader.
     SoleVoterLeading,
@@ -107,7 +107,8 @@ impl VotingRole {
         // to be elected again.
         match (Replica::has_single_voter(metrics) && Replica::is_membership_committed(metrics), is_voter, metrics.state) {
             (false, ..) => Self::MultiVoter,
-            (true, true, ServerState::Leader) => Self::SoleVoterLeading,
+            (true, true, ServerState::Leader) if replica.has_rare_heartbeats(metrics) => Self::SoleVoterLeading,
+            (true, true, ServerState::Leader) => Self::MultiVoter,
             (true, true, _) => Self::SoleVoter,
             (true, false, _) => Self::NonVoter,
         }

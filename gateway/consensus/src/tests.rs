@@ -73,11 +73,11 @@ async fn followers_replace_a_silent_leader_without_waiting_for_openrafts_clock()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn groups_on_one_gateway_are_independent_and_learners_follow() {
-    let cluster = Cluster::start(2, Tuning::default()).await;
+    let cluster = Cluster::start(3, Tuning::default()).await;
     let id = GroupId::new("site:hq");
-    let (voter, learner) = (cluster.running[&NodeId(1)].group(&id).unwrap(), cluster.running[&NodeId(2)].group(&id).unwrap());
+    let (voter, learner) = (cluster.running[&NodeId(1)].group(&id).unwrap(), cluster.running[&NodeId(3)].group(&id).unwrap());
     within(voter.leadership().wait_for(|now| now.is_self)).await.unwrap();
-    cluster.add_learner(&id, 1, 2).await;
+    cluster.add_learner(&id, 1, 3).await;
     let receipt = within(voter.propose(command(101))).await.unwrap();
     within(learner.applied().wait_for(|applied| *applied >= receipt.index)).await.unwrap();
     assert!(learner.state().read().nodes.contains_key(&NodeId(101)));
@@ -85,7 +85,7 @@ async fn groups_on_one_gateway_are_independent_and_learners_follow() {
     within(learner.propose(command(102))).await.unwrap();
     assert!(voter.state().read().nodes.contains_key(&NodeId(102)));
     let members: Vec<_> = voter.members().iter().map(|member| (member.node.0, member.voter)).collect();
-    assert_eq!(members, [(1, true), (2, false)]);
+    assert_eq!(members, [(1, true), (3, false)]);
     let receipt = cluster.propose(2, command(201)).await;
     cluster.agree(receipt.index).await;
     assert!(!cluster.group(1).state().read().nodes.contains_key(&NodeId(101)), "groups do not mix");

@@ -4,7 +4,7 @@ use openraft::{Config, ConfigError, SnapshotPolicy};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Heartbeat interval of a group with one voter. No election depends on it; it only shows learners that the leader is up.
+/// Heartbeat interval of a site group with one voter. No election depends on it; it only shows learners that the leader is up.
 pub const SINGLE_VOTER_HEARTBEAT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug)]

@@ -22,7 +22,7 @@ use spalla_service::server::Tls;
 use spalla_service::uplink::wire::Encoding;
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_systems::mail::ServerInFile;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU16;
 use std::path::PathBuf;
 
@@ -39,6 +39,8 @@ pub struct Config {
     /// Folder for the Raft log, snapshots, history and MQTT sessions. Relative paths are relative to the configuration file.
     pub data: PathBuf,
     pub devices: Devices,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site_address: Option<SiteAddress>,
     pub peers: Peers,
     pub api: Api,
     #[serde(default)]
@@ -63,6 +65,27 @@ pub struct Config {
     pub backup: Backup,
     #[serde(default)]
     pub traces: Option<Traces>,
+}
+
+/// The address that moves between the gateways of this site.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SiteAddress {
+    pub ip: Ipv4Addr,
+    /// Browsers accept the certificate of the API at this address. Set by [`Config::load`].
+    #[serde(skip)]
+    pub serves_pages: bool,
+}
+
+impl SiteAddress {
+    /// Its lines in the configuration file.
+    pub fn section(ip: Ipv4Addr) -> String {
+        format!("[site_address]\nip = \"{ip}\"\n")
+    }
+
+    pub fn is_usable(ip: Ipv4Addr) -> bool {
+        !(ip.is_unspecified() || ip.is_loopback() || ip.is_multicast() || ip.is_broadcast())
+    }
 }
 
 /// Traces of requests, device events and flows, for an OpenTelemetry collector.
@@ -123,6 +146,14 @@ pub struct Doors {
 impl Config {
     /// Address of the web interface, without a slash at the end.
     pub fn public_url(&self) -> String {
+        let is_named = self.api.url.is_some() || !self.api.hosts.is_empty();
+        match &self.site_address {
+            Some(address) if address.serves_pages && !is_named => format!("https://{}:{}", address.ip, self.api.listen.port()),
+            _ => self.url_without_site_address(),
+        }
+    }
+
+    fn url_without_site_address(&self) -> String {
         if let Some(url) = &self.api.url {
             return url.clone();
         }
@@ -139,7 +170,7 @@ impl Config {
 
     /// See [`Api::passkey_domain`].
     pub fn passkey_domain(&self) -> String {
-        let of_url = || reqwest::Url::parse(&self.public_url()).ok().and_then(|url| url.host_str().map(str::to_owned));
+        let of_url = || reqwest::Url::parse(&self.url_without_site_address()).ok().and_then(|url| url.host_str().map(str::to_owned));
         self.api.passkey_domain.clone().or_else(of_url).unwrap_or_default()
     }
 }

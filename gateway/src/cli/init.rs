@@ -110,8 +110,8 @@ fn check_witness(sites: &[SiteSpec], host: &str) -> Result<()> {
 
 fn two_sites_warning(authority: &Path) -> String {
     format!(
-        "a mesh of two sites tolerates no failure. While one gateway or the link between them is down, doors keep working and each building can \
-         block people, but neither can change people, rules or flows, and a dead gateway can be replaced only with `spalla recover`.\n\
+        "in a mesh of two sites, only the first gateway votes. While it is down or cut off, the doors of the other building keep working, but \
+         no one there can change people, rules or flows. If it is lost for good, `spalla mesh promote` lets the other one take over.\n\
          A witness is a third gateway without devices, at any other place. Start again with `--witness HOST`, or add one to the running mesh:\n  \
          spalla mesh invite --site {WITNESS}\n  \
          spalla mesh join {WITNESS} --token TOKEN --site {WITNESS}=HOST --ca {}",

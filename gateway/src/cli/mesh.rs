@@ -1,9 +1,10 @@
-//! `spalla mesh status|invite|join|remove|rotate|transfer|restart-turn|skip-entry`.
+//! `spalla mesh status|invite|join|remove|address|keepalived|demote|promote|rotate|transfer|restart-turn|skip-entry`.
 
 use super::client::{Client, Connection};
 use super::error::CliError;
 use super::init::{DEFAULT_PORTS, PORT_NAMES, parse_ports, parse_site, print_site};
 use super::output::{self, cell, outln};
+use super::spares;
 use super::text_file;
 use super::{runtime, with_gateway};
 use anyhow::{Context, Result};
@@ -33,7 +34,7 @@ pub enum MeshCommand {
         /// Only valid for a gateway at this site.
         #[arg(long)]
         site: Option<String>,
-        /// Make the gateway a voter as soon as it has caught up [default: one gateway per site, in up to five sites].
+        /// Make the gateway a voter as soon as it has caught up [default: one gateway per site, in up to five sites, and never two voters].
         #[arg(long, conflicts_with = "learner")]
         voter: bool,
         /// Never make the gateway a voter.
@@ -58,6 +59,21 @@ pub enum MeshCommand {
         #[arg(long)]
         keep_credentials: bool,
     },
+    /// Give a site one address for its devices, which moves to whichever of its gateways can open doors.
+    Address(spares::AddressArgs),
+    /// Print the configuration with which keepalived moves the address of this gateway's site. The Debian package uses it.
+    Keepalived {
+        /// Network interface [default: that of the network which contains the address].
+        #[arg(long, value_name = "NAME")]
+        interface: Option<String>,
+    },
+    /// Make one of two voters a learner, so that the other one decides without it.
+    Demote {
+        /// Node id of the gateway.
+        node: u64,
+    },
+    /// Let this gateway take over after the loss of the voter. Without --confirm, only shows what may be lost.
+    Promote(spares::PromoteArgs),
     /// Replace the certificate authority of the mesh, and with it the keys and certificates of all gateways, while they run.
     ///
     /// Run this on the machine that has the mesh-ca folder. If it is interrupted, run it again: it continues.
@@ -71,7 +87,7 @@ pub enum MeshCommand {
         /// Node id of the new leader [default: the most up-to-date voter].
         node: Option<u64>,
     },
-    /// Wait until this gateway may restart without stopping the mesh. Packages call this before they restart it.
+    /// Wait until this gateway may restart without stopping the mesh or a building, and its building has no emergency. Packages call this before they restart it.
     RestartTurn {
         /// Give up after this time, minutes.
         #[arg(long, default_value_t = 60, value_name = "MINUTES", value_parser = clap::value_parser!(u64).range(..=10_080))]
@@ -134,6 +150,10 @@ pub fn run(connection: &Connection, command: MeshCommand, json: bool) -> Result<
             let request = RemoveMember { node: NodeId(node), query: MemberRemovalQuery { force, keep_credentials } };
             with_gateway(connection, async |client| print_removal(node, &client.call(request).await?.data, json))
         }
+        MeshCommand::Address(args) => with_gateway(connection, async |client| spares::set_address(client, args, json).await),
+        MeshCommand::Keepalived { interface } => spares::print_keepalived(&connection.config_file(), interface),
+        MeshCommand::Demote { node } => with_gateway(connection, async |client| spares::demote(client, node, json).await),
+        MeshCommand::Promote(args) => with_gateway(connection, async |client| spares::promote(client, args, json).await),
         MeshCommand::Rotate { ca } => with_gateway(connection, async |client| super::rotation::rotate_authority(client, &ca, json).await),
         MeshCommand::Transfer { node } => with_gateway(connection, async |client| {
             let body = client.call(TransferLeadership { body: LeadershipTransferRequest { to: node.map(NodeId) } }).await?;
@@ -215,6 +235,7 @@ fn print_removal(node: u64, removal: &RemovedMember, json: bool) -> Result<ExitC
     if let Some(warning) = &removal.warning {
         outln!("{warning}");
     }
+    spares::print_changes(&removal.survival);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -255,6 +276,7 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
         &rows,
         "no members",
     );
+    spares::print_survival(&data.survival);
     let lost_history: BTreeMap<GroupId, MissingHistory> = serde_json::from_value(json!(data.missing_history)).unwrap_or_default();
     if !lost_history.is_empty() {
         outln!("history lost on all gateways: {}", describe_missing(&lost_history));
@@ -323,7 +345,9 @@ async fn join(connection: &Connection, args: JoinArgs, json: bool) -> Result<Exi
     let joined: JoinResponse = serde_json::from_value(json!(body.data)).context("cannot decode the response of the gateway")?;
     let report = options.write(&signer, &joined)?;
     if json {
-        output::json(&serde_json::to_value(&report)?);
+        let mut value = serde_json::to_value(&report)?;
+        value["survival"] = json!(joined.survival);
+        output::json(&value);
         return Ok(ExitCode::SUCCESS);
     }
     print_site(&report);
@@ -331,6 +355,7 @@ async fn join(connection: &Connection, args: JoinArgs, json: bool) -> Result<Exi
         outln!("{} had no authority for device certificates, so one was created. Copy {} to the devices.", args.ca.display(), ca.display());
     }
     outln!("Copy {} to the machine of the gateway. The other gateways connect to it at {}.", options.folder.display(), report.mesh_address);
+    spares::print_changes(&joined.survival);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -46,6 +46,7 @@ mod rotation;
 mod service_client;
 mod sessions;
 mod site;
+mod spares;
 mod status;
 mod support;
 mod text_file;

@@ -18,7 +18,7 @@ use spalla_api::mesh::certificates::{
 use spalla_api::mesh::status::ShowGatewayStatus;
 use spalla_node::init::{AuthorityRotation, CertificateAuthority};
 use spalla_node::mesh::certificate_renewal::{self, CertificateRequest};
-use spalla_shared::id::NodeId;
+use spalla_shared::id::{NodeId, SiteId};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -52,7 +52,7 @@ pub async fn rotate_secrets(client: &Client, command: SecretsCommand, json: bool
         {
             if purpose == CertificatePurpose::Mesh || gateway.has_device_certificate {
                 let authority = CertificateAuthority::read(folder, certificate, key).context("--ca")?;
-                renew(client, gateway.node, purpose, &authority, &authority.pem()).await?;
+                renew(client, gateway.node, purpose, &authority, &authority.pem(), None).await?;
                 renewed.push(purpose);
             }
         }
@@ -106,7 +106,7 @@ pub async fn rotate_authority(client: &Client, folder: &Path, json: bool) -> Res
     }
     for gateway in &members {
         if !certificate_renewal::was_issued_by(&gateway.certificate, &new)? {
-            renew(client, gateway.node, CertificatePurpose::Mesh, &rotation.next, &old).await?;
+            renew(client, gateway.node, CertificatePurpose::Mesh, &rotation.next, &old, None).await?;
             step(format!("gateway {}: has a new key and certificate", gateway.node));
         }
     }
@@ -178,11 +178,30 @@ async fn gateways(client: &Client) -> Result<Vec<Gateway>> {
     Ok(body.data.into_iter().map(gateway).collect())
 }
 
-/// `issuers`: PEM of the authority that issued the current certificate.
-async fn renew(client: &Client, node: NodeId, purpose: CertificatePurpose, authority: &CertificateAuthority, issuers: &str) -> Result<()> {
+/// Renews those certificates for the devices of `site` that are not valid for `host`.
+pub async fn add_device_host(client: &Client, site: &SiteId, host: &str, folder: &Path) -> Result<()> {
+    let authority = CertificateAuthority::read(folder, "devices-ca.pem", "devices-ca.key").context("--ca")?;
+    for member in client.call(ListCertificates { query: PageQuery::default() }).await?.data {
+        let certificate = member.certificates.and_then(|all| all.devices);
+        if member.site == *site && certificate.is_some_and(|pem| !certificate_renewal::names_host(&pem, host)) {
+            renew(client, member.node, CertificatePurpose::Devices, &authority, &authority.pem(), Some(host.to_owned())).await?;
+        }
+    }
+    Ok(())
+}
+
+/// `issuers`: PEM of the authority that issued the current certificate. `host`: a further name for it.
+async fn renew(
+    client: &Client,
+    node: NodeId,
+    purpose: CertificatePurpose,
+    authority: &CertificateAuthority,
+    issuers: &str,
+    host: Option<String>,
+) -> Result<()> {
     let response = client.call(ChangeCertificates { node, body: CertificateAction::Request(NewKey { purpose }) }).await?;
     let request: CertificateRequest = serde_json::from_value(json!(response.data)).context("cannot decode the certificate request")?;
-    let certificate = match authority.renew(&request, issuers) {
+    let certificate = match authority.renew_with_host(&request, issuers, host) {
         Ok(certificate) => certificate,
         Err(error) => bail!("gateway {node}: {error}; check that --ca is the folder of this mesh"),
     };

@@ -87,7 +87,7 @@ async fn show(client: Client) -> Result<Response, PageError> {
     });
     let values = json!({
         "needs": needs, "today": overview.as_ref().map(today), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,
-        "connections": connections, "incidents": incidents, "is_stale": status.freshness.stale,
+        "connections": connections, "incidents": incidents, "is_stale": status.freshness.stale, "survival": mesh.survival,
         "halted": mesh.groups.iter().filter_map(|group| group.halt.as_ref()).collect::<Vec<_>>(),
     });
     client.page("pages/buildings.html", values).await

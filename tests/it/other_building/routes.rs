@@ -146,6 +146,7 @@ pub const DECLARED: &str = "
     ConfirmAreaRule PreviewAccess ListBadges GiveBadge SetPin SetBadgeState ListRevocations ChangeGroupMembers RemoveWatchEntry TestFlow
     RecordScenario TestDeviceCommand SwitchFlow RemoveFlow ShowAccessSystem CompareAccessSystem ListSystemRecordsOfPerson
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
+    SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
     PreviewErasure ShowPersonSources ChangePerson ShowSetup ReadPeopleSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
@@ -161,6 +162,7 @@ pub const SHARED: &str = "
     CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
+    CheckDoorReadiness
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession

@@ -1,5 +1,6 @@
 //! The status of the mesh and its gateways. Gateways also send `NodeStatus` to each other, between different versions.
 
+use super::spares::{ReportedAddress, Survival};
 use crate::systems::mail::MailSource;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{GroupId, NodeId, SiteId};
@@ -25,6 +26,9 @@ pub struct MeshStatus {
     /// Gateways that send no mail, or use another server than that of the mesh.
     #[serde(default)]
     pub mail_warnings: Vec<String>,
+    /// For each building with a gateway. Gateways that do not respond count as failed.
+    #[serde(default)]
+    pub survival: Vec<Survival>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -119,6 +123,12 @@ pub struct NodeStatus {
     /// Where devices connect with MQTT. Empty for a gateway of an older release.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub device_listeners: Vec<DeviceListener>,
+    /// The voters of its site's group. Empty for a gateway of an older release.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub site_voters: Vec<NodeId>,
+    /// The address that moves between the gateways of its site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site_address: Option<ReportedAddress>,
 }
 
 /// The log entry that a gateway cannot apply.
@@ -154,7 +164,7 @@ pub struct SiteOverview {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum MemberVoting {
-    /// One gateway of each site votes, in up to five sites.
+    /// One gateway of each site votes, in up to five sites. Further gateways make up three voters, and there are never two.
     Auto,
     Voter,
     Learner,

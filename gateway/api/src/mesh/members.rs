@@ -1,6 +1,7 @@
 //! The members of the mesh, and what operators do with them. Gateways also send the results of removals and transfers to each other.
 
 use super::member_status::MeshStatus;
+use super::spares::SurvivalChange;
 use super::status::GroupSummary;
 use crate::Access::{Needs, Public};
 use crate::content::RequestBody;
@@ -83,7 +84,7 @@ endpoints! {
     TakeRestartTurn {
         route: POST "/api/v1/mesh/restart-turn",
         response: Read<RestartTurn>,
-        errors: { 409: "Another gateway is restarting, or the mesh would have no quorum; ask again later" },
+        errors: { 409: "Another gateway is restarting, a group would have no quorum, or the building has an emergency; ask again later" },
         access: Needs(Verb::Mesh, Scope::Mesh),
     }
 
@@ -186,6 +187,11 @@ pub struct JoinedMesh {
     /// All gateways, the new one included.
     pub gateways: Vec<GatewayAddress>,
     pub cloud_url: Option<String>,
+    /// The address that moves between the gateways of its site.
+    #[serde(default)]
+    pub site_address: Option<String>,
+    #[serde(default)]
+    pub survival: Vec<SurvivalChange>,
 }
 
 /// Network latency between the gateways: the setting `peers.timing`.
@@ -224,6 +230,8 @@ pub struct RemovedMember {
     pub done: bool,
     /// What the operator should know about the remaining mesh.
     pub warning: Option<String>,
+    #[serde(default)]
+    pub survival: Vec<SurvivalChange>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -7,6 +7,7 @@ pub mod member_status;
 pub mod members;
 pub mod overview;
 pub mod problems;
+pub mod spares;
 pub mod status;
 
 pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
@@ -16,5 +17,6 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     members::ENDPOINTS,
     overview::ENDPOINTS,
     problems::ENDPOINTS,
+    spares::ENDPOINTS,
     status::ENDPOINTS,
 ];

@@ -6,7 +6,7 @@ use axum::response::Response;
 use spalla_consensus::span::Span;
 
 /// Monitoring and static files.
-const UNTRACED_ROUTES: [&str; 4] = ["/healthz", "/readyz", "/metrics", "/ui/{*path}"];
+const UNTRACED_ROUTES: [&str; 5] = ["/healthz", "/readyz", "/readyz/doors", "/metrics", "/ui/{*path}"];
 
 /// Names the span after the route, because the path can contain a token or the name of a person.
 pub async fn record(request: Request, next: Next) -> Response {

@@ -22,13 +22,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Who requested the operation, and why. Recorded in the audit trail.
+#[derive(serde::Serialize, serde::Deserialize)]
 pub struct RecoveryRequest {
     pub reason: String,
     pub by: Actor,
 }
 
 impl RecoveryRequest {
-    fn check(&self) -> Result<(), BackupError> {
+    pub(super) fn check(&self) -> Result<(), BackupError> {
         if self.reason.trim().is_empty() {
             return Err(BackupError::Refused("--reason is empty; enter a short reason, which is recorded in the audit trail".into()));
         }
@@ -165,6 +166,7 @@ pub async fn recover(config: &Config, request: RecoveryRequest) -> Result<Recove
     request.check()?;
     check_data_folder(&config.data)?;
     private_files::restrict_new_files();
+    crate::mesh::removal_mark::clear(&config.data);
     recover_mesh(config, request, Vec::new(), Vec::new(), 0).await
 }
 

@@ -1,6 +1,6 @@
 //! Validation of the configuration before any port opens. Reports all problems at once, each with the setting and a fix.
 
-use super::{Bound, Cloud, Config, Devices, Peers};
+use super::{Bound, Cloud, Config, Devices, Peers, SiteAddress};
 use crate::uplink::rollout_signature;
 use rustls_pki_types::UnixTime;
 use spalla_history::{Kind, Retention};
@@ -62,6 +62,10 @@ impl Config {
         if self.doors.offline_lease_h > OFFLINE_LEASE_H_MAX {
             let message = format!("{} hours is too long: revoked credentials would stay valid", self.doors.offline_lease_h);
             problems.report("doors.offline_lease_h", message, format!("use 0 to {OFFLINE_LEASE_H_MAX}"));
+        }
+        if let Some(address) = self.site_address.as_ref().filter(|address| !SiteAddress::is_usable(address.ip)) {
+            let fix = "use an unused address in the network of the devices";
+            problems.report("site_address.ip", format!("{} cannot move between gateways", address.ip), fix);
         }
         problems.check_history(&self.history);
         if let Err(reason) = self.backup.public_keys() {

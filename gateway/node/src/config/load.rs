@@ -1,7 +1,8 @@
-//! Loads the configuration: the file, overridden by `SPALLA_*` variables, with all paths made absolute. Does not access the files that
-//! the paths name; [`super::check`] does.
+//! Loads the configuration: the file, overridden by `SPALLA_*` variables, with all paths made absolute. [`super::check`] validates the
+//! files that the paths name.
 
 use super::{Config, Problem};
+use crate::mesh::certificate_renewal::names_host;
 use figment::providers::{Format, Toml};
 use figment::value::{Dict, Map, Value};
 use figment::{Figment, Metadata, Profile, Provider};
@@ -38,8 +39,11 @@ pub enum LoadError {
 impl Config {
     /// Loads the file and the environment variables, and validates everything.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
-        let config = Self::read_with_environment(path)?;
+        let mut config = Self::read_with_environment(path)?;
         config.check().map_err(|problems| LoadError::Invalid { path: path.into(), problems })?;
+        if let (Some(address), Some(tls)) = (&mut config.site_address, &config.api.tls) {
+            address.serves_pages = std::fs::read_to_string(&tls.certificate).is_ok_and(|pem| names_host(&pem, &address.ip.to_string()));
+        }
         Ok(config)
     }
 

@@ -103,7 +103,13 @@ impl CertificateAuthority {
     /// Issues a certificate for the new key of a gateway, with the names of the current certificate. `issuers`: PEM of the authorities that
     /// may have issued that one.
     pub fn renew(&self, request: &CertificateRequest, issuers: &str) -> Result<String, RenewalError> {
-        let names = request.verify(issuers)?;
+        self.renew_with_host(request, issuers, None)
+    }
+
+    /// As [`Self::renew`], with one more name or IP address.
+    pub fn renew_with_host(&self, request: &CertificateRequest, issuers: &str, host: Option<String>) -> Result<String, RenewalError> {
+        let mut names = request.verify(issuers)?;
+        names.hosts.extend(host);
         let key = SubjectPublicKeyInfo::from_der(&names.public_key)?;
         Ok(self.sign(&names.common_name, names.hosts, names.purposes, &key)?)
     }

@@ -6,7 +6,7 @@ use super::{
     BasePorts, CA_FILE, CA_KEY_FILE, InitError, InitOptions, NewFile, NewGateway, SiteReport, SiteSpec, assign_gateways, check, device_tls,
     template,
 };
-use crate::config::Timing;
+use crate::config::{SiteAddress, Timing};
 use crate::mesh::members::JoinResponse;
 use spalla_service::random_secret::new_secret;
 use spalla_shared::id::SiteId;
@@ -80,7 +80,11 @@ impl JoinOptions {
             ..self.as_init()
         };
         let (certificate, key) = signer.authority.node(gateway.node, &gateway.host)?;
-        let config_text = template::config(&options, &gateway, &joined.gateways, true, "");
+        let mut config_text = template::config(&options, &gateway, &joined.gateways, true, "");
+        if let Some(ip) = joined.site_address {
+            gateway.device_hosts.push(ip.to_string());
+            config_text = format!("{config_text}\n{}", SiteAddress::section(ip));
+        }
         let (config, token_file) = (self.folder.join("spalla.toml"), self.folder.join("api.token"));
         let files = [
             NewFile::public(self.folder.join("tls/ca.pem"), signer.pem.clone()),

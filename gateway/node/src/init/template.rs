@@ -87,6 +87,10 @@ allow_anonymous = false
 # [devices.limits]
 {limits}
 
+# The address that moves between the gateways of this site. `spalla mesh address` sets it, together with their certificates.
+# [site_address]
+# ip = "10.0.0.10"
+
 # HTTP API. TLS is required unless it listens on a loopback address.
 [api]
 listen = "127.0.0.1:{api_port}"

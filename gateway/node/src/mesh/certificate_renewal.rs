@@ -110,6 +110,14 @@ pub fn expires_at(certificate: &str) -> Result<Timestamp, RenewalError> {
     Ok(Timestamp(parse(&decode(certificate)?)?.validity().not_after.timestamp().saturating_mul(1_000)))
 }
 
+/// Whether the first certificate in `certificate` (PEM) is valid for this name or IP address.
+pub fn names_host(certificate: &str, wanted: &str) -> bool {
+    let Ok(pem) = decode(certificate) else { return false };
+    let Ok(certificate) = parse(&pem) else { return false };
+    let Ok(Some(names)) = certificate.subject_alternative_name() else { return false };
+    names.value.general_names.iter().filter_map(host).any(|name| name == wanted)
+}
+
 /// Whether the certificate contains the public part of the key. Both are PEM.
 pub fn belong_together(certificate: &str, key: &str) -> bool {
     let Ok(key) = KeyPair::from_pem(key) else { return false };

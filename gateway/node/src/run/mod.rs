@@ -47,6 +47,7 @@ use spalla_systems::http::{HttpClient, LocalCalls};
 use spalla_systems::notification_webhook::Webhook;
 use spalla_systems::secrets::SecretFolder;
 use spalla_systems::workbook::Workbooks;
+use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -99,12 +100,27 @@ pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Re
         |name: &str| Builder::new_multi_thread().worker_threads(2).thread_name(name).thread_stack_size(STACK_SIZE).enable_all().build();
     // A large page or list occupies its thread for many milliseconds, which a card must not wait for.
     let (runtime, requests) = (start("gateway")?, start("requests")?);
+    if crate::backup::is_promotion_due(&config.data) {
+        runtime.block_on(Box::pin(crate::backup::finish_promotion(&config))).context("the promotion of this gateway failed")?;
+        return start_again();
+    }
+    crate::mesh::removal_mark::refuse_start(&config.data)?;
+    let data = config.data.clone();
     let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface, requests.handle()));
     let deadline = Instant::now() + Duration::from_secs(2);
     for runtime in [requests, runtime] {
         runtime.shutdown_timeout(deadline.saturating_duration_since(Instant::now()));
     }
+    if outcome.is_ok() && crate::backup::is_promotion_due(&data) {
+        return start_again();
+    }
     outcome
+}
+
+/// Replaces this process by a new one with the same id, which finds all files closed. Returns only if that fails.
+fn start_again() -> Result<ExitCode> {
+    let error = std::process::Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).exec();
+    Err(error).context("cannot restart for the promotion; start the gateway again")
 }
 
 /// `requests`: the runtime for the API and the pages.
@@ -236,6 +252,7 @@ async fn serve(
     tasks.spawn("expiry of certificates", members::watch_expiry(config.clone(), certificate_expiry));
     tasks.spawn("disk alarm", watch_disk(group.clone(), config.node, config.site.clone(), config.data.clone()));
     CertificateService::new(config.clone(), &mesh, tls_reloader.clone(), mesh_secrets.clone()).register(&mesh);
+    tasks.spawn("address of the site", members.clone().follow_site_address(broker.clone()));
     tasks.spawn_finite("secrets of the mesh", mesh_secrets.share(group.clone()));
     tasks.spawn_finite("key for PINs", badge_key.clone().prepare());
     tasks.spawn_finite("signing key", register_signing_key(group.clone(), config.node, signing_key.public()));
@@ -385,6 +402,7 @@ async fn serve(
         // Tasks also end because of the other failures, which say more.
         biased;
         reason = stop_signal() => { reason?; None }
+        () = members.restart_requested() => None,
         reason = wait_for_failure(&mut mesh_failure) => Some(reason),
         reason = wait_for_failure(&mut history_failure) => Some(reason),
         reason = spalla_broker::essential::panicked() => Some(reason),

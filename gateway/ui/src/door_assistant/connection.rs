@@ -117,14 +117,20 @@ pub async fn listeners(client: &Client, site: &str) -> Vec<Value> {
     let mut all = Vec::new();
     for member in members.iter().filter(|member| member.site.as_str() == site) {
         let own = member.address.rsplit_once(':').map_or(&*member.address, |(host, _)| host);
-        for listener in member.node_status.iter().flat_map(|status| &status.device_listeners) {
-            let host = listener.host.as_deref().unwrap_or(own);
+        let Some(status) = &member.node_status else { continue };
+        let of_site = status.site_address.as_ref().map(|address| address.ip.as_str());
+        for listener in &status.device_listeners {
+            let host = listener.host.as_deref().or(of_site).unwrap_or(own);
             let is_local = host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
-            all.push(json!({ "host": host, "port": listener.port, "is_tls": listener.is_tls, "is_local": is_local }));
+            let moves = of_site == Some(host);
+            let row = json!({ "host": host, "port": listener.port, "is_tls": listener.is_tls, "is_local": is_local, "moves": moves });
+            if !all.contains(&row) {
+                all.push(row);
+            }
         }
     }
     // First what other machines can reach.
-    all.sort_by_key(|listener| listener["is_local"] == true);
+    all.sort_by_key(|listener| (listener["is_local"] == true, listener["moves"] == false));
     all
 }
 

@@ -17,6 +17,7 @@ use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
 use serde_json::json;
+use spalla_api::mesh::members::ShowMeshStatus;
 
 pub fn routes() -> Router<Ui> {
     Router::new()
@@ -33,6 +34,8 @@ pub fn routes() -> Router<Ui> {
 
 async fn checklist(client: Client) -> Result<Response, PageError> {
     let progress = steps::progress(&client).await?;
-    let values = json!({ "progress": progress, "steps": steps::all(&progress), "is_usable": steps::is_usable(&progress) });
+    let survival = client.call_optional(ShowMeshStatus {}).await.map(|status| status.data.survival).unwrap_or_default();
+    let values =
+        json!({ "progress": progress, "steps": steps::all(&progress), "is_usable": steps::is_usable(&progress), "survival": survival });
     client.page("pages/setup.html", values).await
 }

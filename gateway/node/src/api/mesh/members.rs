@@ -66,6 +66,7 @@ async fn status(app: App, principal: Principal, _: ShowMeshStatus) -> Result<Rea
     let sites = principal.sites(&app.group.state().read(), Verb::View);
     let elsewhere = status.members.iter_mut().filter(|member| !sites.contains(Some(&member.site)));
     elsewhere.filter_map(|member| member.node_status.as_mut()).for_each(|report| report.site_overview = None);
+    status.survival.retain(|building| sites.contains(Some(&building.site)));
     Ok(app.read(status))
 }
 
@@ -87,14 +88,16 @@ async fn join(
     InvitationToken(token): InvitationToken,
     JoinMesh { body: JoinBody(request) }: JoinMesh,
 ) -> Result<Read<JoinedMesh>, ApiError> {
-    let JoinResponse { node, organisation, mesh, timing, gateways, cloud_url } = app.members.join(&token, &request).await?;
+    let JoinResponse { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival } =
+        app.members.join(&token, &request).await?;
     let timing = match timing {
         Timing::Lan => MeshTiming::Lan,
         Timing::Metro => MeshTiming::Metro,
         Timing::Wan => MeshTiming::Wan,
     };
     let gateways = gateways.into_iter().map(|Gateway { node, site, address }| GatewayAddress { node, site, address }).collect();
-    Ok(app.read(JoinedMesh { node, organisation, mesh, timing, gateways, cloud_url }))
+    let site_address = site_address.map(|ip| ip.to_string());
+    Ok(app.read(JoinedMesh { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival }))
 }
 
 /// An extractor, so that a missing invitation is reported before an invalid body.
@@ -111,8 +114,9 @@ impl FromRequestParts<App> for InvitationToken {
 
 async fn remove(app: App, principal: Principal, RemoveMember { node, query }: RemoveMember) -> Result<Read<RemovedMember>, ApiError> {
     let request = RemoveRequest { node, force: query.force, keep_credentials: query.keep_credentials, by: principal.actor };
+    let survival = app.members.read_layout(&app.members.status().await).changes_without(node);
     let removed = app.members.remove(&request).await?;
-    Ok(app.read(removed))
+    Ok(app.read(RemovedMember { survival, ..removed }))
 }
 
 async fn transfer(app: App, TransferLeadership { body }: TransferLeadership) -> Result<Read<LeadershipTransfer>, ApiError> {

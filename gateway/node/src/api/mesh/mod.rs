@@ -7,6 +7,7 @@ pub mod live_feed;
 pub mod members;
 pub mod outages;
 pub mod overview;
+pub mod spares;
 pub mod status;
 
 use super::Routes;
@@ -17,5 +18,6 @@ pub fn routes() -> Routes {
         .merge(change_stream::routes())
         .merge(members::routes())
         .merge(overview::routes())
+        .merge(spares::routes())
         .merge(status::routes())
 }

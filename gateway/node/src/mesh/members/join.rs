@@ -12,6 +12,7 @@ use crate::config::Timing;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_api::mesh::members::JoinRequest;
+use spalla_api::mesh::spares::SurvivalChange;
 use spalla_engine::command::MemberCommand;
 use spalla_engine::mesh::roster::INVITATION_MAX_MS;
 use spalla_engine::state::roster::VotingPolicy;
@@ -47,6 +48,11 @@ pub struct JoinResponse {
     /// All gateways, the new one included.
     pub gateways: Vec<crate::config::Gateway>,
     pub cloud_url: Option<String>,
+    /// As the other gateways of its site report it.
+    #[serde(default)]
+    pub site_address: Option<std::net::Ipv4Addr>,
+    #[serde(default)]
+    pub survival: Vec<SurvivalChange>,
 }
 
 impl Members {
@@ -103,7 +109,8 @@ impl Members {
                  copy that `spalla mesh rotate` changed last. If a rotation was interrupted, finish it first",
             ));
         }
-        let command = MemberCommand::Join { token, site, address: request.address.as_str().into() };
+        let layout = self.read_layout(&self.status().await);
+        let command = MemberCommand::Join { token, site: site.clone(), address: request.address.as_str().into() };
         let Accepted::Member { node } = self.group.propose(Command::Member(command)).await?.reply? else {
             return Err(MembershipError::new(ErrorCode::Failed, "the mesh did not assign a node id"));
         };
@@ -120,6 +127,8 @@ impl Members {
             timing: self.config.peers.timing,
             gateways: members.into_iter().map(gateway).collect(),
             cloud_url: self.config.cloud.as_ref().map(|cloud| cloud.url.clone()),
+            site_address: layout.addresses.get(&site).and_then(|address| address.ip.parse().ok()),
+            survival: layout.changes_with(node, &site),
         })
     }
 

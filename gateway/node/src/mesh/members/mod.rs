@@ -12,20 +12,26 @@
 mod certificates;
 mod cloud;
 mod contact;
+mod demotion;
 mod incarnation;
 mod join;
+mod layout;
 mod node_registration;
 mod old_gateways;
+mod promotion;
+mod readiness;
 mod reconcile;
 mod remove;
 mod reported_history;
 mod requests;
 mod restart;
+mod site_address;
 mod site_overview;
 mod site_quorum;
 mod skip_entry;
 mod stand_ins;
 mod status;
+mod survival;
 mod transfer;
 mod unreachable_sites;
 
@@ -84,6 +90,9 @@ pub struct Members {
     voters_lock: Arc<tokio::sync::Mutex<()>>,
     contact: Arc<parking_lot::Mutex<contact::Contact>>,
     restart_turn: Arc<parking_lot::Mutex<restart::RestartTurn>>,
+    restart_request: Arc<tokio::sync::Notify>,
+    /// As in the configuration file, which `spalla mesh address` changes while the gateway runs.
+    site_address: Arc<parking_lot::Mutex<Option<std::net::Ipv4Addr>>>,
     /// Set while this gateway is being drained before its removal: the time at which the drain started.
     draining_since: Arc<watch::Sender<Option<tokio::time::Instant>>>,
 }
@@ -150,6 +159,7 @@ impl Members {
     /// `group` is the mesh group.
     pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, group: GroupRef, history: Reader, mail: MailSettings) -> Self {
         Self {
+            site_address: Arc::new(parking_lot::Mutex::new(config.site_address.as_ref().map(|address| address.ip))),
             config,
             group,
             mesh: Arc::downgrade(mesh),
@@ -162,6 +172,7 @@ impl Members {
             voters_lock: Arc::default(),
             contact: Arc::default(),
             restart_turn: Arc::default(),
+            restart_request: Arc::default(),
             draining_since: Arc::default(),
         }
     }

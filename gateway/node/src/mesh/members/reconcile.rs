@@ -5,16 +5,18 @@
 //! leader of the mesh group: roster -> `next_mesh_change` --> consensus: add_learner, set_voters, remove_member
 //! leader of a site group:   roster -> `next_site_change` -'
 //! ```
-//! Mesh group: one gateway of each site votes, for up to five sites, unless the operator assigned votes. A gateway becomes a voter when it has
-//! caught up, and current voters are preferred. Every gateway also applies the roster to its peer addresses and to the list of rejected
-//! gateways.
+//! Mesh group: one gateway of each site votes, for up to five sites, unless the operator assigned votes. Further gateways make up three
+//! voters. A gateway becomes a voter when it has caught up, and current voters are preferred. Every gateway also applies the roster to its
+//! peer addresses and to the list of rejected gateways.
 //!
 //! Site group: the site's own gateways vote, two gateways of other sites hold replicas. If the only voter is drained before its removal, it
 //! transfers its vote.
+//!
+//! No group gets two voters unless the operator asks for that. One that has two keeps them until the operator chooses (`super::demotion`).
 
 use super::unreachable_sites::UnreachableSites;
 use super::{CAUGHT_UP_LAG_MAX, Members, is_caught_up, transfer, was_contacted_within};
-use spalla_consensus::{GroupError, GroupRef, Member, Mesh, VOTERS_MAX, remote_replicas};
+use spalla_consensus::{GroupError, GroupRef, Member, Mesh, VOTERS_FOR_FAILOVER, VOTERS_MAX, remote_replicas};
 use spalla_engine::Command;
 use spalla_engine::command::{InitialMember, MemberCommand, SiteCommand};
 use spalla_engine::state::roster::{Roster, VotingPolicy};
@@ -171,7 +173,9 @@ fn next_mesh_change(own: NodeId, roster: &Roster, members: &[Member]) -> Option<
     }
     let next = next_voters(roster, members);
     if next != current_voters(members) {
-        return Some(if next.contains(&own) { MembershipChange::SetVoters(next) } else { MembershipChange::TransferLeadership });
+        // An only voter elects itself, and may have had no vote to which the leadership could be transferred.
+        let needs_transfer = !next.contains(&own) && (next.len() > 1 || !roster.members.contains_key(&own));
+        return Some(if needs_transfer { MembershipChange::TransferLeadership } else { MembershipChange::SetVoters(next) });
     }
     let removed = members.iter().find(|member| !member.voter && roster.is_removed(member.node));
     removed.map(|member| MembershipChange::RemoveMember(member.node))
@@ -181,9 +185,35 @@ pub(super) fn current_voters(members: &[Member]) -> BTreeSet<NodeId> {
     members.iter().filter(|member| member.voter).map(|member| member.node).collect()
 }
 
-/// The next set of voters on the way to [`target_voters`], or the current one if no change is due. No gateway loses its vote before all
-/// future voters have caught up, except removed ones.
+/// The next set of voters of the mesh group, or the current one if no change is due.
 pub(super) fn next_voters(roster: &Roster, members: &[Member]) -> BTreeSet<NodeId> {
+    let current = current_voters(members);
+    let ready = ready_voters(roster, members);
+    let is_assigned = |node: &NodeId| roster.members.get(node).is_some_and(|member| member.voting == VotingPolicy::Voter);
+    let assigned: Vec<NodeId> = ready.iter().copied().filter(is_assigned).collect();
+    let preferred: Vec<NodeId> = assigned.iter().chain(&current).chain(&ready).copied().collect();
+    let mut next = avoid_two_voters(ready, &current, &preferred);
+    next.extend(assigned);
+    next
+}
+
+/// Where `next` would make two voters of another number, one votes instead: the present one, or else the first of `preferred`.
+fn avoid_two_voters(next: BTreeSet<NodeId>, current: &BTreeSet<NodeId>, preferred: &[NodeId]) -> BTreeSet<NodeId> {
+    if next.len() != 2 {
+        return next;
+    }
+    if !current.is_empty() && current.is_subset(&next) {
+        return current.clone();
+    }
+    match preferred.iter().find(|node| next.contains(*node)) {
+        Some(node) => BTreeSet::from([*node]),
+        None => next,
+    }
+}
+
+/// The gateways that can vote now, on the way to [`target_voters`]. No gateway loses its vote before all future voters have caught up,
+/// except removed ones.
+pub(super) fn ready_voters(roster: &Roster, members: &[Member]) -> BTreeSet<NodeId> {
     let current = current_voters(members);
     let target = target_voters(roster, &current);
     let is_ready = |node: &NodeId| current.contains(node) || members.iter().any(|member| member.node == *node && is_caught_up(member));
@@ -211,6 +241,10 @@ fn target_voters(roster: &Roster, current: &BTreeSet<NodeId>) -> BTreeSet<NodeId
     candidates.sort_by_key(|node| (!current.contains(node), *node));
     let remaining = VOTERS_MAX.saturating_sub(voters.len());
     voters.extend(candidates.into_iter().take(remaining));
+    let mut further: Vec<NodeId> = of(VotingPolicy::Auto).map(|(node, _)| *node).filter(|node| !voters.contains(node)).collect();
+    further.sort_by_key(|node| (!current.contains(node), *node));
+    further.truncate(VOTERS_FOR_FAILOVER.saturating_sub(voters.len()));
+    voters.extend(further);
     voters
 }
 
@@ -340,7 +374,7 @@ impl TargetMembers {
     /// Existing replicas are kept: a gateway never deletes one, and would go on showing its old state. `hosts`: the gateways that have
     /// started one. A new incarnation does not have them as members.
     fn of(site: &SiteId, roster: &Roster, members: &[Member], hosts: &[NodeId], leading: Duration) -> Self {
-        let own: Vec<NodeId> = roster.members.iter().filter(|(_, member)| member.site == *site).map(|(node, _)| *node).collect();
+        let own = gateways_at(site, roster);
         let is_elsewhere = |node: &NodeId| roster.members.get(node).is_some_and(|member| member.site != *site);
         let current = |voter: bool| members.iter().filter(move |member| member.voter == voter).map(|member| member.node);
         let former = hosts.iter().copied().filter(|node| members.iter().all(|member| member.node != *node));
@@ -395,6 +429,10 @@ fn next_site_change(
     let not_removed: BTreeSet<NodeId> = voters.iter().copied().filter(|node| roster.members.contains_key(node)).collect();
     let kept: BTreeSet<NodeId> = voters.iter().chain(&target.voters).chain(&target.learners).copied().collect();
     let next = if target.voters.iter().all(|node| voters.contains(node) || is_ready(node)) { target.voters } else { not_removed };
+    // The leader comes first, so that the doors do not wait for an election.
+    let mut preferred: Vec<NodeId> = gateways_at(site, roster).into_iter().filter(is_ready).collect();
+    preferred.sort_by_key(|node| *node != own);
+    let next = avoid_two_voters(next, &voters, &preferred);
     if next.is_empty() || next == voters {
         return members.iter().find(|member| !kept.contains(&member.node)).map(|member| MembershipChange::RemoveMember(member.node));
     }
@@ -403,6 +441,22 @@ fn next_site_change(
         return Some(MembershipChange::SetVoters(voters.union(&next).copied().collect()));
     }
     Some(if next.contains(&own) { MembershipChange::SetVoters(next) } else { MembershipChange::TransferLeadership })
+}
+
+/// The voters that the group of `site` ends up with, if `current` vote now and all gateways run except those that are `down`.
+pub(super) fn planned_site_voters(site: &SiteId, roster: &Roster, current: &BTreeSet<NodeId>, down: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+    let to_member = |node: &NodeId| {
+        let progress = if down.contains(node) { None } else { Some(0) };
+        Member { node: *node, voter: current.contains(node), address: String::new(), lag: progress, last_contact_ms: progress }
+    };
+    let members: Vec<Member> = roster.members.keys().map(to_member).collect();
+    let target = TargetMembers::of(site, roster, &members, &[], Duration::MAX);
+    avoid_two_voters(target.voters, current, &gateways_at(site, roster))
+}
+
+/// The oldest one first.
+pub(super) fn gateways_at(site: &SiteId, roster: &Roster) -> Vec<NodeId> {
+    roster.members.iter().filter(|(_, member)| member.site == *site).map(|(node, _)| *node).collect()
 }
 
 #[cfg(test)]

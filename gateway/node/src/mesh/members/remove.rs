@@ -9,7 +9,8 @@
 //!             leader of the mesh: Remove (log) -> `super::reconcile` removes the member from each group -> the gateway stops
 //! ```
 
-use super::{CHANGE_TIMEOUT, CHECK_INTERVAL, Members, MembershipError, is_reachable, reconcile};
+use super::{CHANGE_TIMEOUT, CHECK_INTERVAL, Members, MembershipError, REQUEST_TIMEOUT, is_reachable, reconcile};
+use crate::mesh::removal_mark;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
@@ -64,12 +65,12 @@ impl Members {
         if result.is_err() && request.node == self.node() && self.is_evicted() {
             let members = self.group.members();
             let voters = members.iter().filter(|member| member.voter && member.node != request.node).map(|member| member.node);
-            return Ok(RemovedMember { node: request.node, voters: voters.collect(), done: false, warning: None });
+            return Ok(RemovedMember { node: request.node, voters: voters.collect(), done: false, warning: None, survival: Vec::new() });
         }
         result.map_err(|error| {
             error.without_leader(
                 "cannot remove a gateway: the mesh has no leader. Check `spalla mesh status` and bring voters back; \
-                 if most of them are lost for good, use `spalla recover`",
+                 if they are lost for good, use `spalla mesh promote` at the last gateway, or `spalla recover`",
             )
         })
     }
@@ -87,7 +88,7 @@ impl Members {
             let is_running = self.may_be_running(node).await;
             unique_history = self.check_history(node, is_running, request.force).await?;
             if node == self.node() {
-                self.transfer_here(None).await?;
+                self.pass_leadership().await?;
                 return Err(MembershipError::not_leader());
             }
             if is_running {
@@ -117,10 +118,10 @@ impl Members {
             let members = self.group.members();
             let done = !members.iter().any(|member| member.node == node);
             if done || Instant::now() > deadline || !self.leadership().is_self {
-                let voters: Vec<NodeId> = members.iter().filter(|member| member.voter).map(|member| member.node).collect();
-                let even_voters = voters.len().is_multiple_of(2).then(|| {
-                    format!("the mesh has {} voters: with one more gateway at another site (a witness) it can lose one more", voters.len())
-                });
+                let roster = self.group.state().read().membership().clone();
+                let voters: Vec<NodeId> = reconcile::next_voters(&roster, &members).into_iter().collect();
+                let lacks_witness = (roster.members.len() == 2 || voters.len().is_multiple_of(2))
+                    .then(|| "with one more gateway at another site (a witness), the mesh can lose one more voter".to_owned());
                 let not_drained = (!is_drained).then(|| {
                     "the removed gateway did not confirm in time that the latest changes of its site are replicated: they may be lost, so \
                      repeat the latest blocks and lockdowns there"
@@ -129,15 +130,30 @@ impl Members {
                 let warnings: Vec<String> = consequences
                     .into_iter()
                     .chain(site_warning)
-                    .chain(even_voters)
+                    .chain(lacks_witness)
                     .chain(not_drained)
                     .chain(unique_history.warning())
                     .collect();
                 let warning = Some(warnings.join("; ")).filter(|text| !text.is_empty());
-                return Ok(RemovedMember { node, voters, done, warning });
+                return Ok(RemovedMember { node, voters, done, warning, survival: Vec::new() });
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
+    }
+
+    /// Makes another gateway the leader. The only voter has no one to transfer the leadership to, so it passes on its vote.
+    async fn pass_leadership(&self) -> Result<(), MembershipError> {
+        let members = self.group.members();
+        if reconcile::current_voters(&members).len() > 1 {
+            return self.transfer_here(None).await.map(drop);
+        }
+        let mut remaining = self.group.state().read().membership().clone();
+        remaining.members.remove(&self.node());
+        let _lock = self.voters_lock.lock().await;
+        self.mesh()?.set_voters(self.group.id(), &reconcile::next_voters(&remaining, &members)).await?;
+        let mut leadership = self.group.leadership();
+        drop(tokio::time::timeout(REQUEST_TIMEOUT, leadership.wait_for(|now| !now.is_self)).await);
+        Ok(())
     }
 
     /// What people will notice at the doors after the removal.
@@ -184,6 +200,7 @@ impl Members {
 
     /// Stops this gateway because it was removed. If the removal was requested here, the caller gets its response first.
     pub(super) async fn stop_after_removal(&self, mesh: &Mesh, reason: String) {
+        removal_mark::write(&self.config.data, &reason);
         let _responded = tokio::time::timeout(CHANGE_TIMEOUT, self.removals_in_progress.write()).await;
         mesh.fail(reason);
     }
@@ -205,7 +222,7 @@ impl Members {
             return Ok(false);
         }
         let members = self.group.members();
-        let mut voters = reconcile::next_voters(&remaining, &members);
+        let mut voters = reconcile::ready_voters(&remaining, &members);
         voters.remove(&node);
         if voters.is_empty() {
             let message =
@@ -325,6 +342,7 @@ impl Members {
     /// Drains this gateway. Returns whether every site group with a replica here has a quorum without it.
     pub(super) async fn drain(&self) -> bool {
         let started = Instant::now();
+        self.yield_site_groups().await;
         let _guard = DrainGuard::start(&self.draining_since, started);
         while !self.is_dispensable() {
             if started.elapsed() > DRAIN_TIMEOUT {

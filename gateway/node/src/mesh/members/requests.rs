@@ -2,8 +2,10 @@
 //! repeated until a leader accepts it.
 
 use super::cloud::SetCloudLogin;
+use super::demotion::DemoteRequest;
 use super::remove::{Drain, RemoveRequest};
 use super::restart::RestartRequest;
+use super::site_address::SetSiteAddress;
 use super::site_quorum::FindDependentSite;
 use super::skip_entry::SkipEntryRequest;
 use super::status::{GetHistory, GetNodeStatus, ListMembers};
@@ -40,6 +42,8 @@ impl Service for MembershipService {
             GetHistory::METHOD => rpc::respond(&body, async |GetHistory| Ok(members.own_history().await)).await,
             FindDependentSite::METHOD => rpc::respond(&body, async |FindDependentSite| Ok(members.dependent_site().await)).await,
             Drain::METHOD => rpc::respond(&body, async |Drain| Ok(members.drain().await)).await,
+            DemoteRequest::METHOD => rpc::respond(&body, async |request: DemoteRequest| Ok(members.demote_here(request).await)).await,
+            SetSiteAddress::METHOD => rpc::respond(&body, async |SetSiteAddress(ip)| Ok(members.set_site_address_here(ip).await)).await,
             // Handled only by the leader itself: forwarding could send the caller in circles.
             RemoveRequest::METHOD => {
                 let remove = async |request: RemoveRequest| Ok(members.as_leader(async || members.remove_here(&request).await).await);

@@ -1,11 +1,13 @@
 //! Upgrades restart one gateway after the other: the leader allows the next restart only while the others can decide without that gateway.
+//! The gateway itself checks what only it knows: the quorum of its site groups, and emergencies in its building.
 
 use super::{Members, MembershipError, is_caught_up};
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_broker::rpc::Request;
 use spalla_consensus::Member;
-use spalla_shared::id::NodeId;
+use spalla_engine::emergencies::evacuation::evacuations;
+use spalla_shared::id::{GroupId, NodeId};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -60,17 +62,38 @@ fn find_obstacle(node: NodeId, leader: NodeId, members: &[Member]) -> Option<Str
     })
 }
 
+fn refusal(node: NodeId, reason: &str) -> MembershipError {
+    MembershipError::new(ErrorCode::Conflict, format!("gateway {node} must not restart now: {reason}"))
+}
+
 impl Members {
-    /// Allows this gateway to restart within the next minute. Fails with `conflict` while the mesh needs it.
+    /// Allows this gateway to restart within the next minute. Fails with `conflict` while the mesh or a building needs it.
     pub async fn allow_restart(&self) -> Result<(), MembershipError> {
         let node = self.node();
+        if self.has_emergency() {
+            return Err(refusal(node, &format!("{} has a lockdown, a fire release or an evacuation", self.config.site)));
+        }
+        if let Some(dependent) = self.dependent_site().await {
+            let missing: Vec<String> = dependent.unreachable.iter().map(NodeId::to_string).collect();
+            let (site, missing) = (dependent.site, missing.join(", "));
+            return Err(refusal(
+                node,
+                &format!("without it, {site} would have no quorum, because these gateways are unreachable: {missing}"),
+            ));
+        }
         let result = self.at_leader(&RestartRequest(node), || self.allow_restart_here(node)).await;
         result.map_err(|error| error.without_leader("the mesh has no leader; check `spalla mesh status`"))
     }
 
+    fn has_emergency(&self) -> bool {
+        let site_group = self.mesh.upgrade().and_then(|mesh| mesh.group(&GroupId::of_site(&self.config.site)));
+        let has_mode = site_group.and_then(|group| crate::mode_report::of(&group)).is_some_and(|modes| modes.is_in_force());
+        has_mode || evacuations(&self.group.state().read()).contains_key(&self.config.site)
+    }
+
     pub(super) async fn allow_restart_here(&self, node: NodeId) -> Result<(), MembershipError> {
         let members = self.group.members();
-        let conflict = |reason: String| MembershipError::new(ErrorCode::Conflict, format!("gateway {node} must not restart now: {reason}"));
+        let conflict = |reason: String| refusal(node, &reason);
         if let Some(obstacle) = find_obstacle(node, self.node(), &members) {
             return Err(conflict(obstacle));
         }

@@ -21,8 +21,8 @@ pub(super) struct FindDependentSite;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct DependentSite {
-    site: SiteId,
-    unreachable: Vec<NodeId>,
+    pub site: SiteId,
+    pub unreachable: Vec<NodeId>,
 }
 
 impl Request for FindDependentSite {

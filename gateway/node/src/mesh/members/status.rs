@@ -94,6 +94,8 @@ impl Members {
             mail: Some(self.mail.source()),
             backups: self.backups.lock().clone(),
             device_listeners: device_listeners(&self.config.devices),
+            site_voters: self.own_site_voters(),
+            site_address: self.report_site_address(),
             site_overview: mesh.as_ref().and_then(|mesh| site_overview::of(mesh, &self.group, &self.config.site)),
             lacks_site_leader: mesh.as_ref().is_some_and(|mesh| site_overview::lacks_leader(mesh, &self.config.site)),
             halted: mesh.map(|mesh| mesh.groups().iter().filter_map(halt_status).collect()).unwrap_or_default(),
@@ -123,6 +125,12 @@ impl Members {
 
     /// Asks all gateways, and waits only briefly for each.
     pub async fn status(&self) -> MeshStatus {
+        let mut status = self.ask_for_status().await;
+        status.survival = self.read_layout(&status).survival();
+        status
+    }
+
+    async fn ask_for_status(&self) -> MeshStatus {
         let freshness = self.group.freshness();
         let leader = freshness.current_leader();
         let leader_view = match leader {
@@ -152,6 +160,7 @@ impl Members {
             invitations: state.membership().invitations.len(),
             missing_history: lost.map(|lost| lost.into_iter().map(|(group, missing)| (group, reported_history::gaps(missing))).collect()),
             members,
+            survival: Vec::new(),
             mail_warnings: mail_server::warnings(&mail, state.mail_server().is_some()),
         }
     }

@@ -66,6 +66,27 @@ impl Members {
     /// Transfers leadership before this gateway shuts down. If no voter can take over, the others elect a leader after the election
     /// timeout.
     pub async fn yield_leadership(&self) {
+        tokio::join!(self.yield_mesh_group(), self.yield_site_groups());
+    }
+
+    /// Spares the doors the wait for an election, in each site group that this gateway leads together with other voters.
+    pub(super) async fn yield_site_groups(&self) {
+        let Some(mesh) = self.mesh.upgrade() else { return };
+        let own = self.node();
+        let mut transfers = Vec::new();
+        for group in mesh.groups().iter().filter(|group| group.id().site().is_some() && group.current_leadership().is_self) {
+            let Some(to) = successor(own, &group.members()) else { continue };
+            if mesh.transfer_leadership(group.id(), to).await.is_ok() {
+                transfers.push(group.leadership());
+            }
+        }
+        let deadline = tokio::time::Instant::now() + TRANSFER_TIMEOUT;
+        for mut leadership in transfers {
+            drop(tokio::time::timeout_at(deadline, leadership.wait_for(|now| now.leader.is_some_and(|leader| leader != own))).await);
+        }
+    }
+
+    async fn yield_mesh_group(&self) {
         if !self.leadership().is_self || successor(self.node(), &self.group.members()).is_none() {
             return;
         }

@@ -57,6 +57,16 @@ map-network = Netz zwischen den Gebäuden
 map-on-its-own = Arbeitet allein
 map-on-its-own-help = Türen und die Abläufe dieses Gebäudes funktionieren. Die anderen Gebäude holen auf, sobald die Verbindung zurück ist.
 map-unknown = Sein Zustand ist hier unbekannt. Ist nur die Verbindung ausgefallen, arbeiten Türen und Empfang dort weiter.
+survival-title = Übersteht den Ausfall von:
+survival-gateway-yes = Gateway { $number } ja
+survival-gateway-by-hand = Gateway { $number } nur nach einem Eingriff
+survival-gateway-no = Gateway { $number } nein
+survival-line-yes = Leitung ja
+survival-line-no = Leitung nein
+survival-no-address = Keine Adresse wechselt zwischen den Gateways, daher bleiben Geräte mit einer Adresse bei ihrem.
+survival-serial-port = Ohne Reserve: { $port } an Gateway { $number }.
+survival-heading = Wenn etwas ausfällt
+survival-guide = Einem Gebäude ein zweites Gateway geben
 map-gateways = Gateways und Versionen
 map-halted = Ein interner Fehler hat Änderungen gestoppt. Die Türen arbeiten weiter.
 

@@ -21,6 +21,10 @@ problem-gateway-silent = Gateway { $gateway } in { $place } antwortet nicht
 problem-gateway-silent-step = Prüfen Sie Strom und Netzwerk, bevor ein weiteres ausfällt.
 problem-witness-silent = Der Zeuge antwortet nicht
 problem-witness-silent-step = Starten Sie ihn wieder. Ohne ihn stoppt der Ausfall eines Gebäudes alle Änderungen.
+problem-two-voters = Zwei Gateways brauchen einander für jede Entscheidung
+problem-two-voters-step = Führen Sie „spalla mesh demote { $gateway }“ aus, damit das andere allein weiterarbeitet. Oder fügen Sie ein drittes Gateway hinzu.
+problem-no-spare = { $place } hat keine Reserve mehr
+problem-no-spare-step = Der nächste Ausfall eines Gateways stoppt die Türen. Starten oder ersetzen Sie das Gateway, das nicht antwortet.
 problem-not-listed = Gateway { $gateway } in { $place } meldet seine Probleme nicht
 problem-not-listed-step = Es startet gerade oder hat eine ältere Version. Aktualisieren Sie es.
 

@@ -57,6 +57,16 @@ map-network = Network between the buildings
 map-on-its-own = Works on its own
 map-on-its-own-help = Doors and the flows of this building work. The other buildings catch up when the connection is back.
 map-unknown = Its state is not known here. If only the connection has failed, its doors and its reception go on working.
+survival-title = Survives the loss of:
+survival-gateway-yes = gateway { $number } yes
+survival-gateway-by-hand = gateway { $number } only if an operator steps in
+survival-gateway-no = gateway { $number } no
+survival-line-yes = the line yes
+survival-line-no = the line no
+survival-no-address = No address moves between its gateways, so devices with one address stay with theirs.
+survival-serial-port = Single point of failure: { $port } at gateway { $number }.
+survival-heading = When something fails
+survival-guide = Give a building a second gateway
 map-gateways = Gateways and versions
 map-halted = An internal error has stopped changes. Doors keep working.
 

@@ -21,6 +21,10 @@ problem-gateway-silent = Gateway { $gateway } at { $place } does not answer
 problem-gateway-silent-step = Check power and network before another one fails.
 problem-witness-silent = The witness does not answer
 problem-witness-silent-step = Start it again. Without it, the failure of one building stops all changes.
+problem-two-voters = Two gateways need each other for every decision
+problem-two-voters-step = Run “spalla mesh demote { $gateway }”, so that the other one goes on without it. Or add a third gateway.
+problem-no-spare = { $place } has no spare left
+problem-no-spare-step = The next failure of a gateway stops its doors. Start or replace the gateway that does not answer.
 problem-not-listed = Gateway { $gateway } at { $place } does not report its problems
 problem-not-listed-step = It is starting, or runs an older release. Upgrade it.
 

@@ -5,6 +5,7 @@ mod disk;
 mod gateways;
 mod library;
 mod passback;
+mod spares;
 
 use super::source::Source;
 use spalla_shared::health::ProblemKind;
@@ -15,6 +16,7 @@ pub const SOURCES: &[Source] = &[
     disk::SOURCE,
     // The mesh.
     gateways::SOURCE,
+    spares::SOURCE,
     // What is declared.
     library::SOURCE,
     passback::SOURCE,

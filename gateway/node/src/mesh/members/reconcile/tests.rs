@@ -20,25 +20,50 @@ fn set(nodes: &[u64]) -> BTreeSet<NodeId> {
 }
 
 #[test]
-fn one_gateway_of_each_site_votes_for_up_to_five_sites() {
+fn the_mesh_gets_two_voters_only_on_request() {
     type Case<'a> = (&'a str, &'a [(u64, &'a str, VotingPolicy)], &'a [u64], &'a [u64]);
-    let table: [Case; 7] = [
-        ("three sites", &[(1, "a", Auto), (2, "b", Auto), (3, "c", Auto)], &[], &[1, 2, 3]),
-        ("a second gateway of a site learns", &[(1, "a", Auto), (2, "a", Auto), (3, "b", Auto)], &[1], &[1, 3]),
+    let table: [Case; 14] = [
+        ("three sites", &[(1, "a", Auto), (2, "b", Auto), (3, "c", Auto)], &[1], &[1, 2, 3]),
+        ("a second building learns", &[(1, "a", Auto), (2, "b", Auto)], &[1], &[1]),
         ("the current voter keeps its vote", &[(1, "a", Auto), (2, "a", Auto)], &[2], &[2]),
+        ("a spare votes with a third place", &[(1, "a", Auto), (2, "a", Auto), (3, "b", Auto)], &[1], &[1, 2, 3]),
+        ("three gateways in one building", &[(1, "a", Auto), (2, "a", Auto), (3, "a", Auto)], &[1], &[1, 2, 3]),
+        ("sites come before spares", &[(1, "a", Auto), (2, "a", Auto), (3, "b", Auto), (4, "c", Auto)], &[1, 2, 3], &[1, 3, 4]),
         (
             "five sites at most",
             &[(1, "a", Auto), (2, "b", Auto), (3, "c", Auto), (4, "d", Auto), (5, "e", Auto), (6, "f", Auto)],
             &[6],
             &[1, 2, 3, 4, 6],
         ),
+        ("one of three was removed", &[(2, "b", Auto), (3, "c", Auto)], &[1, 2, 3], &[2]),
+        ("two voters of an earlier release", &[(1, "a", Auto), (2, "b", Auto)], &[1, 2], &[1, 2]),
         ("assigned as a learner", &[(1, "a", Auto), (2, "b", Learner)], &[2], &[1]),
-        ("assigned as a voter, instead of the site's other gateway", &[(1, "a", Auto), (2, "a", Voter)], &[1], &[2]),
-        ("two gateways of a site, both assigned as voters", &[(1, "a", Voter), (2, "a", Voter)], &[], &[1, 2]),
+        ("assigned as a second voter", &[(1, "a", Auto), (2, "b", Voter)], &[1], &[1, 2]),
+        ("the other one was demoted", &[(1, "a", Auto), (2, "b", Voter)], &[2], &[2]),
+        (
+            "assigned instead of the site's other gateway",
+            &[(1, "a", Auto), (2, "b", Auto), (3, "c", Auto), (4, "a", Voter)],
+            &[1, 2, 3],
+            &[2, 3, 4],
+        ),
+        ("two assigned voters remain", &[(1, "a", Voter), (2, "a", Voter)], &[1, 2, 3], &[1, 2]),
     ];
-    for (name, members, current, expected) in table {
-        assert_eq!(target_voters(&roster(members), &set(current)), set(expected), "{name}");
+    for (name, gateways, current, expected) in table {
+        let learners: Vec<u64> = gateways.iter().map(|(node, ..)| *node).filter(|node| !current.contains(node)).collect();
+        assert_eq!(next_voters(&roster(gateways), &members(current, &learners, &[])), set(expected), "{name}");
     }
+}
+
+#[test]
+fn a_site_group_never_gets_two_voters() {
+    let pair = auto_roster(&[(1, "hq"), (2, "hq")]);
+    assert_eq!(next_of_hq(1, &pair, &members(&[1], &[2], &[])), None, "the spare learns");
+    assert_eq!(next_of_hq(2, &pair, &members(&[2], &[1], &[])), None);
+    assert_eq!(next_of_hq(1, &pair, &members(&[1, 2], &[], &[])), None, "the operator chooses between two voters of an earlier release");
+    assert_eq!(next_of_hq(2, &pair, &members(&[1, 2, 3], &[], &[])), Some(MembershipChange::SetVoters(set(&[2]))), "3 was removed");
+    let three = auto_roster(&[(1, "hq"), (2, "hq"), (3, "hq")]);
+    assert_eq!(next_of_hq(1, &three, &members(&[1], &[2, 3], &[3])), None);
+    assert_eq!(next_of_hq(1, &three, &members(&[1], &[2, 3], &[])), Some(MembershipChange::SetVoters(set(&[1, 2, 3]))));
 }
 
 #[test]
@@ -50,19 +75,17 @@ fn votes_go_to_gateways_that_caught_up_and_are_removed_afterwards() {
     let grown = roster(&[(1, "a", Auto), (2, "b", Auto), (3, "c", Auto)]);
     assert_eq!(next(&grown, &[1, 2], &[3], None), set(&[1, 2]), "not caught up yet");
     assert_eq!(next(&grown, &[1, 2], &[3], Some(0)), set(&[1, 2, 3]));
-    let moved = roster(&[(1, "a", Auto), (2, "a", Voter)]);
-    assert_eq!(next(&moved, &[1], &[2], None), set(&[1]));
-    assert_eq!(next(&moved, &[1], &[2], Some(0)), set(&[2]));
+    assert_eq!(next(&grown, &[1], &[2], Some(0)), set(&[1]), "3 has joined and not started");
     // Removed gateways lose their votes at once.
     let shrunk = roster(&[(1, "a", Auto), (3, "c", Auto), (4, "b", Auto)]);
-    assert_eq!(next(&shrunk, &[1, 2, 3], &[4], None), set(&[1, 3]));
+    assert_eq!(next(&shrunk, &[1, 2, 3], &[4], None), set(&[1]));
     assert_eq!(next(&shrunk, &[1, 2, 3], &[4], Some(0)), set(&[1, 3, 4]));
     assert_eq!(next(&roster(&[(9, "z", Auto)]), &[1], &[9], None), set(&[1]), "never without a voter");
 }
 
 #[test]
 fn new_gateway_is_added_as_learner_and_votes_when_it_has_caught_up() {
-    let roster = roster(&[(1, "a", Auto), (2, "b", Auto)]);
+    let roster = roster(&[(1, "a", Auto), (2, "b", Voter)]);
     let voter = member(1, true, Some(0));
     assert_eq!(
         next_mesh_change(NodeId(1), &roster, std::slice::from_ref(&voter)),
@@ -77,7 +100,9 @@ fn new_gateway_is_added_as_learner_and_votes_when_it_has_caught_up() {
 fn removed_gateway_loses_its_vote_first_and_a_removed_leader_transfers_leadership() {
     let roster = roster(&[(1, "a", Auto), (3, "c", Auto)]);
     let all = |voter| [member(1, true, Some(0)), member(2, voter, None), member(3, true, Some(0))];
-    assert_eq!(next_mesh_change(NodeId(1), &roster, &all(true)), Some(MembershipChange::SetVoters(set(&[1, 3]))));
+    for leader in [1, 3] {
+        assert_eq!(next_mesh_change(NodeId(leader), &roster, &all(true)), Some(MembershipChange::SetVoters(set(&[1]))));
+    }
     assert_eq!(next_mesh_change(NodeId(1), &roster, &all(false)), Some(MembershipChange::RemoveMember(NodeId(2))));
     assert_eq!(next_mesh_change(NodeId(2), &roster, &all(true)), Some(MembershipChange::TransferLeadership), "the leader itself");
     assert_eq!(next_mesh_change(NodeId(1), &roster, &[member(1, true, Some(0)), member(3, true, Some(0))]), None);
@@ -149,7 +174,7 @@ fn second_gateway_of_a_site_votes_with_a_third_voter_once_all_have_caught_up() {
     // The third voter was removed: another one replaces it. If none is reachable, it loses its vote anyway.
     let without = auto_roster(&[(1, "hq"), (3, "depot"), (4, "hq")]);
     assert_eq!(next_of_hq(1, &without, &members(&[1, 2, 4], &[3], &[2])), Some(MembershipChange::SetVoters(set(&[1, 3, 4]))));
-    assert_eq!(next_of_hq(1, &without, &members(&[1, 2, 4], &[3], &[2, 3])), Some(MembershipChange::SetVoters(set(&[1, 4]))));
+    assert_eq!(next_of_hq(1, &without, &members(&[1, 2, 4], &[3], &[2, 3])), Some(MembershipChange::SetVoters(set(&[1]))));
 }
 
 #[test]

@@ -1,0 +1,25 @@
+//! Layouts in which one more failure stops more than it has to.
+
+use crate::api::problems::source::{Answer, Find, Source, Survey};
+use spalla_shared::health::{Problem, ProblemKind};
+use spalla_shared::verb::Verb;
+
+const TWO_VOTERS: ProblemKind = ProblemKind::warning("two-voters", Verb::Mesh, "/help/operations#quorum");
+/// The gateway that has failed is reported sooner. This reminds of it after a reboot would be over.
+const NO_SPARE: ProblemKind = ProblemKind::serious("no-spare", Verb::Mesh, "/help/second-gateway#when-a-gateway-has-failed", 600);
+
+pub const SOURCE: Source = Source { kinds: &[TWO_VOTERS, NO_SPARE], find: Find::InMesh(find) };
+
+fn find(survey: &Survey) -> Vec<Problem> {
+    let members = &survey.app.members;
+    let mut layout = members.own_layout();
+    layout.down = survey.gateways.iter().filter(|gateway| gateway.answer == Answer::Silent).map(|gateway| gateway.node).collect();
+    let mut problems: Vec<Problem> = layout.sites_without_spare().iter().map(|site| NO_SPARE.at(site)).collect();
+    // One command repairs all groups.
+    if let Some((_, voters)) = members.groups_with_two_voters().first()
+        && let Some(newest) = voters.iter().max_by_key(|node| (!members.is_assigned_voter(**node), **node))
+    {
+        problems.push(TWO_VOTERS.of_mesh().on_gateway(*newest));
+    }
+    problems
+}
