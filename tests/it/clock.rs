@@ -86,6 +86,22 @@ async fn timers_fire_and_openings_expire_after_a_clock_jump_ahead_and_back() {
 }
 
 #[tokio::test]
+async fn a_jump_of_the_only_clock_is_a_problem_that_neither_moves_the_log_nor_stops_cards() {
+    let mut mesh = Mesh::init(PROGRAM, &["hq"]);
+    let machine = Machine::new(mesh.folder.path(), "machine", &Machine::build_library(mesh.folder.path()));
+    mesh.nodes[0].start_with_env(&machine.env());
+    mesh.wait_ready().await;
+    let api = &mesh.nodes[0].api;
+    api.declare(&card_holder("anna", 1001)).await;
+    let mut entrance = Entrance::connect(api, &declare_entrances(&mesh, &[0]).await[0]).await;
+
+    machine.set_clock_offset_ms(HOURS_2_MS);
+    entrance.enter(&json!({ "card": "1001" })).await;
+    until("the doubt is listed", async || api.try_get("/problems").await?.text.contains("clock-in-doubt").then_some(())).await;
+    assert!(mesh_clock(&mesh, 0).await < wall_now().plus(60 * 60 * 1000).to_rfc3339());
+}
+
+#[tokio::test]
 async fn a_building_that_was_off_during_a_jump_has_its_people_on_the_roll_call() {
     let (mut mesh, machines) = start_on_simulated_machines().await;
     mesh.nodes[0].api.declare(&card_holder("anna", 1001)).await;

@@ -86,6 +86,8 @@ pub struct Reading {
 struct ClockState {
     /// `None` until they were read once. No entry is stamped before.
     references: Option<References>,
+    /// Where the logs ended when this process first compared its clock.
+    start: Option<Reading>,
     /// The newest time of day, and the doubt about it.
     newest: Option<(Reading, Option<Doubt>)>,
     /// The newest reading of the own clock, and when that clock last jumped.
@@ -164,6 +166,7 @@ impl ClockState {
         let Some(references) = &self.references else {
             return TimeOfDay { now: own.time, own_offset_ms: 0, doubt: None, is_disputed: false };
         };
+        self.start.get_or_insert(Reading { time: references.logged, at: own.at });
         let (now, doubt) = self.choose_time(references, own);
         let own_offset_ms = own.time.millis().saturating_sub(now.millis());
         let is_other_time = |other: &Reading| distance_ms(other.time_at(own.at), now) > STEP_MAX_MS;
@@ -197,6 +200,9 @@ impl ClockState {
             if let Some(time) = continuing {
                 return (time, None);
             }
+            if own.time < continued && self.is_first_correction(own) {
+                return (own.time, None);
+            }
             Doubt::Step
         } else {
             // The gateway may have been off for days, but no time has gone back meanwhile.
@@ -210,6 +216,13 @@ impl ClockState {
         };
         let is_steady = self.own.is_some_and(|(_, since)| own.at.saturating_duration_since(since) >= PROBATION);
         if is_steady && was_set(own.time) && is_in_reach(own.time) { (own.time, None) } else { (continued, Some(doubt)) }
+    }
+
+    /// Whether a clock that was set back could have shown this time from the start. A time server then corrects a wrong hardware clock.
+    fn is_first_correction(&self, own: Reading) -> bool {
+        self.start.is_some_and(|start| {
+            was_set(start.time) && own.at.saturating_duration_since(start.at) < PROBATION && own.time >= start.time_at(own.at)
+        })
     }
 }
 
@@ -299,6 +312,18 @@ mod tests {
             assert_eq!(gateway.read(step, &[]), (0, Some(Doubt::Step)));
             gateway.uptime_s += PROBATION.as_secs();
             assert_eq!(gateway.read(step, &[]), if is_plausible { (step, None) } else { (0, Some(Doubt::Step)) });
+        }
+    }
+
+    #[test]
+    fn a_clock_that_was_ahead_at_the_start_is_corrected_at_once() {
+        for (corrected, uptime_s, expected) in
+            [(60, 4, (60, None)), (-HOUR, 4, (8 * HOUR, Some(Doubt::Step))), (60, 3_600, (8 * HOUR, Some(Doubt::Step)))]
+        {
+            let mut gateway = Gateway::start();
+            assert_eq!(gateway.read(8 * HOUR, &[]), (8 * HOUR, None));
+            gateway.uptime_s += uptime_s;
+            assert_eq!(gateway.read(corrected, &[]), expected, "{corrected} after {uptime_s} s");
         }
     }
 

@@ -42,6 +42,8 @@ pub trait Group: Send + Sync + 'static {
     fn time_of_day(&self) -> TimeOfDay {
         TimeOfDay::of_machine()
     }
+    /// Returns when the gateway has compared its clock with the others. Until then, [`Self::time_of_day`] is the clock of its machine.
+    async fn wait_clock_compared(&self) {}
     /// Index of the newest applied entry.
     fn applied(&self) -> watch::Receiver<u64>;
     /// The same as a number. A borrowed value of [`Self::applied`] would block the next entry until the end of the statement.

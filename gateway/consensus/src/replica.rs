@@ -391,6 +391,10 @@ impl Group for Replica {
         self.peers.clock.read()
     }
 
+    async fn wait_clock_compared(&self) {
+        self.peers.clock.wait_ready().await;
+    }
+
     fn applied(&self) -> watch::Receiver<u64> {
         self.view.applied()
     }

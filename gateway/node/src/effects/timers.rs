@@ -15,6 +15,7 @@ const BACKOFF: Duration = Duration::from_millis(200);
 
 /// Drives the timers of `group` while this gateway leads it. Runs until dropped; spawn it once per group.
 pub async fn drive_timers(group: GroupRef) {
+    group.wait_clock_compared().await;
     let mut leadership = group.leadership();
     let mut applied = group.applied();
     loop {
