@@ -118,6 +118,7 @@ where
         alias_max: connect.alias_max,
         local_ip: peer.local_ip,
         certificates: peer.certificates.clone(),
+        will_topic: connect.will.as_ref().map(|will| will.message.topic.as_str().into()),
         close: close.clone(),
     };
     let registration = match core.registry.register(&principal, connect.clean_start, session_expiry_s, new_handle).await {

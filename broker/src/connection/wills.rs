@@ -3,6 +3,9 @@
 //!
 //! With a store, wills survive a restart: if a client does not reconnect afterwards, its will is published then, because
 //! its "online" state would otherwise remain true.
+//!
+//! Many clients choose a new client id at each start. A will is therefore dropped while another connection of its login has a will on the
+//! same topic: it would undo the state that this connection has reported. The last of them to end publishes its own.
 
 use crate::clock;
 use crate::connection::HOOK_TIMEOUT;
@@ -68,6 +71,9 @@ async fn wait_ended(mut ended: tokio::sync::watch::Receiver<bool>) {
 
 async fn publish(core: &Core, session: &Session, will: Will) {
     let mut message = will.message;
+    if core.registry.has_live_will(&session.principal.name, &message.topic) {
+        return;
+    }
     message.expires_at = will.expiry_s.map(|seconds| clock::now().plus(u64::from(seconds) * 1000));
     if message.retain {
         core.dispatcher.lock().note_retaining(session);

@@ -247,6 +247,7 @@ mod tests {
             alias_max: 0,
             local_ip: None,
             certificates: None,
+            will_topic: None,
             close: tokio::sync::watch::Sender::new(None),
         }
     }

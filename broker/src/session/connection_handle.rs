@@ -23,6 +23,8 @@ pub(crate) struct ConnectionHandle {
     pub local_ip: Option<std::net::IpAddr>,
     /// The client's TLS certificates; verified again when a revocation list changes.
     pub certificates: Option<Arc<VerifiedCertificates>>,
+    /// The topic of its will: while the connection lives, it answers for the state there.
+    pub will_topic: Option<Arc<str>>,
     pub close: watch::Sender<Option<CloseReason>>,
 }
 

@@ -193,6 +193,14 @@ impl Registry {
         self.entries.lock().get(&key).is_some_and(|entry| entry.connection.is_some())
     }
 
+    /// Whether a connection of this login that is not closing has a will on `topic`, under any client id.
+    pub fn has_live_will(&self, name: &str, topic: &str) -> bool {
+        let entries = self.entries.lock();
+        let sessions = entries.by_principal.get(name).into_iter().flat_map(HashMap::values);
+        let mut connections = sessions.filter_map(|entry| Some(&entry.connection.as_ref()?.handle));
+        connections.any(|connection| connection.will_topic.as_deref() == Some(topic) && connection.close.borrow().is_none())
+    }
+
     pub fn has_session(&self, id: u64) -> bool {
         self.entries.lock().values().any(|entry| entry.session.id == id)
     }

@@ -103,7 +103,7 @@ async fn after_a_restart_only_wills_of_clients_that_do_not_reconnect_are_publish
     let limits = Limits { will_grace: Duration::from_secs(3), ..Limits::default() };
     let mut fixture = start_with_store(folder.path(), limits.clone()).await;
     let mut clients = Vec::new();
-    for id in ["gone", "back"] {
+    for id in ["renamed", "gone", "back"] {
         let will = Some(Message { retain: true, ..text_message(&format!("online/{id}"), "false", Qos::AtLeastOnce) });
         let mut raw = fixture.raw().await;
         let mut body = b"\x00\x04MQTT\x04\xe6\x00\x3c".to_vec();
@@ -121,6 +121,8 @@ async fn after_a_restart_only_wills_of_clients_that_do_not_reconnect_are_publish
     publisher.disconnect().await;
     restart(&mut fixture, folder.path(), limits).await;
     let (_back, _events) = fixture.connect(ClientConfig { client_id: "back".into(), ..fixture.config("back", Version::V4) }).await;
+    let will = Some(text_message("online/renamed", "false", Qos::AtLeastOnce));
+    let _renamed = fixture.connect(ClientConfig { will, client_id: "new-id".into(), ..fixture.config("renamed", Version::V4) }).await;
     let (watcher, mut seen) = fixture.client("watcher", Version::V5).await;
     watcher.subscribe("online/#", Qos::AtLeastOnce).await.expect("subscribed");
     let will = next_message(&mut seen).await;

@@ -89,6 +89,35 @@ async fn takeover_publishes_the_old_clients_will_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_will_of_a_dead_connection_does_not_undo_the_state_of_a_live_one() {
+    let fixture = start_broker().await;
+    let (watcher, mut seen) = fixture.client("watcher", Version::V5).await;
+    watcher.subscribe("online/#", Qos::AtLeastOnce).await.expect("subscribed");
+    let mut connections = Vec::new();
+    for [client_id, login, topic] in [
+        ["old", "bridge", "online/bridge"],
+        ["other-topic", "bridge", "online/part"],
+        ["other-login", "stranger", "online/bridge"],
+        ["new", "bridge", "online/bridge"],
+    ] {
+        let mut body = b"\x00\x04MQTT\x04\xce\x00\x3c".to_vec();
+        for part in [client_id, topic, client_id, login, "secret"] {
+            body.extend([0, part.len() as u8]);
+            body.extend(part.as_bytes());
+        }
+        let mut raw = fixture.raw().await;
+        raw.send(&[&[0x10, body.len() as u8], &body[..]].concat()).await;
+        raw.expect(b"\x20\x02\x00\x00").await;
+        connections.push(raw);
+    }
+    for (left, raw) in (1..=4).rev().zip(connections) {
+        drop(raw);
+        wait_until(|| fixture.broker.stats().connections == left).await;
+    }
+    assert_eq!(payloads_until(&mut seen, "new").await, ["other-topic", "other-login", "new"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn session_of_another_principal_cannot_be_taken_over() {
     let fixture = start_broker().await;
     let (_one, mut events) = fixture.connect(ClientConfig { client_id: "same".into(), ..fixture.config("one", Version::V5) }).await;
