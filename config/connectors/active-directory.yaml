@@ -5,7 +5,7 @@
 # Groups in groups count; the primary group, usually Domain Users, does not.
 kind: connector
 name: active-directory
-version: 3
+version: 4
 title: Active Directory
 parameters:
   url: { title: 'Address of a domain controller, e.g. ldaps://dc1.example.com' }
@@ -58,7 +58,7 @@ feeds:
     map: |
       if .userAccountControl then . else error("the login may not read userAccountControl, so a disabled account would count as active") end
       | { id: .[$parameters.id][0], name: ((.displayName // .cn)[0]), contact: { email: ((.mail // [ null ])[0]), phone: ((.telephoneNumber // [ null ])[0]) },
-        formal_name: .cn[0], groups: ((.groups // []) + (.department // [])) }
+        formal_name: .cn[0], groups: (.groups // []) }
         + (if (.department // []) != [] then { department: .department[0] } else {} end)
     deleted: |
       ((.userAccountControl // [ "0" ])[0] | tonumber / 2 | floor % 2) == 1
@@ -83,7 +83,7 @@ feeds:
             - { dn: 'CN=Tom Gone,OU=Staff,DC=example,DC=com', cn: [ Tom Gone ], userPrincipalName: [ tom@example.com ], userAccountControl: [ '514' ], whenChanged: [ 20261217080000.0Z ] }
           next: null
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera.vogel@example.com, phone: null }, department: Facility, groups: [ Guards, Facility ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera.vogel@example.com, phone: null }, department: Facility, groups: [ Guards ] }
           - null
         cursor: 20261217090000.0Z
       # One expires at this moment, one a second later, one never, and the state of one is hidden.

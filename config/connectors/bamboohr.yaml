@@ -4,7 +4,7 @@
 # employees. New employees arrive on their hire date in UTC; if the key cannot see that date, as soon as they are entered.
 kind: connector
 name: bamboohr
-version: 3
+version: 4
 title: BambooHR
 parameters:
   url: { title: 'Address of the account, e.g. https://example.bamboohr.com' }
@@ -54,7 +54,7 @@ feeds:
       if .status == null then error("the API key may not see the status of this employee") else . end
       | { id: (.workEmail | if . then ascii_downcase else null end), name: ([ (.preferredName | select(. != "")) // .firstName, .lastName | values ] | join(" ")),
           formal_name: ([ .firstName, .lastName | values ] | join(" ")),
-          contact: { email: .workEmail, phone: (.mobilePhone // .workPhone) }, department: .departmentName, groups: [ .departmentName | values ] }
+          contact: { email: .workEmail, phone: (.mobilePhone // .workPhone) }, department: .departmentName }
     deleted: .status != null and .status != "Active"
     full_sync_every: PT5M
     max_deletions_percent: 20
@@ -67,7 +67,7 @@ feeds:
             - { employeeId: '125', firstName: Nina, lastName: Later, status: Active, hireDate: '2099-01-01', workEmail: nina@example.com }
           meta: { total: 3, page: { limit: 1000, nextCursor: null, prevCursor: null } }
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: Vera@example.com, phone: '+49 170 1' }, department: Facility, groups: [ Facility ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: Vera@example.com, phone: '+49 170 1' }, department: Facility }
           - null
       - { response: { data: [ { employeeId: '123', status: Active, workEmail: null, _restrictedFields: [ workEmail ] } ] }, error: not-allowed }
       - { status: 400, response: { error: { code: BadPage } }, error: start-over }

@@ -3,7 +3,7 @@
 # Secret: `token: API_KEY:API_SECRET` of a user who can read employees and purchase orders. To record attendance, it needs the role "HR User".
 kind: connector
 name: erpnext
-version: 3
+version: 4
 title: ERPNext
 parameters:
   url: { title: 'Address of the site, e.g. https://erp.example.com' }
@@ -134,7 +134,7 @@ feeds:
     key: .name
     next_page: 'if (.data | length) == 500 then .data[-1].name else null end'
     cursor: .modified
-    map: '{ id: (.company_email | if . then ascii_downcase else null end), name: .employee_name, contact: { email: .company_email, phone: .cell_number }, department, groups: [ .department | select(. != null) ] }'
+    map: '{ id: (.company_email | if . then ascii_downcase else null end), name: .employee_name, contact: { email: .company_email, phone: .cell_number }, department }'
     deleted: .status != "Active"
     full_sync_every: P1D
     max_deletions_percent: 20
@@ -145,5 +145,5 @@ feeds:
             - { name: HR-EMP-00001, employee_name: Vera Vogel, company_email: vera@example.com, cell_number: null, department: Facility - E, status: Active, modified: '2026-12-17 09:00:00.123456' }
             - { name: HR-EMP-00002, employee_name: Tom Gone, company_email: null, cell_number: null, department: null, status: Left, modified: '2026-12-17 10:00:00.123456' }
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: null }, department: Facility - E, groups: [ Facility - E ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: null }, department: Facility - E }
           - null

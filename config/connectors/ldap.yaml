@@ -2,10 +2,10 @@
 # Ran against: OpenLDAP 2.5.13.
 # The address starts with ldaps://, or with ldap:// for StartTLS. Without TLS, no password is sent.
 # Secret: `username` is the DN of an account that can read the people, e.g. uid=spalla,ou=services,dc=example,dc=com.
-# OpenLDAP sends groups only with its overlay `memberof`. Departments are groups, too.
+# OpenLDAP sends groups only with its overlay `memberof`.
 kind: connector
 name: ldap
-version: 3
+version: 4
 title: LDAP directory
 parameters:
   url: { title: 'Address, e.g. ldaps://ldap.example.com' }
@@ -52,7 +52,7 @@ feeds:
     key: (.nsUniqueId // .entryUUID)[0]
     map: |
       { id: .[$parameters.id][0], name: ((.displayName // .cn)[0]), contact: { email: ((.mail // [ null ])[0]), phone: ((.telephoneNumber // [ null ])[0]) },
-        formal_name: .cn[0], groups: ((.groups // []) + (.departmentNumber // [])) }
+        formal_name: .cn[0], groups: (.groups // []) }
         + (if (.departmentNumber // []) != [] then { department: .departmentNumber[0] } else {} end)
     # Locked by an administrator: in OpenLDAP with `ppolicy`, in 389 Directory Server and FreeIPA. Or past its end date, which a full run finds.
     deleted: |
@@ -74,7 +74,7 @@ feeds:
               modifyTimestamp: [ 20261217090000Z ]
             - { dn: 'uid=tom,ou=people,dc=example,dc=com', cn: [ Tom Gone ], mail: [ tom@example.com ], modifyTimestamp: [ 20261217080000Z ], pwdAccountLockedTime: [ 000001010000Z ] }
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: null }, department: Facility, groups: [ guards, Facility ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: null }, department: Facility, groups: [ guards ] }
           - null
         cursor: 20261217090000Z
       - now: '2026-01-01T00:00:00Z'

@@ -4,7 +4,7 @@
 # Odoo Online offers the API only with the plan "Custom".
 kind: connector
 name: odoo
-version: 3
+version: 4
 title: Odoo
 parameters:
   url: { title: 'Address of Odoo, e.g. https://example.odoo.com' }
@@ -76,7 +76,7 @@ feeds:
     next_page: 'if length == 500 then .[-1].id else null end'
     cursor: .write_date
     # Odoo writes `false` for an empty field.
-    map: '{ id: (.work_email | if . then ascii_downcase else null end), name, contact: { email: .work_email, phone: (.work_phone // null) }, department: ((.department_id // [])[1]), groups: [ .department_id | select(.) | .[1] ] }'
+    map: '{ id: (.work_email | if . then ascii_downcase else null end), name, contact: { email: .work_email, phone: (.work_phone // null) }, department: ((.department_id // [])[1]) }'
     deleted: .active == false
     missing: delete
     full_sync_every: P1D
@@ -87,5 +87,5 @@ feeds:
           - { id: 1, name: Vera Vogel, work_email: vera@example.com, work_phone: '+49 30 1', department_id: [ 3, Facility ], active: true, write_date: '2026-12-17 09:00:00' }
           - { id: 2, name: Tom Gone, work_email: false, work_phone: false, department_id: false, active: false, write_date: '2026-12-17 10:00:00' }
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: '+49 30 1' }, department: Facility, groups: [ Facility ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: '+49 30 1' }, department: Facility }
           - null

@@ -6,7 +6,7 @@
 # Both logins need `company`.
 kind: connector
 name: successfactors
-version: 3
+version: 4
 title: SAP SuccessFactors
 parameters:
   url: { title: 'Address of the certificate server, e.g. https://api012.cert.successfactors.com' }
@@ -70,7 +70,7 @@ feeds:
     next_page: 'if .d.__next then $parameters.url + (.d.__next | sub("^https?://[^/]+"; "")) else null end'
     # `/Date(1798046071000+0000)/`, milliseconds.
     cursor: '.lastModifiedDateTime // "" | if test("[0-9]{10}") then capture("(?<ms>[0-9]+)").ms | tonumber / 1000 | floor | todateiso8601 else null end'
-    map: '{ id: (.email | if . then ascii_downcase else null end), name: .defaultFullName, contact: { email, phone: .businessPhone }, department, groups: [ .department | select(. != null) ] }'
+    map: '{ id: (.email | if . then ascii_downcase else null end), name: .defaultFullName, contact: { email, phone: .businessPhone }, department }'
     deleted: '.status // "t" | IN("t", "active") | not'
     missing: delete
     full_sync_every: PT12H
@@ -83,5 +83,5 @@ feeds:
               - { userId: '103', email: vera@example.com, defaultFullName: Vera Vogel, businessPhone: '+49 30 1', department: Facility, status: t, lastModifiedDateTime: '/Date(1798046071000+0000)/' }
               - { userId: '104', email: null, defaultFullName: Tom Gone, businessPhone: null, department: null, status: f, lastModifiedDateTime: '/Date(1798046072000+0000)/' }
         records:
-          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: '+49 30 1' }, department: Facility, groups: [ Facility ] }
+          - { id: vera@example.com, name: Vera Vogel, contact: { email: vera@example.com, phone: '+49 30 1' }, department: Facility }
           - null

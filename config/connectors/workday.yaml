@@ -2,10 +2,10 @@
 # Ran against: examples written from public clients of this API, not against Workday. Try it with a test tenant first.
 # Secret: `client: { id: …, secret: … }` of an API client for integrations with the scope "Staffing", and the `refresh_token`, without expiry, of
 # an integration system user with the domain "Worker Data: Public Worker Reports". Only public work addresses can be read.
-# The groups of a person are the name and the Workday ID of their supervisory organization. Prefer the ID under `roles`: it never changes.
+# The supervisory organization of a person is their department, and its Workday ID their group. Prefer the ID under `roles`: it never changes.
 kind: connector
 name: workday
-version: 1
+version: 2
 title: Workday
 parameters:
   url: { title: 'Address of the API server, e.g. https://wd3-services1.myworkday.com' }
@@ -46,7 +46,7 @@ feeds:
     map: |
       .primaryJob.supervisoryOrganization as $unit
       | { id: (.person.email | if . then ascii_downcase else null end), name: .descriptor, contact: (.person | { email, phone }),
-          department: $unit.descriptor, groups: [ $unit.descriptor, $unit.id | values ] }
+          department: $unit.descriptor, groups: [ $unit.id | values ] }
     deleted: 'false'
     missing: delete
     full_sync_every: PT15M
@@ -66,4 +66,4 @@ feeds:
             name: Vera Vogel
             contact: { email: Vera@example.com, phone: '+49 30 1' }
             department: Facility
-            groups: [ Facility, a0b1c2d3e4f5061728394a5b6c7d8e9f ]
+            groups: [ a0b1c2d3e4f5061728394a5b6c7d8e9f ]

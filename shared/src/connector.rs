@@ -22,6 +22,7 @@ mod login;
 mod odata;
 mod record;
 mod request;
+mod role_sources;
 mod sequence_run;
 
 use crate::value::Value;

@@ -266,6 +266,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("profile", "stops_exit_button", 3),
     ("role", "allows=invite", 3),
     ("role", "allows=kiosk", 3),
+    ("role", "allows=muster", 4),
     ("role", "allows=passes", 2),
     ("role", "allows=watchlist", 3),
     ("schedule", "*", 3),

@@ -39,10 +39,12 @@ pub enum Verb {
     Kiosk,
     /// Read and change the watch list.
     Watchlist,
+    /// Take the roll call: mark and message other people, label it as a drill, and finish it.
+    Muster,
 }
 
 impl Verb {
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::View,
         Self::Start,
         Self::Approve,
@@ -59,6 +61,7 @@ impl Verb {
         Self::Invite,
         Self::Kiosk,
         Self::Watchlist,
+        Self::Muster,
     ];
 
     pub fn as_str(self) -> &'static str {
@@ -79,6 +82,7 @@ impl Verb {
             Self::Invite => "invite",
             Self::Kiosk => "kiosk",
             Self::Watchlist => "watchlist",
+            Self::Muster => "muster",
         }
     }
 

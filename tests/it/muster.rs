@@ -8,9 +8,9 @@ use spalla_tests::{Device, Node, until};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 const PEOPLE: &str = "
-{ kind: role, name: warden-hq, allows: [ view, approve ], sites: [ hq ] }
+{ kind: role, name: warden-hq, allows: [ view, approve, muster ], sites: [ hq ] }
 ---
-{ kind: role, name: warden-plant, allows: [ view, approve ], sites: [ plant ] }
+{ kind: role, name: warden-plant, allows: [ view, approve, muster ], sites: [ plant ] }
 ---
 { kind: person, id: gus, name: Gus Guard, roles: [ warden-hq ] }
 ---

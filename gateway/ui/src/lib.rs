@@ -194,7 +194,7 @@ pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
 async fn home(client: Client) -> Result<Response, PageError> {
     let me = client.me().await?;
     let may = |verb: Verb| me.permissions.contains(&verb) || me.limited_permissions.contains(&verb);
-    let may_mark = may(Verb::View) && may(Verb::Approve);
+    let may_mark = may(Verb::View) && may(Verb::Muster);
     let has_work = me.open_work_items != Some(0);
     // Guards and operators are needed at their own pages, whose banner leads to the roll call.
     if may_mark

@@ -156,6 +156,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
                 context.state.admissions.badge_openings.clear();
                 door_control::refresh(context);
             }
+            crate::legacy::v3::lost_authority::report(context, before);
             reply
         }
         Command::Identity(command) => identity::handle(context, command),

@@ -6,6 +6,7 @@ use super::command::{
     OperatorAction, RelayCommand, SecretCommand, SiteCommand, StagedCommand, UplinkCommand, WorkItemAction,
 };
 use super::state::State;
+use super::state::identity::{ApiToken, TokenChange};
 use super::state::pending_change::FlowAction;
 use crate::Rejection;
 use crate::core::semantics::require;
@@ -15,6 +16,11 @@ use spalla_shared::semantics::{BASELINE, JOURNEYS, MESH_SECRETS, STAGED_DEPLOYS}
 const SECOND: u32 = 2;
 /// The last version in which handlers refused their commands themselves.
 const THIRD: u32 = 3;
+
+/// The version whose builds know all permissions of the token.
+fn since_of_token(token: &ApiToken) -> u32 {
+    token.allows.iter().map(|verb| spalla_shared::semantics::since("role", &format!("allows={verb}"))).fold(SECOND, u32::max)
+}
 
 impl Command {
     /// The version whose builds can decode this command. Each new variant, also of a nested type, belongs into a new version.
@@ -93,12 +99,13 @@ impl Command {
             | Self::ResumeYielded
             | Self::ReportSemantics { .. }
             | Self::EnableSemantics { .. } => BASELINE,
+            Self::Identity(IdentityCommand::ChangeApiToken { change: TokenChange::Add { token, .. }, .. }) => {
+                since_of_token(token).max(spalla_shared::semantics::GOVERNANCE)
+            }
             Self::Identity(IdentityCommand::ChangeApiToken { .. } | IdentityCommand::NameGroup { .. }) => {
                 spalla_shared::semantics::GOVERNANCE
             }
-            Self::Identity(IdentityCommand::AddApiToken { token, .. }) => {
-                token.allows.iter().map(|verb| spalla_shared::semantics::since("role", &format!("allows={verb}"))).fold(SECOND, u32::max)
-            }
+            Self::Identity(IdentityCommand::AddApiToken { token, .. }) => since_of_token(token),
             Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
             Self::Muster(
                 MusterCommand::RecordMessage { .. }

@@ -53,7 +53,7 @@ pub struct Connection {
     /// Feed -> expression over what `map` returns: whether the record counts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub filters: BTreeMap<Arc<str>, Arc<str>>,
-    /// Group of a person in the other system -> roles here. Other groups are ignored.
+    /// Group of a person in the other system, or `department:NAME` -> roles here. Other groups are ignored.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub roles: BTreeMap<Arc<str>, Vec<RoleName>>,
     /// Role -> arguments of the operation `send` that name its channel. Notifications for the role are sent there.

@@ -41,6 +41,8 @@ const RESOURCES: &str = "
 ---
 { kind: person, id: dora, name: Dora, roles: [ desk ] }
 ---
+{ kind: person, id: eve, name: Eve, roles: [ host, stores ] }
+---
 { kind: person, id: pia, name: Pia, roles: [ operator@plant ] }
 ---
 document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0' }

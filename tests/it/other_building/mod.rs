@@ -7,7 +7,7 @@ use crate::pages::Browser;
 use company::{Company, SECRET, first};
 use futures::future::join_all;
 use reqwest::header::CONTENT_TYPE;
-use routes::{DECLARED, FILTERED, HIDDEN, LOG_OUT, PAGES, REFUSED, SHARED, STREAMS};
+use routes::{DECLARED, EVERYBODY, FILTERED, HIDDEN, LOG_OUT, PAGES, REFUSED, SHARED, STREAMS};
 use serde_json::{Value, json};
 use spalla_api::{Access, Declaration, Scope, gateway_endpoints};
 use spalla_tests::mesh::config_folder;
@@ -46,6 +46,7 @@ async fn a_role_ends_at_its_building() {
     company.propose_a_change().await;
     let mut found = the_plant_has_data_to_hide(&company).await;
     found.extend(join_all(company.limited.iter().map(|(role, api)| try_everything(&company, role, api))).await.concat());
+    found.extend(what_everybody_may_do_is_no_authority(&company).await);
     company.end_four_eyes_control().await;
     found.extend(streams_have_no_data_and_end_with_the_session(&company).await);
     for (name, request) in REFUSED {
@@ -155,6 +156,22 @@ async fn try_everything(company: &Company, role: &str, api: &Api) -> Vec<String>
         }
     }
     found
+}
+
+/// Eve has the permissions of every employee in all buildings, and none of the things of the plant is hers. Returns what is wrong.
+async fn what_everybody_may_do_is_no_authority(company: &Company) -> Option<String> {
+    let eve = company.log_in("eve").await;
+    let own = [HIDDEN, FILTERED, STREAMS, REFUSED].concat().into_iter().map(|(name, request)| (name, company.fill(request)));
+    let any = DECLARED.split_whitespace().chain(SHARED.split_whitespace()).map(|name| (name, any_request(name)));
+    let mut admitted = BTreeSet::new();
+    for (name, request) in own.chain(any).filter(|(name, _)| endpoint(name).access != Access::Public) {
+        if ![403, 404].contains(&call(&eve, name, &request).await.0) {
+            admitted.insert(name);
+        }
+    }
+    let expected: BTreeSet<&str> = EVERYBODY.split_whitespace().collect();
+    let differing: Vec<_> = admitted.symmetric_difference(&expected).collect();
+    (!differing.is_empty()).then(|| format!("what `approve` and `invite` allow differs from EVERYBODY in routes.rs: {differing:?}"))
 }
 
 fn ids(rows: &Value) -> Vec<&str> {

@@ -168,6 +168,12 @@ pub const SHARED: &str = "
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession
     ShowMachineLogin AnswerMachineLogin ListPasskeys StartPasskeyRegistration AddPasskey RemovePasskey ChangePassword";
 
+/// All that `approve` and `invite` allow, which nearly everybody has: one's own login, work, requests and guests.
+pub const EVERYBODY: &str = "
+    WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges
+    ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
+    CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
+
 /// Ends the streams.
 pub const LOG_OUT: &str = "LogOut";
 

@@ -18,7 +18,7 @@ const RESOURCES: &str = "
 ---
 { kind: person, id: anna@example.com, name: Anna Host, contact: { phone: '+49 30 1234' } }
 ---
-{ kind: person, id: wanda, name: Wanda Warden, roles: [ host, display ] }
+{ kind: person, id: wanda, name: Wanda Warden, roles: [ host, fire-warden ] }
 ---
 { kind: person, id: ben, name: Ben Porter }
 ---

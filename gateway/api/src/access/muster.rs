@@ -38,7 +38,7 @@ endpoints! {
         path: { site: String },
         body: MarksRequest,
         response: Data<RollCallChanged>,
-        access: Needs(Verb::Approve, Scope::Site),
+        access: Needs(Verb::Muster, Scope::Site),
     }
 
     /// Labels the current or next roll call a drill, or removes the label. It ends with the roll call, and with a fire release or a
@@ -48,7 +48,7 @@ endpoints! {
         path: { site: String },
         body: RollCallLabel,
         response: Data<RollCallChanged>,
-        access: Needs(Verb::Approve, Scope::Site),
+        access: Needs(Verb::Muster, Scope::Site),
     }
 
     /// Finishes the roll call and removes its marks. The audit trail keeps them, with the totals. During a fire release or a lockdown, the
@@ -59,7 +59,7 @@ endpoints! {
         body: RollCallEnd,
         response: Data<RollCallChanged>,
         errors: { 409: "Another one has started since" },
-        access: Needs(Verb::Approve, Scope::Site),
+        access: Needs(Verb::Muster, Scope::Site),
     }
 }
 

@@ -16,7 +16,7 @@ endpoints! {
         body: SafeMessage,
         response: Data<SafeLinksSent>,
         errors: { 409: "This gateway has no mail server, or a message was sent less than a minute ago" },
-        access: Needs(Verb::Approve, Scope::Site),
+        access: Needs(Verb::Muster, Scope::Site),
     }
 
     /// The person of a link, and their mark. Changes nothing. No login: the token in the path authenticates the request.

@@ -54,7 +54,7 @@ impl Principal {
     /// The program that has the secret with this hash. `None`: no such token works at `now`.
     pub fn of_token(state: &State, hash: &str, now: Timestamp) -> Option<Self> {
         let token = state.token_with_hash(hash).filter(|token| token.expires_at > now && is_backed(state, token))?;
-        let kind = token_kind(state, token, token.allows.clone(), TokenProof::Secret(hash.into()));
+        let kind = token_kind(state, token, permission::with_muster(token.allows.clone(), false), TokenProof::Secret(hash.into()));
         Some(Self::new(Actor::new(format!("token:{}", token.name)), kind))
     }
 
@@ -76,7 +76,8 @@ impl Principal {
         if !has_standing(state, &actor) {
             return Err(format!("{name} has left the organisation of this mesh; another operator must send the request"));
         }
-        let allows = token.allows.iter().copied().filter(|verb| !is_responder || RESPONDER_VERBS.contains(verb)).collect();
+        let mut allows = permission::with_muster(token.allows.clone(), false);
+        allows.retain(|verb| !is_responder || RESPONDER_VERBS.contains(verb));
         Ok(Self::new(actor, token_kind(state, token, allows, TokenProof::ControlPlane { is_responder })))
     }
 
@@ -159,6 +160,7 @@ impl Principal {
         let is_covered = |verb: Verb, place: &Place| match verb {
             Verb::Kiosk => has(Verb::Start, place),
             Verb::Watchlist => has(Verb::Lockdown, place),
+            Verb::Muster => has(Verb::View, place),
             _ => false,
         };
         let mut needed = verbs.flat_map(|verb| places.iter().map(move |place| (*verb, place.clone())));

@@ -217,11 +217,18 @@ impl Run {
             let exchange = self.connections.send_unpaced(connection, connector, &request, &[], Instant::now() + PAGE_TIMEOUT).await;
             let exchange = exchange.map_err(|error| Stop::Problem(error.problem().detail.as_deref().unwrap_or_default().into()))?;
             let (status, pause) = (exchange.answer.status, exchange.retry_after_ms.map(Duration::from_millis));
-            let (feed, position, filter) = (feed.clone(), context.clone(), connection.filters.get(&self.name.1).cloned());
+            let (mut feed, position, filter) = (feed.clone(), context.clone(), connection.filters.get(&self.name.1).cloned());
+            if self.group.state().read().rules().roles_need_their_source() {
+                feed.separate_departments().map_err(Stop::Problem)?;
+            }
+            let declared = connection.clone();
             // A large page takes seconds, which a thread of the runtime owes to doors.
             let read = tokio::task::spawn_blocking(move || {
                 let mut page = feed.read(&exchange.answer, &position)?;
                 filter.iter().try_for_each(|filter| page.filter(filter))?;
+                if feed.feed.into.is_some() {
+                    page.name_role_sources(&declared);
+                }
                 Ok(page)
             });
             let FeedFailure { failure, message } = match read.await.map_err(|error| Stop::Problem(error.to_string()))? {

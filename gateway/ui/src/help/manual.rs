@@ -37,7 +37,7 @@ const READERS: [(&[Verb], &str); 13] = [
     (&[Verb::Start], "For reception"),
     (&[Verb::Audit], "For auditors"),
     (&[Verb::View, Verb::Invite], "For reception"),
-    (&[Verb::View, Verb::Approve], "For fire wardens"),
+    (&[Verb::Muster], "For fire wardens"),
     (&[Verb::Invite], "For hosts"),
     (&[Verb::Kiosk], "For reception"),
 ];

@@ -131,7 +131,7 @@ fn the_contents_begin_with_the_guides_for_the_role_of_the_reader() {
         (&Verb::ALL, "operations.md"),
         (&[View, People], "access.md"),
         (&[View, Start, Approve, Passes, Open, Lockdown, Watchlist], "guards.md"),
-        (&[View, Approve], "muster.md"),
+        (&[View, Approve, Verb::Muster], "muster.md"),
         (&[View, Start, Approve, Passes], "visits.md"),
         (&[Approve, Invite], "hosts.md"),
         (&[Kiosk], "visits.md"),

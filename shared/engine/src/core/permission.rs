@@ -10,9 +10,9 @@ use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The roles that every mesh has. Declaring a role with the same name replaces it.
+/// The roles that every mesh has. Declaring a role with the same name replaces it. [`with_muster`] adds the roll call.
 const DEFAULT_ROLES: [(&str, &str, &[Verb]); 10] = [
-    ("operator", "Operator", &Verb::ALL),
+    ("operator", "Operator", OPERATOR_VERBS),
     ("guard", "Guard", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes, Verb::Open, Verb::Lockdown, Verb::Watchlist]),
     ("fire-warden", "Fire warden", &[Verb::View, Verb::Approve]),
     ("reception", "Reception", &[Verb::View, Verb::Start, Verb::Approve, Verb::Passes]),
@@ -23,6 +23,11 @@ const DEFAULT_ROLES: [(&str, &str, &[Verb]); 10] = [
     ("auditor", "Auditor", &[Verb::View, Verb::Audit, Verb::Export]),
     ("display", "Display", &[Verb::View]),
 ];
+
+/// All but the last one, [`Verb::Muster`], which earlier builds do not know.
+const OPERATOR_VERBS: &[Verb] = Verb::ALL.split_at(16).0;
+/// The roles whose job includes the roll call.
+const WARDENS: [&str; 2] = ["fire-warden", "guard"];
 
 /// Splits `guard@hq` into the role and the building for which it is given. Whether the building exists is not checked.
 pub fn assignment(text: &str) -> (&str, Option<&str>) {
@@ -119,7 +124,18 @@ pub fn role(state: &State, name: &str) -> Role {
 }
 
 fn plain_role(state: &State, name: &str) -> Role {
-    state.roles.get(name).cloned().unwrap_or_else(|| default_role(name))
+    let role = state.roles.get(name).cloned().unwrap_or_else(|| default_role(name));
+    Role { allows: with_muster(role.allows, WARDENS.contains(&meaning(state, name).0)), ..role }
+}
+
+/// Adds [`Verb::Muster`] to `view` and `approve` for a fire warden or a guard, and for whoever may lock a building down. Their roles and
+/// tokens may have been written before that permission existed, and applying such a file again must not leave a fire without a roll call.
+pub fn with_muster(mut allows: Vec<Verb>, is_warden: bool) -> Vec<Verb> {
+    let is_chosen = is_warden || allows.contains(&Verb::Lockdown);
+    if is_chosen && allows.contains(&Verb::View) && allows.contains(&Verb::Approve) && !allows.contains(&Verb::Muster) {
+        allows.push(Verb::Muster);
+    }
+    allows
 }
 
 /// What `name` allows while no such role is declared. Four-eyes control compares with it in `apply`, so another default needs a semantics
@@ -352,6 +368,27 @@ mod tests {
             assert!(decide_for(&state, &["operator"], verb, &Place::Everywhere).is_ok());
             assert_eq!(Verb::parse(verb.as_str()), Some(verb));
         }
+    }
+
+    #[test]
+    fn only_wardens_guards_and_whom_an_operator_has_chosen_take_the_roll_call() {
+        use Verb::{Approve, Lockdown, Muster, Start, View};
+        let mut state = company(&[]);
+        let declared: [(&str, &[Verb]); 4] = [
+            ("fire-warden-hq", &[View, Approve]),
+            ("manager", &[View, Start, Approve]),
+            ("marshal", &[View, Muster]),
+            ("security", &[View, Approve, Lockdown]),
+        ];
+        for (name, allows) in declared {
+            state.roles.insert(name.into(), Role { name: name.into(), title: "".into(), allows: allows.to_vec(), sites: vec!["hq".into()] });
+        }
+        let at = |site: &str| -> Vec<String> {
+            let names = roles(&state).into_iter().map(|role| role.name.to_string()).chain(["guard@plant".into(), "stores".into()]);
+            names.filter(|name| decide_for(&state, &[name], Muster, &Place::Site(SiteId::new(site))).is_ok()).collect()
+        };
+        assert_eq!(at("hq"), ["fire-warden", "fire-warden-hq", "guard", "marshal", "operator", "security"]);
+        assert_eq!(at("plant"), ["fire-warden", "guard", "operator", "guard@plant"]);
     }
 
     #[test]

@@ -38,7 +38,7 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
         return Err(ApiError::invalid(format!("invalid `state` `{unknown}`; use {known} or open")));
     }
     let site = SiteId::new(site);
-    let may_mark = principal.decide(&app.group.state().read(), Verb::Approve, &Place::Site(site.clone())).is_ok();
+    let may_mark = principal.decide(&app.group.state().read(), Verb::Muster, &Place::Site(site.clone())).is_ok();
     let Read { data: mut list, freshness } = whole_list(&app, &site).or_else(|error| list_of_mesh(&app, &site).ok_or(error))?;
     let matching = list.people.into_iter().filter(|person| query.matches(person));
     let people = matching
@@ -46,7 +46,7 @@ async fn show(app: App, principal: Principal, ShowRollCall { site, query }: Show
         .collect();
     (list.people, list.next) =
         pagination::cut(people, query.after.as_deref(), query.limit.unwrap_or(PEOPLE_LEN_MAX).clamp(1, PEOPLE_LEN_MAX))?;
-    list.may_mark = may_mark && !list.is_without_marks && !principal.is_responder();
+    list.may_mark = may_mark && !list.is_without_marks;
     Ok(Read { data: list, freshness })
 }
 

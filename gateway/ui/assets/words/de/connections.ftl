@@ -34,6 +34,7 @@ feed-skipped = Einträge, die nicht lesbar sind und ausgelassen wurden: { $count
 feed-skipped-other-name = Die Adresse gehört einer Person mit anderem Namen. Löschen Sie diese, wenn sie ausgeschieden ist, oder korrigieren Sie ihren Namen. Hat sie einen Ausweis oder eine Anmeldung, nennt eine Aufgabe beide Namen
 feed-skipped-numbers = dort geführt als
 feed-skipped-no-id = Ohne E-Mail-Adresse oder andere Kennung
+form-connections-roles-hint = Die Mitglieder einer Gruppe erhalten ihre Rollen. Schreiben Sie die Gruppe genau so, wie das andere System sie sendet. Für eine Abteilung schreiben Sie department:NAME.
 form-connections-chat_roles = Nachrichten für diese Rollen gehen in diesen Chat
 form-connections-chat_roles-hint = Gemeint sind Nachrichten, die Abläufe an eine Rolle senden. Alarme und Aufgaben bleiben in Spalla und in E-Mails.
 form-connections-secret_expires = Der Zugang gilt bis

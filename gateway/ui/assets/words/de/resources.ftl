@@ -157,6 +157,8 @@ permission-invite = Gäste einladen
 permission-invite-hint = Und nur diese Besuche sehen
 permission-kiosk = Als Tablet arbeiten
 permission-kiosk-hint = Gäste an- und abmelden, ohne sie zu sehen
+permission-muster = Anwesenheit am Sammelplatz prüfen
+permission-muster-hint = Andere markieren, anschreiben und die Prüfung beenden
 permission-watchlist = Beobachtungsliste führen
 permission-watchlist-hint = Lesen und ändern
 

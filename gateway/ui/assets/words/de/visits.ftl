@@ -112,6 +112,7 @@ done-work-too-late = Ihre Antwort zählt nicht: Die Frage war schon beantwortet 
 visit-arrived-without-id = Angekommen, ohne Ausweis
 verb-invite = eigene Gäste einladen
 verb-kiosk = Gäste an einem Tablet ein- und auschecken
+verb-muster = die Anwesenheit am Sammelplatz prüfen
 verb-watchlist = die Beobachtungsliste führen
 approval-recorded = Danke. Ihre Antwort ist gespeichert
 visit-open-early = Ausweis ab jetzt gültig machen

@@ -34,6 +34,7 @@ feed-skipped = Records that cannot be read and were left out: { $count }
 feed-skipped-other-name = The address belongs to a person with another name. Delete that person if they have left, or correct their name. If they have a badge or a login, a task has both names
 feed-skipped-numbers = listed there as
 feed-skipped-no-id = Without an e-mail address or another identifier
+form-connections-roles-hint = The members of a group get its roles. Write the group exactly as the other system sends it. For a department, write department:NAME.
 form-connections-chat_roles = Messages for these roles go to this chat
 form-connections-chat_roles-hint = These are the messages that flows send to a role. Alarms and tasks stay in Spalla and in e-mails.
 form-connections-secret_expires = The login is valid until

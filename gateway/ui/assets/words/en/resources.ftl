@@ -157,6 +157,8 @@ permission-invite = Invite guests
 permission-invite-hint = And see only these visits
 permission-kiosk = Act as a tablet
 permission-kiosk-hint = Check visitors in and out, and see none
+permission-muster = Take the roll call
+permission-muster-hint = Mark and message other people, and finish it
 permission-watchlist = Keep the watch list
 permission-watchlist-hint = Read and change it
 

@@ -112,6 +112,7 @@ done-work-too-late = Your answer did not count: the question was already answere
 visit-arrived-without-id = Arrived, without a document
 verb-invite = invite their own visitors
 verb-kiosk = check visitors in and out at a tablet
+verb-muster = take the roll call
 verb-watchlist = keep the watch list
 approval-recorded = Thank you. Your answer is recorded
 visit-open-early = Let the pass open now

@@ -168,7 +168,7 @@ fn the_default_roles_are_those_of_semantics_3() {
     let state = State::new(spalla_shared::id::GroupId::mesh());
     let line =
         |role: &resource::Role| format!("{}: {}", role.name, role.allows.iter().map(|verb| verb.as_str()).collect::<Vec<_>>().join(" "));
-    let lines: Vec<String> = permission::roles(&state).iter().filter(|role| &*role.name != "operator").map(line).collect();
+    let lines: Vec<String> = permission::roles(&state).iter().map(|role| line(&permission::default_role(&role.name))).collect();
     let expected = [
         "auditor: view audit export",
         "author: view start approve flows",
@@ -178,6 +178,7 @@ fn the_default_roles_are_those_of_semantics_3() {
         "guard: view start approve passes open lockdown watchlist",
         "host: approve invite",
         "kiosk: kiosk",
+        "operator: view start approve passes open lockdown devices flows people audit mesh connections export invite kiosk watchlist",
         "reception: view start approve passes",
     ];
     assert_eq!(lines, expected);

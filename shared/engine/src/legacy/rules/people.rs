@@ -38,6 +38,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// No connector reports a department as a group. Before, a department gave the roles of a group with its name.
+    pub fn roles_need_their_source(self) -> bool {
+        self.0 >= 4
+    }
+
     /// Commands carry the result of the guesses about who is the same person. Before, `apply` made them.
     pub fn guesses_precede_the_log(self) -> bool {
         self.0 >= 4
