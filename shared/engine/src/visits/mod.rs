@@ -18,6 +18,7 @@
 //! | `entry` | new visits |
 //! | `namesakes` | what a block means for other visits with that name |
 //! | `pass_code` | the short code of a pass |
+//! | `paused_flow` | the watch list while the flow stands still |
 //! | `copies` | between the mesh group and the group of the building |
 //! | `lost_visits` | what the building takes from those copies after a loss of data |
 
@@ -31,6 +32,7 @@ pub mod hours;
 pub mod lost_visits;
 pub mod namesakes;
 pub(crate) mod pass_code;
+mod paused_flow;
 mod queries;
 pub mod recognition;
 pub mod register;

@@ -63,6 +63,9 @@ pub(crate) fn reserve(context: &mut ApplyContext, count: usize) -> Result<(), Re
 /// Stores a visit with a journey, and `steps` that have happened to it.
 pub(crate) fn commit(context: &mut ApplyContext, id: &InstanceId, mut visit: Visit, steps: Vec<Step>) {
     let owns = is_building(context.state);
+    if owns {
+        super::paused_flow::suspend_unscreened_pass(context, id, &mut visit, &steps);
+    }
     visit.changed_at = context.now;
     let due = next_due(context.state, id, &visit).filter(|_| owns);
     let Some(journey) = visit.journey.as_deref_mut() else { return };

@@ -2,6 +2,7 @@
 
 mod lost_data;
 mod namesakes;
+mod paused_flow;
 mod remote_check_out;
 
 use super::hours::Hours;

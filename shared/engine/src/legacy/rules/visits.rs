@@ -24,6 +24,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// A pass loses its doors if its visitor must be screened while the flow stands still. Before, it kept them until the flow went on.
+    pub fn screens_without_the_flow(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An erasure names a person by their ids, and reaches the outbox and the log. Before, every text of the person selected what was
     /// deleted.
     pub fn erases_exactly(self) -> bool {
