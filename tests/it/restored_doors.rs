@@ -5,13 +5,80 @@ use crate::isolated_site::{wait_mirrored, wait_replicas_equal};
 use crate::many_sites::wait_for;
 use crate::pages::wait_for_default_flows;
 use crate::site_groups::group_members;
-use crate::{PROGRAM, SITES};
+use crate::{PROGRAM, SITES, stub_system};
 use serde_json::{Value, json};
+use spalla_broker::client::{ClientConfig, ClientTls, Version};
+use spalla_node::config::{DevicesTls, TlsFiles};
 use spalla_shared::device::{CommandPayload, Format};
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;
 use spalla_tests::{Api, Device, Mesh, Node, until};
 use std::os::unix::fs::PermissionsExt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+/// Without a restore, its next run is a day away.
+const HRMS: &str = "
+kind: connector
+name: hr
+version: 1
+parameters: { url: { title: Address } }
+base: '{url}'
+feeds:
+  people: { every: P1D, request: { path: /people }, records: '.[]', map: ., deleted: .gone, full_sync_every: P1D, max_deletions_percent: 50, into: person }
+---
+{ kind: connection, name: hrms, connector: hr, parameters: { url: 'http://ADDRESS' }, feeds: [ people ] }
+";
+
+fn init_with_tls(port: u16) -> Mesh {
+    let mesh = Mesh::init(PROGRAM, &["hq"]);
+    mesh.configure(0, |config| {
+        let [certificate, key] = ["devices.pem", "devices.key"].map(|name| config.file.with_file_name("tls").join(name));
+        let files = TlsFiles { certificate, key, client_ca: None, client_required: false, client_crl: None };
+        config.devices.tls = Some(DevicesTls { listen: Some(([127, 0, 0, 1], port).into()), websocket: None, files });
+    });
+    mesh
+}
+
+#[tokio::test]
+async fn after_a_restore_a_reader_with_tls_opens_its_door_and_no_leaver_returns_unnoticed() {
+    let has_left = Arc::new(AtomicBool::new(false));
+    let reported = has_left.clone();
+    let address = stub_system::start(move |_| Some(json!([{ "id": "tom", "gone": reported.load(Relaxed) }, { "id": "vera" }]))).await;
+    let port = spalla_demo::ports::free_block(1).expect("a free port");
+    let mut old = init_with_tls(port);
+    old.start_all();
+    old.wait_ready().await;
+    let mut logins = declare_entrances(&old, &[0]).await.remove(0);
+    let node = &old.nodes[0];
+    let people = [card_holder("anna", 1001), card_holder("ben", 1002), card_holder("cem", 1003), HRMS.replace("ADDRESS", &address)];
+    node.api.declare(&people.join("\n---\n")).await;
+    wait_for(&node.api, "/resources/person/tom", |tom| tom["id"] == "tom").await;
+    wait_mirrored(&old, "hq", &[0]).await;
+    let [backup, newer] = ["mesh.backup", "newer.backup"].map(|name| old.ca_folder().with_file_name(name).display().to_string());
+    json_output(&node.cli_async(&["backup", "--out", &backup, "--json"]).await);
+    node.api.declare("{ kind: person, id: ben, active: false }").await;
+    assert_eq!(node.api.post_with_retry("/blocks", &json!({ "person": "cem", "reason": "theft" })).await.status, 200);
+    json_output(&node.cli_async(&["backup", "--out", &newer, "--json"]).await);
+    old.kill_all();
+    has_left.store(true, Relaxed);
+
+    let mut new = init_with_tls(port);
+    let restored = json_output(&new.nodes[0].cli_async(&["restore", &backup, "--reason", "fire", "--json"]).await);
+    assert_eq!(restored["returning_access"], json!(["Holder ben (ben) has left", "Holder cem (cem) is blocked"]));
+    new.start_all();
+    new.wait_ready().await;
+    let node = &new.nodes[0];
+    wait_for(&node.api, "/resources/person/tom", |tom| tom["active"] == false).await;
+    (logins.door.port, logins.reader.port) = (node.devices_port, node.devices_port);
+    let mut entrance = Entrance::connect(&node.api, &logins).await;
+    entrance.reader.client.disconnect().await;
+    let tls = ClientTls { ca_pem: std::fs::read(old.ca_folder().join("devices-ca.pem")).expect("the old authority"), identity_pem: None };
+    entrance.reader =
+        Device::start_connecting_with(&logins.reader, ClientConfig { tls: Some(tls), port, ..logins.reader.config(Version::V5) });
+    entrance.reader.wait_connected().await;
+    present_until_open(&mut entrance, &json!({ "card": "1001" })).await;
+}
 
 #[tokio::test]
 async fn cards_open_at_any_site_however_often_the_lost_gateway_had_started() {

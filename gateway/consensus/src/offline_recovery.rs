@@ -166,15 +166,35 @@ impl OfflineGroup {
 
 /// Changes the state in a snapshot from a backup, of which there is no replica yet.
 pub async fn edit_snapshot(group: &GroupId, encoded: Bytes, edit: impl FnOnce(&mut State) + Send + 'static) -> Result<Bytes, StartError> {
-    let edited = on_deep_stack(move || {
+    let encode = move |snapshot: &EncodedSnapshot, mut state: State| {
+        edit(&mut state);
+        Ok(encode_snapshot(&decode_meta(snapshot)?, &state.to_bytes()).bytes().clone())
+    };
+    decode_snapshot(group, encoded, encode).await
+}
+
+/// Returns what `read` makes of the state in a snapshot from a backup.
+pub async fn read_snapshot<T: Send + 'static>(
+    group: &GroupId,
+    encoded: Bytes,
+    read: impl FnOnce(State) -> T + Send + 'static,
+) -> Result<T, StartError> {
+    decode_snapshot(group, encoded, move |_, state| Ok(read(state))).await
+}
+
+async fn decode_snapshot<T: Send + 'static>(
+    group: &GroupId,
+    encoded: Bytes,
+    read: impl FnOnce(&EncodedSnapshot, State) -> Result<T, String> + Send + 'static,
+) -> Result<T, StartError> {
+    let result = on_deep_stack(move || {
         let snapshot = EncodedSnapshot::check(encoded)?;
         let mut state = State::from_bytes(&snapshot.state()).map_err(|error| error.to_string())?;
         state.rebuild_plans(spalla_shared::semantics::VERSION)?;
-        edit(&mut state);
-        Ok::<_, String>(encode_snapshot(&decode_meta(&snapshot)?, &state.to_bytes()).bytes().clone())
+        read(&snapshot, state)
     });
     let fail = |reason| StartError::Group { group: group.clone(), reason: format!("cannot use the snapshot in the backup: {reason}") };
-    edited.await.unwrap_or_else(|error| Err(error.to_string())).map_err(fail)
+    result.await.unwrap_or_else(|error| Err(error.to_string())).map_err(fail)
 }
 
 /// Stores a snapshot from a backup in the data folder `data` of a stopped gateway. The voters of a site group no longer exist: the group has

@@ -33,8 +33,8 @@ pub struct RestoreArgs {
     /// File with the private key of an encrypted backup, as `age-keygen` writes it.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// The folder `mesh-ca` of the old mesh, whose key decrypts its secrets, such as the password of the mail server. Default: the one next to
-    /// the backup, or next to the folder of the gateway.
+    /// The folder `mesh-ca` of the old mesh, whose key decrypts its secrets, such as the password of the mail server, and whose authority
+    /// devices trust. Default: the one next to the backup, or next to the folder of the gateway.
     #[arg(long, value_name = "DIR")]
     ca: Option<PathBuf>,
 }
@@ -135,11 +135,13 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
     let (file, missing) = (&backups.main, backups.missing_sites());
     let erasures = backup::KnownErasures::of(file, args.key_file.as_deref())?;
     let request = RecoveryRequest { reason: args.reason.clone(), by };
-    let recovered = runtime()?.block_on(backup::restore(&config, &backups, &erasures, &authority, request))?;
+    let restored = runtime()?.block_on(backup::restore(&config, &backups, &erasures, &authority, request))?;
+    let recovered = &restored.mesh;
     if json {
         output::json(
             &json!({ "node": config.node, "index": recovered.at.index, "audit_records": recovered.audit_records, "erased": recovered.erased,
-                "erasures_until": erasures.until, "unreadable_backups": erasures.unreadable, "lost_secrets": recovered.lost_secrets,
+                "erasures_until": erasures.until, "unreadable_backups": erasures.unreadable, "lost_secrets": restored.lost_secrets,
+                "identity": restored.identity, "returning_access": restored.returning_access,
                 "missing_sites": missing, "further_sites": backups.further_sites(), "manifest": file.manifest }),
         );
         return Ok(ExitCode::SUCCESS);
@@ -168,7 +170,7 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
     }
     outln!("Erasures are known up to {}, the newest backup in the folder. Repeat later ones with `spalla person erase`.", erasures.until);
     let (key, entered): (Vec<&str>, Vec<&str>) =
-        recovered.lost_secrets.iter().map(|name| &**name).partition(|name| *name == spalla_engine::state::badge::KEY_SECRET);
+        restored.lost_secrets.iter().map(|name| &**name).partition(|name| *name == spalla_engine::state::badge::KEY_SECRET);
     if !key.is_empty() {
         outln!(
             "warning: PINs and short codes do not work without the folder mesh-ca of the old mesh. Set them again, or empty the data folder \
@@ -192,7 +194,20 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
             names(missing)
         );
     }
+    if let Some(folder) = &restored.identity.devices_authority {
+        outln!("The certificate for devices is now from their authority in {}, so they trust this gateway.", folder.display());
+    }
+    for step in &restored.identity.steps {
+        outln!("warning: {step}");
+    }
+    outln!("Scripts that used the file api.token of the old gateway need that of this one.");
     outln!("warning: {ACCESS_RETURNS}");
+    if !restored.returning_access.is_empty() {
+        outln!("According to the newest backup in the folder, repeat at least these:");
+    }
+    for loss in &restored.returning_access {
+        outln!("  {loss}");
+    }
     outln!("{CALLS_WAIT}");
     outln!("Next: start the gateway, then add the others with `spalla mesh invite` and `spalla mesh join`.");
     Ok(ExitCode::SUCCESS)

@@ -31,7 +31,11 @@ const MIXTURES: [Mixture; 8] = [
         groups: MEMBER_OF,
         department: ".departmentNumber[0]",
     },
-    Mixture { released: "groups: [ $unit.descriptor, $unit.id | values ]", groups: "[ $unit.id | values ]", department: "$unit.descriptor" },
+    Mixture {
+        released: "groups: [ $unit.descriptor, $unit.id | values ]",
+        groups: "[ $unit.id | values ]",
+        department: "$unit.descriptor",
+    },
     Mixture { released: "groups: [ .department | select(. != null) ]", groups: "[]", department: ".department" },
     Mixture { released: "groups: [ .departmentName | values ]", groups: "[]", department: ".departmentName" },
     Mixture { released: "groups: [ .department_id | select(.) | .[1] ]", groups: "[]", department: "(.department_id // [])[1]" },
@@ -55,8 +59,10 @@ impl CompiledFeed {
     /// because the filter of a connection may read them.
     pub fn separate_departments(&mut self) -> Result<(), String> {
         let Some(Mixture { released, groups, department }) = self.feed.mixture() else { return Ok(()) };
-        let corrected = self.feed.map.replace(released, &format!("{released}, {APART}: {{ groups: ({groups}), department: ({department}) }}"));
-        let map = Expression::parse(&corrected).map_err(|error| format!("`map` reports departments as groups ({error}); update the connector"));
+        let corrected =
+            self.feed.map.replace(released, &format!("{released}, {APART}: {{ groups: ({groups}), department: ({department}) }}"));
+        let map =
+            Expression::parse(&corrected).map_err(|error| format!("`map` reports departments as groups ({error}); update the connector"));
         self.map = Some(map?);
         Ok(())
     }
@@ -123,7 +129,8 @@ mod tests {
                 }
                 let Some(Resource::Connector(connector)) = read(&text).unwrap().into_iter().next() else { panic!("{text}") };
                 let name = format!("{release}{}", connector.name);
-                let mut feed = CompiledConnector::new(&connector).unwrap().feeds.into_values().find(|feed| feed.feed.into.is_some()).unwrap();
+                let mut feed =
+                    CompiledConnector::new(&connector).unwrap().feeds.into_values().find(|feed| feed.feed.into.is_some()).unwrap();
                 assert_eq!(feed.feed.mixes_departments_with_groups(), !release.is_empty(), "{name}");
                 feed.separate_departments().unwrap();
                 let example = &feed.feed.examples[0];

@@ -1,7 +1,8 @@
 //! Creates a backup of all groups and the history of this gateway, while it runs.
 
 use super::BackupError;
-use super::file::{BackupFile, ERASURES, FILES, FORMAT, GroupEntry, Manifest, Part, SECRETS};
+use super::file::{BackupFile, ERASURES, FILES, FORMAT, GroupEntry, IDENTITY, Manifest, Part, SECRETS};
+use super::identity::GatewayIdentity;
 use super::restore::check_history;
 use crate::config::Config;
 use crate::declare::person_erasure::Erasures;
@@ -134,6 +135,7 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
     if let Some(secrets) = mesh.map(|mesh| mesh.state.export_secrets()).filter(|secrets| !secrets.is_empty()) {
         files.push(write_part(path, SECRETS, &secrets)?);
     }
+    files.push(write_part(path, IDENTITY, &GatewayIdentity::of(config))?);
     let used = used_files(&snapshots);
     if !used.is_empty() {
         let packed = path.with_file_name(FILES);

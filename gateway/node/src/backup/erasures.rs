@@ -14,6 +14,8 @@ pub struct KnownErasures {
     pub later: Vec<Erasure>,
     /// The time of the newest backup, RFC 3339. Later erasures are unknown.
     pub until: String,
+    /// The newest backup, if it is not the one that is restored.
+    pub(super) newest: Option<BackupFile>,
     /// Files that may list more, each with its problem.
     pub unreadable: Vec<String>,
 }
@@ -23,8 +25,17 @@ impl KnownErasures {
     pub fn of(backup: &BackupFile, key_file: Option<&Path>) -> Result<Self, super::BackupError> {
         let mut all = backup.erasures()?;
         let (own, until) = (all.values().cloned().collect(), backup.manifest.taken_at.clone());
-        let mut known = Self { own, later: Vec::new(), until, unreadable: Vec::new() };
+        let mut known = Self { own, later: Vec::new(), until, newest: None, unreadable: Vec::new() };
         let newer = newer_backups(backup, key_file, &mut known.unreadable);
+        for (_, path) in newer.iter().take(OPENED_MAX) {
+            match BackupFile::open(path, key_file) {
+                Ok(file) => {
+                    known.newest = Some(file);
+                    break;
+                }
+                Err(error) => known.unreadable.push(error.to_string()),
+            }
+        }
         let mut opened = 0;
         for (manifest, path) in newer {
             if manifest.parts.iter().any(|part| part.name == ERASURES) {
@@ -47,6 +58,8 @@ impl KnownErasures {
                 known.until = manifest.taken_at;
             }
         }
+        known.unreadable.sort();
+        known.unreadable.dedup();
         known.later.sort_by_key(|erasure| erasure.at);
         Ok(known)
     }

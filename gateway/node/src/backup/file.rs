@@ -20,6 +20,8 @@ const MAGIC: &[u8; 8] = b"SPALLABK";
 pub const FORMAT: u32 = 1;
 /// The part with the list of people who were erased, if there are any. JSON.
 pub const ERASURES: &str = "erasures";
+/// The part that describes what devices and other systems know of the gateway. JSON.
+pub const IDENTITY: &str = "identity";
 /// Name of the part with the encrypted secrets of the mesh.
 pub const SECRETS: &str = "secrets";
 /// Name of the part with the files that the state names, if there are any.
@@ -201,15 +203,21 @@ impl BackupFile {
 
     /// The people who had been erased when the backup was made.
     pub(super) fn erasures(&self) -> Result<BTreeMap<Arc<str>, Erasure>, BackupError> {
-        if !self.manifest.parts.iter().any(|part| part.name == ERASURES) {
-            return Ok(BTreeMap::new());
+        Ok(self.read_json(ERASURES)?.unwrap_or_default())
+    }
+
+    /// `None`: the backup has no such part.
+    pub(super) fn read_json<T: serde::de::DeserializeOwned>(&self, name: &str) -> Result<Option<T>, BackupError> {
+        if !self.manifest.parts.iter().any(|part| part.name == name) {
+            return Ok(None);
         }
         let fail = |error| BackupError::File { path: std::env::temp_dir(), error };
         let folder = tempfile::tempdir().map_err(fail)?;
-        let file = folder.path().join(ERASURES);
-        self.extract(ERASURES, &file)?;
-        let list = serde_json::from_slice(&std::fs::read(&file).map_err(fail)?);
-        list.map_err(|error| BackupError::Damaged { path: self.origin().to_owned(), reason: format!("cannot parse the erasures: {error}") })
+        let file = folder.path().join(name);
+        self.extract(name, &file)?;
+        let content = serde_json::from_slice(&std::fs::read(&file).map_err(fail)?).map(Some);
+        content
+            .map_err(|error| BackupError::Damaged { path: self.origin().to_owned(), reason: format!("cannot parse the {name}: {error}") })
     }
 
     pub fn group(&self, group: &GroupId) -> Result<&GroupEntry, BackupError> {

@@ -2,6 +2,8 @@
 //! no gateway is running. Both operations are recorded in the audit trail.
 
 use super::file::FILES;
+use super::identity::{GatewayIdentity, KeptIdentity};
+use super::returning_access::Access;
 use super::secrets::{AuthorityFolder, BackupSecrets};
 use super::unfinished::{refuse_unfinished_restore, while_marked};
 use super::{BackupError, BackupFile, BackupSet, GroupEntry, KnownErasures};
@@ -11,7 +13,7 @@ use spalla_broker::clock::wall_now;
 use spalla_consensus::offline_recovery::{self, RecoveryPoint, Survivor};
 use spalla_consensus::{Engine, RecordSink};
 use spalla_engine::Command;
-use spalla_engine::command::{CallsCommand, MemberCommand};
+use spalla_engine::command::{CallsCommand, FeedCommand, MemberCommand};
 use spalla_engine::erasure::erase_before_restore;
 use spalla_engine::mesh::incarnation::restore_gap;
 use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, copy_groups, verify_audit};
@@ -43,8 +45,16 @@ pub struct RecoveredMesh {
     pub audit_records: u64,
     /// People who were erased again, because a newer backup lists them.
     pub erased: usize,
+}
+
+/// A mesh that continues from a backup, and what its operator must know.
+pub struct RestoredMesh {
+    pub mesh: RecoveredMesh,
     /// Names of the secrets that could not be decrypted, and must be entered again.
     pub lost_secrets: Vec<Arc<str>>,
+    pub identity: KeptIdentity,
+    /// The losses of access that a newer backup has, and the restore has undone.
+    pub returning_access: Vec<String>,
 }
 
 /// Restores `backups` into the empty data folder of `config`, which must be the only gateway of its mesh.
@@ -54,7 +64,7 @@ pub async fn restore(
     erasures: &KnownErasures,
     authority: &AuthorityFolder,
     request: RecoveryRequest,
-) -> Result<RecoveredMesh, BackupError> {
+) -> Result<RestoredMesh, BackupError> {
     request.check()?;
     let backup = &backups.main;
     let others = config.peers.gateways.iter().filter(|gateway| gateway.node != config.node).count();
@@ -82,14 +92,27 @@ pub async fn restore(
     let group = GroupId::mesh();
     check_audit(backup, &group)?;
     let secrets = BackupSecrets::read(backup, authority)?;
+    let identity = GatewayIdentity::read(backup)?;
+    let access = Access::read(backup, &erasures.later).await?;
+    let returning_access = match &erasures.newest {
+        Some(newest) => match Access::read(newest, &[]).await {
+            Ok(newer) => access.lost_in(&newer),
+            Err(error) => vec![format!("the newest backup cannot be compared: {error}")],
+        },
+        None => Vec::new(),
+    };
+    // Doors trust the people of the backup until their sources have been read.
+    let read_all = |(connection, feed)| Command::Feed(FeedCommand::Run { connection, feed, is_full: true, by: request.by.clone() });
+    let feed_runs: Vec<Command> = access.feeds.into_iter().map(read_all).collect();
     private_files::restrict_new_files();
     std::fs::create_dir_all(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
     let fill = async {
         extract_files(config, backups, [erasures.own.as_slice(), &erasures.later].concat()).await?;
-        recover_mesh(config, request, erasures.later.clone(), secrets.commands(config)?, restore_gap(wall_now())).await
+        let commands = secrets.commands(config)?.into_iter().chain(feed_runs).collect();
+        recover_mesh(config, request, erasures.later.clone(), commands, restore_gap(wall_now())).await
     };
-    let recovered = while_marked(&config.data, Box::pin(fill)).await?;
-    Ok(RecoveredMesh { lost_secrets: secrets.lost(), ..recovered })
+    let mesh = while_marked(&config.data, Box::pin(fill)).await?;
+    Ok(RestoredMesh { mesh, lost_secrets: secrets.lost(), identity: identity.restore(config, authority), returning_access })
 }
 
 /// Extracts the history and the snapshots of the groups. The voters of the site groups no longer exist: each site group continues from
@@ -182,7 +205,7 @@ async fn recover_mesh(
     config: &Config,
     request: RecoveryRequest,
     erasures: Vec<Erasure>,
-    secrets: Vec<Command>,
+    further: Vec<Command>,
     extra_gap: u64,
 ) -> Result<RecoveredMesh, BackupError> {
     let survivor = survivor(config)?;
@@ -199,7 +222,7 @@ async fn recover_mesh(
     let repeated = erasures.iter().map(|erasure| Command::Erase { erasure: erasure.clone(), by: request.by.clone() });
     // First, because the recovery ends effects, and their flows go on at once.
     let doubt = Command::Calls(CallsCommand::Restored);
-    let commands = [doubt, command].into_iter().chain(repeated).chain(secrets).collect();
+    let commands = [doubt, command].into_iter().chain(repeated).chain(further).collect();
     let group = GroupId::mesh();
     let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), extra_gap, sink).await?;
     // Before the gateway answers its first request.
@@ -211,7 +234,7 @@ async fn recover_mesh(
     }
     drop(history);
     match verify_audit(&config.data.join(FILE_NAME), &group)? {
-        Verification::Verified { count, .. } => Ok(RecoveredMesh { at, audit_records: count, erased, lost_secrets: Vec::new() }),
+        Verification::Verified { count, .. } => Ok(RecoveredMesh { at, audit_records: count, erased }),
         Verification::Broken { seq, reason } => Err(BackupError::Failed(format!(
             "the mesh is recovered, but its audit trail is broken at record {seq} ({reason}): earlier records are lost or were changed"
         ))),

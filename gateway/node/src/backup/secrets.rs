@@ -22,6 +22,15 @@ pub enum AuthorityFolder {
     Usual(Vec<PathBuf>),
 }
 
+impl AuthorityFolder {
+    pub(super) fn candidates(&self) -> &[PathBuf] {
+        match self {
+            Self::Named(folder) => std::slice::from_ref(folder),
+            Self::Usual(folders) => folders,
+        }
+    }
+}
+
 pub(super) struct BackupSecrets {
     stored: BTreeMap<Arc<str>, StoredSecret>,
     authority: Option<PrivateKey>,
@@ -30,7 +39,7 @@ pub(super) struct BackupSecrets {
 impl BackupSecrets {
     /// Changes nothing.
     pub fn read(backup: &BackupFile, folder: &AuthorityFolder) -> Result<Self, BackupError> {
-        let stored = stored_secrets(backup)?;
+        let stored: BTreeMap<Arc<str>, StoredSecret> = backup.read_json(SECRETS)?.unwrap_or_default();
         let fits = |key: &PrivateKey| stored.iter().any(|(name, stored)| key.open(name, &stored.sealed).is_some());
         let authority = match folder {
             AuthorityFolder::Usual(folders) => folders.iter().filter_map(|folder| read_key(folder).ok()).find(fits),
@@ -67,15 +76,4 @@ impl BackupSecrets {
 fn read_key(folder: &Path) -> Result<PrivateKey, BackupError> {
     let path = folder.join(AUTHORITY_KEY_FILE);
     PrivateKey::read(&path).map_err(|error| BackupError::File { path, error })
-}
-
-fn stored_secrets(backup: &BackupFile) -> Result<BTreeMap<Arc<str>, StoredSecret>, BackupError> {
-    if !backup.manifest.parts.iter().any(|part| part.name == SECRETS) {
-        return Ok(BTreeMap::new());
-    }
-    let folder = tempfile::tempdir().map_err(|error| BackupError::File { path: std::env::temp_dir(), error })?;
-    let path = folder.path().join(SECRETS);
-    backup.extract(SECRETS, &path)?;
-    let bytes = std::fs::read(&path).map_err(|error| BackupError::File { path, error })?;
-    serde_json::from_slice(&bytes).map_err(|error| BackupError::Failed(format!("cannot read the secrets in the backup: {error}")))
 }

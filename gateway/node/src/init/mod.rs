@@ -19,7 +19,7 @@ mod rotation;
 mod template;
 
 pub use certificates::CertificateAuthority;
-pub(crate) use device_tls::CA_FILE as DEVICES_CA_FILE;
+pub(crate) use device_tls::{CA_FILE as DEVICES_CA_FILE, CA_KEY_FILE as DEVICES_CA_KEY_FILE};
 pub use rotation::AuthorityRotation;
 
 use crate::config::{Gateway, Timing};

@@ -65,8 +65,7 @@ impl CertificateRequest {
             return Err(RenewalError::UnknownIssuer);
         }
         proof.verify_signature(Some(certificate.public_key())).map_err(|_| RenewalError::NoProof)?;
-        let names = certificate.subject_alternative_name().map_err(|error| RenewalError::Decode(error.to_string()))?;
-        let hosts = names.iter().flat_map(|names| &names.value.general_names).filter_map(host).collect();
+        let hosts = hosts_of(&self.certificate)?;
         let usage = certificate.extended_key_usage().map_err(|error| RenewalError::Decode(error.to_string()))?;
         let is_for = |client| usage.as_ref().is_some_and(|usage| if client { usage.value.client_auth } else { usage.value.server_auth });
         let purposes = [(false, ExtendedKeyUsagePurpose::ServerAuth), (true, ExtendedKeyUsagePurpose::ClientAuth)];
@@ -103,6 +102,14 @@ pub fn is_approved(authorities: &str, approval: &str, trusted: &str) -> Result<b
 /// Whether the first certificate in `certificate` was issued by one of the `authorities`. Both are PEM.
 pub fn was_issued_by(certificate: &str, authorities: &str) -> Result<bool, RenewalError> {
     is_issued_by(&parse(&decode(certificate)?)?, authorities)
+}
+
+/// The names and addresses for which the first certificate in `certificate` (PEM) is valid.
+pub fn hosts_of(certificate: &str) -> Result<Vec<String>, RenewalError> {
+    let pem = decode(certificate)?;
+    let certificate = parse(&pem)?;
+    let names = certificate.subject_alternative_name().map_err(|error| RenewalError::Decode(error.to_string()))?;
+    Ok(names.iter().flat_map(|names| &names.value.general_names).filter_map(host).collect())
 }
 
 /// When the first certificate in `certificate` (PEM) expires.

@@ -381,7 +381,9 @@ mod tests {
             ("security", &[View, Approve, Lockdown]),
         ];
         for (name, allows) in declared {
-            state.roles.insert(name.into(), Role { name: name.into(), title: "".into(), allows: allows.to_vec(), sites: vec!["hq".into()] });
+            state
+                .roles
+                .insert(name.into(), Role { name: name.into(), title: "".into(), allows: allows.to_vec(), sites: vec!["hq".into()] });
         }
         let at = |site: &str| -> Vec<String> {
             let names = roles(&state).into_iter().map(|role| role.name.to_string()).chain(["guard@plant".into(), "stores".into()]);

@@ -20,8 +20,11 @@ pub(super) fn suspend_unscreened_pass(context: &mut ApplyContext, id: &InstanceI
         return;
     }
     let new = &visit.visitor;
-    let is_another =
-        state.visits.get(id).map(|known| &known.visitor).is_some_and(|old| old.name != new.name || old.email != new.email || old.plate != new.plate);
+    let is_another = state
+        .visits
+        .get(id)
+        .map(|known| &known.visitor)
+        .is_some_and(|old| old.name != new.name || old.email != new.email || old.plate != new.plate);
     if !is_another && steps.iter().all(|step| step.kind != StepKind::Listed) {
         return;
     }
