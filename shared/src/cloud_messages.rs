@@ -219,7 +219,7 @@ pub struct ReportedMode {
 pub struct UnconfirmedDoor {
     pub id: String,
     pub title: String,
-    /// uncovered, wiring, offline, held, open, contact-offline, other-mode, pending, failed or unverifiable.
+    /// admitted, uncovered, wiring, offline, held, open, contact-offline, other-mode, pending, failed or unverifiable.
     pub reason: String,
 }
 

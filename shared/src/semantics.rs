@@ -77,6 +77,8 @@ pub const STAGED_DEPLOYS: u32 = 3;
 pub const STORED_FILES: u32 = 3;
 /// The command `RecordStandIn`.
 pub const STAND_INS: u32 = 3;
+/// Serious problems of the installation become work items.
+pub const PROBLEMS: u32 = 4;
 /// Commands carry the result of the guesses about who is the same person.
 pub const PLANS: u32 = 4;
 /// A grant and the contact of its door make a passage; the command `AntiPassback Confirm`.

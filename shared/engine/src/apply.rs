@@ -172,6 +172,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::People { change, reason, by } => requests::handle(context, change, reason, by),
         Command::Feed(command) => feed::handle(context, command),
         Command::ConnectionAlarm { alarm, is_raised } => connection_alarms::handle(context, alarm, *is_raised),
+        Command::ReportProblem { problem, is_raised } => crate::mesh::problems::handle(context, problem, *is_raised),
         Command::SkipEntry(skipped) => skipped_entry::handle(interpreter, skipped),
         Command::Erase { erasure, by } => erasure::handle(context, erasure, by),
         Command::ReportTimeOfDay { lead_ms, is_in_doubt } => crate::mesh::time_of_day::handle(context, *lead_ms, *is_in_doubt),

@@ -181,6 +181,11 @@ pub enum Command {
         alarm: ConnectionAlarm,
         is_raised: bool,
     },
+    /// The leader opens or withdraws the work item about a serious problem of the installation.
+    ReportProblem {
+        problem: Box<spalla_shared::health::Problem>,
+        is_raised: bool,
+    },
     /// An operator skips an entry that panics.
     SkipEntry(SkippedEntry),
     /// Erases a person everywhere. Accepted by the mesh group only.

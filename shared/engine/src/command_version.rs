@@ -32,6 +32,7 @@ impl Command {
                 changes.iter().map(|change| change.since()).max().unwrap_or(SECOND)
             }
             Self::ConnectionAlarm { .. } => spalla_shared::semantics::CONNECTOR_RULES,
+            Self::ReportProblem { .. } => spalla_shared::semantics::PROBLEMS,
             Self::GroupMembers { .. } => spalla_shared::semantics::DOORS,
             Self::WorkItem { action, .. } => match action {
                 WorkItemAction::Choose { .. } | WorkItemAction::Complete { .. } | WorkItemAction::Claim => BASELINE,

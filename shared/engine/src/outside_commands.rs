@@ -41,6 +41,11 @@ impl Command {
             Self::Identity(IdentityCommand::LogInWithProvider { name, .. }) => name.edit_texts(mark),
             Self::Identity(IdentityCommand::NameGroup { group: Some(group), .. }) => group.name.edit_texts(mark),
             Self::Muster(MusterCommand::Mark { marks, .. }) => marks.iter_mut().for_each(|new| new.name.edit_texts(mark)),
+            Self::ReportProblem { problem, .. } => {
+                let mut text = std::sync::Arc::<str>::from(problem.text.as_str());
+                text.edit_texts(mark);
+                problem.text = text.to_string();
+            }
             Self::People { change, .. } => change.edit_texts(mark),
             Self::Visit(command) => command.edit_texts(mark),
             Self::Deploy { resources, .. }

@@ -61,6 +61,9 @@ own_events! {
     FeedConfirmationNeeded "spalla.feed.confirmation-needed",
     LogEntrySkipped "spalla.log.entry-skipped",
     PresenceListFull "spalla.presence.list-full",
+    /// A serious problem of the installation has lasted for its patience. The subject is its key.
+    ProblemRaised "spalla.problem.raised",
+    ProblemEnded "spalla.problem.ended",
     /// A queue for another group is full, and has dropped events. Data: `{from, to, lost}`, with all that this queue has ever dropped.
     RelayOverflow "spalla.relay.overflow",
     AllClear "spalla.site.all-clear",

@@ -168,9 +168,10 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
     assert_eq!(controller.state().door_status, [3, 3, 3, 3]);
     controller.state().door_status[0] = 4;
     until("the door is locked again", async || (controller.state().door_status[0] == 3).then_some(())).await;
-    wait_unconfirmed(node, "hq/side uncovered, hq/unknown offline").await;
+    wait_unconfirmed(node, "hq/side admitted, hq/unknown offline").await;
+    assert!(node.api.get("/problems").await.text.contains("admitted-in-lockdown"));
     controller.state().lock_status[0] = 1;
-    wait_unconfirmed(node, "hq/front other-mode, hq/side uncovered, hq/unknown offline").await;
+    wait_unconfirmed(node, "hq/front other-mode, hq/side admitted, hq/unknown offline").await;
     controller.state().lock_status[0] = 0;
     let sends = controller.state().requests.iter().filter(|request| request.contains("RemoteControl/door/2")).count();
     assert_eq!(sends, 1, "the lockdown sends nothing to a door without `egress` that is shut");

@@ -133,8 +133,8 @@ pub struct DoorModeRow {
     pub title: String,
     /// The wanted mode: released, locked_down, unlocked or normal.
     pub mode: String,
-    /// Why the mode is not confirmed: uncovered, wiring, offline, held, open, contact-offline, other-mode, pending, failed or unverifiable.
-    /// Null if it is confirmed, or if the door is in normal operation.
+    /// Why the mode is not confirmed: admitted, uncovered, wiring, offline, held, open, contact-offline, other-mode, pending, failed or
+    /// unverifiable. Null if it is confirmed, or if the door is in normal operation.
     pub unconfirmed: Option<String>,
     /// gateway, device, wiring or none.
     pub lockdown_cover: String,

@@ -226,6 +226,9 @@ impl ReceivedEvent {
         if self.is_restored() {
             return Some(EndedAlarms { kind: "lost".into(), by: String::new() });
         }
+        if self.kind == OwnEvent::ProblemEnded.as_str() {
+            return Some(EndedAlarms { kind: OwnEvent::ProblemRaised.name().into(), by: String::new() });
+        }
         if self.kind == OwnEvent::TokenExpiryEnded.as_str() {
             return Some(EndedAlarms { kind: OwnEvent::TokenExpiring.name().into(), by: String::new() });
         }

@@ -5,6 +5,7 @@ pub mod connection_alarms;
 pub mod connectivity;
 pub mod incarnation;
 pub mod mirror_lag;
+pub mod problems;
 pub mod queries;
 pub(crate) mod receive;
 #[cfg(test)]

@@ -22,10 +22,15 @@ pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'stati
     if presence::is_entry(context.state, event) == Some(false) {
         return None;
     }
+    let is_in_lockdown = is_locked_down(context.state, &door, event.time);
+    if is_in_lockdown && context.state.rules().admissions_refute_lockdowns() {
+        let entered = context.state.door_opened_by(&door).unwrap_or(&door).clone();
+        modes::sync::record_admission(context, &entered);
+    }
     let (reason, kind) = if system::has_door(context.state, &door) && has_ended(context, &door, event) {
         ("ended-access", OwnEvent::EndedAccessUsed)
     } else {
-        is_locked_down(context.state, &door, event.time).then_some(("during-lockdown", OwnEvent::AdmittedDuringLockdown))?
+        is_in_lockdown.then_some(("during-lockdown", OwnEvent::AdmittedDuringLockdown))?
     };
     if context.state.group.site().is_some() {
         let fields = [("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))];

@@ -2,7 +2,8 @@
 
 use super::State;
 use super::work_item::WorkItem;
-use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::health::Problem;
+use spalla_shared::id::{InstanceId, SiteId, WorkItemId};
 
 impl State {
     /// The site of this group, of the visit that the instance handles, `$site`, the only site of its flow, that of the instance that
@@ -28,6 +29,13 @@ impl State {
 
     /// `None`: it belongs to the whole mesh, as a change of rules does.
     pub fn building_of_work_item(&self, item: &WorkItem) -> Option<SiteId> {
-        item.owner.instance().map_or_else(|| self.group.site(), |instance| self.building_of_instance(instance))
+        match item.owner.instance() {
+            Some(instance) => self.building_of_instance(instance),
+            None => self.group.site().or_else(|| self.problem_of_work_item(&item.id)?.site.clone()),
+        }
+    }
+
+    pub fn problem_of_work_item(&self, id: &WorkItemId) -> Option<&Problem> {
+        self.raised_problems.values().find(|problem| problem.work_item.as_ref() == Some(id))
     }
 }

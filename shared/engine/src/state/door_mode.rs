@@ -158,6 +158,9 @@ pub struct DoorStatus {
     pub alert: Alert,
     #[serde(default)]
     pub impact: Impact,
+    /// Its own controller has let somebody in during this lockdown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_admitted: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -286,6 +289,7 @@ impl DoorStatus {
             quick_connections: 0,
             alert: Alert::NotNeeded,
             impact: Impact::NothingSent,
+            has_admitted: false,
         }
     }
 }

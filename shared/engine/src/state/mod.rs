@@ -224,6 +224,9 @@ pub struct State {
     /// With the task that each has given to the operators.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub connection_alarms: Vec<(connection_alarm::ConnectionAlarm, WorkItemId)>,
+    /// Serious problems with the work item that each has got, by their key. They outlast a work item that somebody completes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub raised_problems: BTreeMap<String, spalla_shared::health::Problem>,
     pub pools: BTreeMap<Arc<str>, PoolState>,
 
     pub instances: BTreeMap<InstanceId, Arc<Instance>>,
@@ -450,6 +453,7 @@ impl State {
             connections: BTreeMap::new(),
             feeds: BTreeMap::new(),
             connection_alarms: Vec::new(),
+            raised_problems: BTreeMap::new(),
             pools: BTreeMap::new(),
             instances: BTreeMap::new(),
             effects: BTreeMap::new(),

@@ -86,6 +86,7 @@ doubt-uncovered = nur von Hand
 doubt-wiring = verdrahtet, ohne Rückmeldung
 doubt-offline = keine Verbindung
 doubt-held = von einem Ablauf gehalten
+doubt-admitted = hat jemanden eingelassen
 doubt-open = steht offen
 doubt-contact-offline = ihr Kontakt hat keine Verbindung
 doubt-other-mode = meldet einen anderen Zustand

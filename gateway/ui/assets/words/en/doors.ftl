@@ -86,6 +86,7 @@ doubt-uncovered = only by hand
 doubt-wiring = wired, without feedback
 doubt-offline = no connection
 doubt-held = held by a flow
+doubt-admitted = has let somebody in
 doubt-open = stands open
 doubt-contact-offline = its contact has no connection
 doubt-other-mode = reports another state

@@ -10,6 +10,8 @@ use spalla_shared::value::Value;
 /// Why a door has not confirmed its mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
+    /// Its own controller has let somebody in during this lockdown, whatever it has answered.
+    Admitted,
     /// Nothing puts the door into the mode.
     Uncovered,
     /// A circuit sets the mode, and no reading shows that it has.
@@ -34,6 +36,7 @@ pub enum Doubt {
 impl Doubt {
     pub fn as_str(self) -> &'static str {
         match self {
+            Self::Admitted => "admitted",
             Self::Uncovered => "uncovered",
             Self::Wiring => "wiring",
             Self::Offline => "offline",
@@ -53,6 +56,9 @@ pub(super) fn doubt(state: &State, door: Door, status: &DoorStatus) -> Option<Do
     let (mode, cover) = (status.mode, door.plan(status.mode).cover);
     let (is_lockdown, agrees) = (mode == DoorMode::LockedDown, status.observed == Some(Observation::Agrees));
     let unanswered = if status.answer == Some(Answer::Failed) { Doubt::Failed } else { Doubt::Pending };
+    if status.has_admitted {
+        return Some(Doubt::Admitted);
+    }
     if cover == Cover::None && mode != DoorMode::Normal {
         return Some(Doubt::Uncovered);
     }

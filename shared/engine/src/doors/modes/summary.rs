@@ -91,6 +91,12 @@ pub fn count_not_back(site: &State) -> usize {
     returning.filter(|status| status.alert == Alert::Raised || status.answer == Some(Answer::Failed)).count()
 }
 
+/// The doors of a site group that have let somebody in during their lockdown, with their titles.
+pub fn list_admitting(site: &State) -> impl Iterator<Item = (&DeviceId, &str)> {
+    let admitting = site.door_modes.doors.iter().filter(|(_, status)| status.has_admitted);
+    admitting.map(|(id, _)| (id, Door::find(site, id).map_or(id.as_str(), Door::title)))
+}
+
 /// Since when the whole building of a site group is locked down.
 pub fn locked_since(site: &State) -> Option<Timestamp> {
     if !site.rules().has_door_modes() {

@@ -166,6 +166,11 @@ pub(super) fn update(context: &mut ApplyContext, id: &DeviceId, change: impl FnO
     reconcile(context, id);
 }
 
+/// The controller of a door that is locked down has let somebody in. The door then confirms nothing until its mode changes.
+pub(crate) fn record_admission(context: &mut ApplyContext, id: &DeviceId) {
+    update(context, id, |_, status| status.has_admitted = status.mode == DoorMode::LockedDown);
+}
+
 /// The device has connected or disconnected, or its gateway has restarted.
 pub(crate) fn connection_changed(context: &mut ApplyContext, id: &DeviceId) {
     update(context, id, |context, status| {

@@ -296,7 +296,7 @@ impl Building {
         self.start("spalla/end-lockdown", r#"{"site":"hq","reason":"Over"}"#);
     }
 
-    fn event_of(&self, device: &str, kind: &str, data: &str) -> Event {
+    pub fn event_of(&self, device: &str, kind: &str, data: &str) -> Event {
         let id = self.group.state.applied.to_string().into();
         Event {
             id,

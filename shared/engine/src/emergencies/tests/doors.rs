@@ -233,6 +233,26 @@ fn the_all_clear_of_a_cut_off_building_locks_its_doors_also_in_a_lockdown() {
 }
 
 #[test]
+fn a_door_that_has_let_somebody_in_confirms_nothing_until_the_lockdown_ends() {
+    for (device, direction, expected) in [("door-1", "in", Some(Doubt::Admitted)), ("pad", "in", Some(Doubt::Admitted)), ("pad", "out", None)] {
+        let mut building = Building::new("room-lock");
+        building.declare("{ kind: profile, name: pad, version: 1, capabilities: [ { id: pad, type: reader, events: { admitted: {} } } ] }");
+        building.declare("{ kind: device, id: hq/pad, profile: pad, opens: hq/door-1 }");
+        building.lock_down();
+        assert_eq!(building.door(DOOR), (LockedDown, None));
+        let event = building.event_of(device, "spalla.device.admitted", &format!(r#"{{"direction":"{direction}"}}"#));
+        building.apply(Command::Site(SiteCommand::OfflineEvent { event, historical: false, access: None }));
+        building.disconnect(DOOR);
+        building.connect(DOOR);
+        assert_eq!(building.door(DOOR).1, expected, "{device} {direction}");
+        assert_eq!(building.summary().unconfirmed.len(), usize::from(expected.is_some()));
+        building.end_lockdown();
+        building.lock_down();
+        assert_eq!(building.door(DOOR), (LockedDown, None));
+    }
+}
+
+#[test]
 fn a_door_whose_contact_is_offline_confirms_no_lockdown() {
     let mut building = Building::new("room-lock");
     building.declare(&file("config/profiles/door-contact.yaml"));

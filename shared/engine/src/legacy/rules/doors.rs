@@ -46,6 +46,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// A door whose controller lets somebody in no longer confirms its lockdown. Before, that only raised an alarm.
+    pub fn admissions_refute_lockdowns(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A flow can open a door for responders during a lockdown. Before, the argument `responders` was ignored.
     pub fn opens_for_responders(self) -> bool {
         self.0 >= 3

@@ -148,6 +148,8 @@ table! {
     Site []: incarnation, switch_point, door_control, ledgers;
     // A presentation carries what the mesh group knows about its credential and its door, as an `AccessSnapshot`.
     Each []: credentials, grants, device_commands;
+    // A building raises its own problems only while the mesh group has no leader.
+    Each []: raised_problems;
     // The log and the gateways of a group.
     Each []:
         group, semantics, applied, clock, nodes, supported_semantics, declared_index, staged_deploys, skipped_entries, outbox, audit,
