@@ -30,8 +30,8 @@ const QUEUE_MAX: usize = 4;
 const PAUSE_TIME_MAX: Duration = Duration::from_secs(1);
 /// Time for the apply thread to finish the entries that it is applying.
 const PAUSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time between two attempts to write a snapshot while too many files are open.
-const OUT_OF_FILES_DELAY: Duration = Duration::from_secs(1);
+/// Time between two attempts to write a snapshot while too many files are open, or the disk is full.
+const SHORTAGE_DELAY: Duration = Duration::from_secs(1);
 
 pub struct StateMachine {
     pub view: Arc<StateView>,
@@ -231,7 +231,7 @@ impl RaftStateMachine<Types> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let snapshots = self.snapshots.clone();
-        let Some(snapshot) = retry_while_out_of_files(move || snapshots.newest()).await? else { return Ok(None) };
+        let Some(snapshot) = retry_during_shortage(move || snapshots.newest()).await? else { return Ok(None) };
         let meta = decode_meta(&snapshot).map_err(io::Error::other)?;
         Ok(Some(Snapshot { meta, snapshot }))
     }
@@ -266,20 +266,20 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
 
 async fn write_snapshot(snapshots: &SnapshotStore, index: u64, snapshot: &EncodedSnapshot) -> io::Result<()> {
     let (snapshots, snapshot) = (snapshots.clone(), snapshot.clone());
-    retry_while_out_of_files(move || snapshots.write(index, &snapshot)).await
+    retry_during_shortage(move || snapshots.write(index, &snapshot)).await
 }
 
-/// Runs `access` outside the async threads, again and again while this process or the machine has too many open files. Any other error
-/// stops the gateway; this one ends when connections are closed, and the log is complete without the snapshot.
-async fn retry_while_out_of_files<T: Send + 'static>(
+/// Runs `access` outside the async threads, again and again while this process or the machine has too many open files, or a full disk.
+/// Any other error stops the gateway; these end when connections are closed or space is freed, and the log is complete without the snapshot.
+async fn retry_during_shortage<T: Send + 'static>(
     access: impl Fn() -> Result<T, SnapshotError> + Clone + Send + 'static,
 ) -> io::Result<T> {
     loop {
         let result = tokio::task::spawn_blocking(access.clone()).await.map_err(io::Error::other)?;
         match result {
-            Err(error) if error.is_out_of_files() => {
-                tracing::warn!(%error, "too many open files; the snapshot will be retried. Raise the limit of open files of this service");
-                tokio::time::sleep(OUT_OF_FILES_DELAY).await;
+            Err(error) if error.is_shortage() => {
+                tracing::warn!(%error, "the snapshot will be retried; free some disk space, or raise the limit of open files of this service");
+                tokio::time::sleep(SHORTAGE_DELAY).await;
             }
             result => return result.map_err(io::Error::other),
         }
@@ -296,16 +296,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_snapshot_is_tried_again_when_too_many_files_are_open() {
+    async fn a_snapshot_is_tried_again_when_files_or_space_run_out() {
         let attempts = Arc::new(AtomicU32::new(0));
         let counted = attempts.clone();
-        let written = retry_while_out_of_files(move || match counted.fetch_add(1, Ordering::Relaxed) {
+        let written = retry_during_shortage(move || match counted.fetch_add(1, Ordering::Relaxed) {
             0 => fail(24),
             1 => fail(23),
+            2 => fail(28),
             _ => Ok(7),
         });
         assert_eq!(written.await.unwrap(), 7);
-        assert_eq!(attempts.load(Ordering::Relaxed), 3);
-        assert!(retry_while_out_of_files(|| fail(28)).await.is_err(), "a full disk is reported");
+        assert_eq!(attempts.load(Ordering::Relaxed), 4);
+        assert!(retry_during_shortage(|| fail(5)).await.is_err(), "a defective disk is reported");
     }
 }

@@ -3,6 +3,7 @@
 //! raft-engine panics if an fsync fails, and panics again while unwinding, which ends the process without a message to the operator. The
 //! log writer checks [`FsyncMonitor::failure`] after each write, before it reports anything as durable.
 
+use super::log_reserve::LogReserve;
 use super::zero_ahead::ZeroAhead;
 use raft_engine::env::{DefaultFileSystem, FileSystem, Handle, Permission};
 use std::io;
@@ -13,6 +14,7 @@ type Inner = <DefaultFileSystem as FileSystem>::Handle;
 
 pub(super) struct FsyncMonitor {
     inner: DefaultFileSystem,
+    reserve: LogReserve,
     failure: Arc<OnceLock<String>>,
 }
 
@@ -22,8 +24,8 @@ pub(super) struct MonitoredHandle {
 }
 
 impl FsyncMonitor {
-    pub fn new() -> Self {
-        Self { inner: DefaultFileSystem, failure: Arc::default() }
+    pub fn new(reserve: LogReserve) -> Self {
+        Self { inner: DefaultFileSystem, reserve, failure: Arc::default() }
     }
 
     /// The error of the first failed fsync. After it, the content of the disk is unknown: the kernel may have dropped the pages and report
@@ -43,7 +45,7 @@ impl FileSystem for FsyncMonitor {
     type Writer = ZeroAhead<<DefaultFileSystem as FileSystem>::Writer>;
 
     fn create<P: AsRef<Path>>(&self, path: P) -> io::Result<MonitoredHandle> {
-        Ok(self.monitored(self.inner.create(path)?))
+        Ok(self.monitored(self.reserve.retry_while_full(|| self.inner.create(&path))?))
     }
     fn open<P: AsRef<Path>>(&self, path: P, permission: Permission) -> io::Result<MonitoredHandle> {
         Ok(self.monitored(self.inner.open(path, permission)?))
@@ -62,7 +64,7 @@ impl FileSystem for FsyncMonitor {
         self.inner.new_reader(handle.inner.clone())
     }
     fn new_writer(&self, handle: Arc<MonitoredHandle>) -> io::Result<Self::Writer> {
-        self.inner.new_writer(handle.inner.clone()).map(ZeroAhead::new)
+        self.inner.new_writer(handle.inner.clone()).map(|writer| ZeroAhead::new(writer, self.reserve.clone()))
     }
 }
 
@@ -93,7 +95,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let config = Config { dir: folder.path().to_str().unwrap().into(), enable_log_recycle: false, ..Config::default() };
             let files = || std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path()).collect::<Vec<_>>();
-            let monitor = Arc::new(FsyncMonitor::new());
+            let monitor = Arc::new(FsyncMonitor::new(LogReserve::default()));
             let engine = Engine::open_with_file_system(config.clone(), monitor.clone()).unwrap();
             let mut batch = LogBatch::default();
             batch.put(7, b"vote".to_vec(), b"v1".to_vec()).unwrap();

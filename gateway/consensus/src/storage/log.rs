@@ -4,6 +4,7 @@
 //! After the first failed write, nothing more is written, because the content of the disk is unknown.
 
 use super::fsync_monitor::FsyncMonitor;
+use super::log_reserve::LogReserve;
 use super::lost_write_check::WriteCounter;
 use crate::fatal_error::Failure;
 use parking_lot::{Mutex, RwLock};
@@ -112,7 +113,7 @@ impl Log {
             ..Config::default()
         };
         std::fs::create_dir_all(&folder).map_err(|error| fail(error.to_string()))?;
-        let fsync_monitor = Arc::new(FsyncMonitor::new());
+        let fsync_monitor = Arc::new(FsyncMonitor::new(LogReserve::open(data)));
         let engine = catch_unwind(AssertUnwindSafe(|| Engine::open_with_file_system(config, fsync_monitor.clone())))
             .map_err(|_| {
                 fail(

@@ -6,6 +6,7 @@
 mod data_folder;
 mod fsync_monitor;
 mod log;
+mod log_reserve;
 mod lost_write_check;
 mod snapshot;
 mod zero_ahead;
@@ -26,7 +27,8 @@ fn replace_file(path: &Path, parts: &[&[u8]]) -> io::Result<()> {
     let part = folder.join(name);
     let mut file = File::create(&part)?;
     for bytes in parts {
-        file.write_all(bytes)?;
+        // On a full disk, the part would keep space that the log needs.
+        file.write_all(bytes).inspect_err(|_| drop(std::fs::remove_file(&part)))?;
     }
     file.sync_all()?;
     std::fs::rename(&part, path)?;

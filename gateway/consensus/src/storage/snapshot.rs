@@ -29,9 +29,9 @@ pub enum SnapshotError {
 }
 
 impl SnapshotError {
-    /// Whether this process or the machine has too many open files (EMFILE, ENFILE).
-    pub fn is_out_of_files(&self) -> bool {
-        matches!(self, Self::Io { source, .. } if matches!(source.raw_os_error(), Some(24 | 23)))
+    /// Whether this process or the machine has too many open files (EMFILE, ENFILE), or the disk is full (ENOSPC).
+    pub fn is_shortage(&self) -> bool {
+        matches!(self, Self::Io { source, .. } if matches!(source.raw_os_error(), Some(24 | 23 | 28)))
     }
 }
 

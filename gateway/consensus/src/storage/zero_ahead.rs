@@ -3,6 +3,7 @@
 //! raft-engine reserves its space with `fallocate`. The first write to each reserved block changes the file's metadata, and its fsync then
 //! waits for a second write, or for the journal that all files share.
 
+use super::log_reserve::LogReserve;
 use raft_engine::env::WriteExt;
 use std::io::{self, Seek, SeekFrom, Write};
 
@@ -11,6 +12,7 @@ const STEP_LEN: usize = 128 * 1024;
 
 pub(super) struct ZeroAhead<W> {
     inner: W,
+    reserve: LogReserve,
     /// Zeros stay within the reserved space, because raft-engine cuts off only that when it closes the file.
     reserved_to: u64,
     /// Everything before this offset was written, as data or as zeros.
@@ -18,8 +20,8 @@ pub(super) struct ZeroAhead<W> {
 }
 
 impl<W: Write + Seek> ZeroAhead<W> {
-    pub fn new(inner: W) -> Self {
-        Self { inner, reserved_to: 0, written_to: 0 }
+    pub fn new(inner: W, reserve: LogReserve) -> Self {
+        Self { inner, reserve, reserved_to: 0, written_to: 0 }
     }
 
     fn write_zeros_if_due(&mut self) -> io::Result<()> {
@@ -37,7 +39,7 @@ impl<W: Write + Seek> ZeroAhead<W> {
 
 impl<W: Write + Seek> Write for ZeroAhead<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let len = self.inner.write(bytes)?;
+        let len = self.reserve.retry_while_full(|| self.inner.write(bytes))?;
         self.write_zeros_if_due()?;
         Ok(len)
     }
@@ -63,6 +65,7 @@ impl<W: WriteExt> WriteExt for ZeroAhead<W> {
     fn allocate(&mut self, offset: usize, size: usize) -> io::Result<()> {
         self.inner.allocate(offset, size)?;
         self.reserved_to = (offset + size) as u64;
+        self.reserve.refill();
         Ok(())
     }
 }
@@ -76,7 +79,7 @@ mod tests {
     fn zeros_stay_ahead_of_the_appends_and_replace_none_of_them() {
         let reserved = 3 * STEP_LEN + 100;
         for append_len in [700, STEP_LEN - 1, STEP_LEN, STEP_LEN + 1, reserved + 1] {
-            let mut file = ZeroAhead { reserved_to: reserved as u64, ..ZeroAhead::new(Cursor::new(Vec::new())) };
+            let mut file = ZeroAhead { reserved_to: reserved as u64, ..ZeroAhead::new(Cursor::new(Vec::new()), LogReserve::default()) };
             let mut appended = 0;
             while appended < reserved {
                 file.write_all(&vec![7; append_len]).unwrap();
