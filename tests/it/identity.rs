@@ -132,7 +132,7 @@ async fn personal_tokens_and_codes_follow_their_creator_and_service_tokens_do_no
     declare("roles: [ operator ], active: false").await;
     assert_eq!((statuses(&own).await, statuses(&entra).await), ((401, 401), (200, 200)));
     let status = mesh.nodes[0].cli_async(&["status"]).await;
-    assert!(String::from_utf8_lossy(&status.stdout).contains("spalla token renew entra --new-secret"), "{status:?}");
+    assert!(String::from_utf8_lossy(&status.stdout).contains("knows the secret of the API token entra"), "{status:?}");
     let olga = Browser::log_in(local, "olga").await;
     assert!(
         olga.page("/settings").await.contains("&#x2f;settings&#x2f;tokens") && olga.page("/settings/tokens").await.contains("who has left")

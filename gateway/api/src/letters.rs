@@ -77,5 +77,7 @@ pub struct WorkDraft<'a> {
     pub title: &'a str,
     /// It asks to approve a change of rules.
     pub is_change: bool,
+    /// It is about this problem, which has texts in each language.
+    pub problem: Option<&'a spalla_shared::health::Problem>,
     pub link: &'a str,
 }

@@ -271,9 +271,7 @@ async fn write_snapshot(snapshots: &SnapshotStore, index: u64, snapshot: &Encode
 
 /// Runs `access` outside the async threads, again and again while this process or the machine has too many open files, or a full disk.
 /// Any other error stops the gateway; these end when connections are closed or space is freed, and the log is complete without the snapshot.
-async fn retry_during_shortage<T: Send + 'static>(
-    access: impl Fn() -> Result<T, SnapshotError> + Clone + Send + 'static,
-) -> io::Result<T> {
+async fn retry_during_shortage<T: Send + 'static>(access: impl Fn() -> Result<T, SnapshotError> + Clone + Send + 'static) -> io::Result<T> {
     loop {
         let result = tokio::task::spawn_blocking(access.clone()).await.map_err(io::Error::other)?;
         match result {

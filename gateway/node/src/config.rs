@@ -368,6 +368,9 @@ pub struct Notify {
     /// Sends messages to everybody with an e-mail address, in place of the mail server of the mesh. The webhook gets the others.
     #[serde(default)]
     pub mail: Option<ServerInFile>,
+    /// URL that gets a GET request every 20 s while the building of this gateway decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heartbeat: Option<String>,
 }
 
 #[cfg(test)]

@@ -30,6 +30,11 @@ pub(crate) fn has_mesh_secrets(mesh: &State) -> bool {
     require(mesh, MESH_SECRETS).is_ok()
 }
 
+/// The group keeps work items about problems. Before, gateways mail them without one.
+pub(crate) fn can_record_problems(group: &State) -> bool {
+    require(group, spalla_shared::semantics::PROBLEMS).is_ok()
+}
+
 /// The group can run the flows of the library, which have settings.
 pub(crate) fn can_run_ready_flows(mesh: &State) -> bool {
     require(mesh, SETTINGS).is_ok()

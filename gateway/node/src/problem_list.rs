@@ -5,6 +5,7 @@ use spalla_shared::health::Problem;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 /// The most severe ones are kept.
 const PROBLEMS_MAX: usize = 500;
@@ -12,6 +13,15 @@ const PROBLEMS_MAX: usize = 500;
 /// Cheap to clone.
 #[derive(Clone, Default)]
 pub struct ProblemList(Arc<Mutex<Option<Vec<Problem>>>>);
+
+/// What the sources of problems cannot find out anew each time.
+#[derive(Default)]
+pub struct Observations {
+    pub declared: Mutex<DeclaredProblems>,
+    pub is_heartbeat_failing: AtomicBool,
+    /// Expired audit records can only be deleted after their export.
+    pub needs_export: AtomicBool,
+}
 
 /// What was found in the declarations, so that they are searched again only after a change.
 #[derive(Default)]

@@ -1,16 +1,28 @@
 //! `spalla status`.
 
 use super::client::Client;
+use super::error::CliError;
 use super::output::{self, cell, outln};
 use anyhow::Result;
-use spalla_api::mesh::status::{GroupSummary, ShowGatewayStatus};
+use spalla_api::mesh::problems::ListProblems;
+use spalla_api::mesh::status::{GatewayStatus, GroupSummary, ShowGatewayStatus};
+use spalla_api::{ErrorCode, Read, Time};
+use spalla_shared::health::Problem;
 use std::process::ExitCode;
+
+#[derive(serde::Serialize)]
+struct StatusWithProblems<'a> {
+    #[serde(flatten)]
+    status: &'a Read<GatewayStatus>,
+    problems: Option<&'a [Problem]>,
+}
 
 pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     let body = client.call(ShowGatewayStatus {}).await?;
     output::warn_if_stale(&body.freshness);
+    let problems = list_problems(client).await?;
     if json {
-        output::json(&body);
+        output::json(&StatusWithProblems { status: &body, problems: problems.as_deref() });
         return Ok(ExitCode::SUCCESS);
     }
     let data = &body.data;
@@ -42,14 +54,6 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
         data.work_items_open,
         data.effects_open
     );
-    if data.devices.plain_mqtt_open {
-        outln!(
-            "warning: MQTT without TLS is open to the network, so passwords and QR codes can be recorded; see devices.listen in spalla.toml"
-        );
-    }
-    for token in &data.token_warnings {
-        super::token::warn(&token.name, token.expires_at, token.warning);
-    }
     outln!(
         "cloud uplink: {} events pending, {} of {} acknowledged, lease held by gateway {}",
         data.outbox.backlog,
@@ -58,7 +62,29 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
         cell(&data.outbox.lease_holder.as_ref().map(|lease| lease.node))
     );
     print_groups(&data.groups);
+    print_problems(problems.as_deref());
     Ok(ExitCode::SUCCESS)
+}
+
+/// `None` for a gateway of an older release.
+async fn list_problems(client: &Client) -> Result<Option<Vec<Problem>>> {
+    match client.call(ListProblems {}).await {
+        Ok(list) => Ok(Some(list.data)),
+        Err(error) if error.downcast_ref::<CliError>().is_some_and(|error| error.code() == ErrorCode::NotFound) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+fn print_problems(problems: Option<&[Problem]>) {
+    match problems {
+        None => outln!("problems: not known, because this gateway runs an older release; see `spalla mesh status`"),
+        Some([]) => outln!("problems: none"),
+        Some(all) => outln!("problems: {}", all.len()),
+    }
+    for problem in problems.unwrap_or_default() {
+        outln!("{}: {} (since {})", problem.severity.as_str(), cell(&problem.text), output::format_time(&Time(problem.since)));
+        outln!("  {}", cell(&problem.next_step));
+    }
 }
 
 /// Prints one row for each group with a replica on the gateway.

@@ -120,7 +120,7 @@ fn print_validity(expires_at: Time, pending: &[WorkItemId]) {
     }
 }
 
-pub(super) fn warn(name: &str, expires_at: Time, warning: TokenWarning) {
+fn warn(name: &str, expires_at: Time, warning: TokenWarning) {
     let (name, at) = (cell(&name), cell(&expires_at));
     let (problem, options) = match warning {
         TokenWarning::ExpiresSoon => (format!("expires at {at}"), ""),

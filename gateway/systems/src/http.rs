@@ -180,6 +180,13 @@ impl HttpClient {
         }
     }
 
+    /// Whether a GET request succeeds. The operator has configured `url`, so it may be a service of this machine.
+    pub async fn ping(&self, url: &str, until: Instant) -> bool {
+        let (Ok(url), Ok(client)) = (parse_url(url), self.build_client(false)) else { return false };
+        let call = Call { method: Method::GET, body: None, ..Call::repeatable_post(url, HeaderMap::new(), String::new()) };
+        send(client, &call, until).await.is_ok_and(|response| is_accepted(&response, false))
+    }
+
     async fn post(&self, webhook: &Webhook, key: &str, body: &Value, until: Instant) -> Result<(), Problem> {
         let url = parse_url(&webhook.url)?;
         let body = body.to_json();

@@ -3,7 +3,7 @@
 mod needs;
 
 use super::client::Client;
-use super::{PageError, Ui, flows};
+use super::{PageError, Ui, flows, problem_list};
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
@@ -16,6 +16,7 @@ use spalla_api::mesh::overview::{BuildingFigures, HourFigures, Overview, ShowOve
 use spalla_api::mesh::status::{GatewayStatus, ShowGatewayStatus, StartedGateway};
 use spalla_api::people::sessions::{Caller, KnownSite};
 use spalla_api::systems::connections::{ConnectionRow, ListConnections};
+use spalla_shared::health::{Problem, Severity};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::verb::Verb;
 
@@ -41,7 +42,6 @@ struct Building<'a> {
     /// `None`: they are not known, because the building does not answer, or this gateway is of release 0.1.0.
     figures: Option<&'a BuildingFigures>,
     alarms: usize,
-    doors_not_back: usize,
     /// People who are missing or need help.
     sought: usize,
     /// The higher, the more urgent; 0 if all is good.
@@ -65,30 +65,22 @@ async fn show(client: Client) -> Result<Response, PageError> {
     let mesh = client.call(ShowMeshStatus {}).await?.data;
     let overview = client.call_if_served(ShowOverview {}).await?.map(|overview| overview.data);
     let (incidents, connections) = (flows::incidents(&client).await?, connections(&client, &me).await?);
+    let problems = problem_list::read(&client).await?;
     let mut buildings = Vec::new();
     for site in me.sites.iter().filter(|site| !site.is_off_limits) {
         let started = status.data.nodes.iter().filter(|started| started.site.as_str() == site.name);
         let gateways = started.map(|started| gateway(started, &status.data, &mesh)).collect();
-        let is_cut_off = status.freshness.stale && status.data.site.as_str() == site.name;
-        buildings.push(building(&me, site, gateways, overview.as_ref(), is_cut_off));
+        buildings.push(building(&me, site, gateways, overview.as_ref(), &problems));
     }
     buildings.sort_by_key(|building| std::cmp::Reverse(building.trouble));
     let outside = status.data.nodes.iter().filter(|started| me.sites.iter().all(|site| started.site.as_str() != site.name));
     let witnesses: Vec<Gateway> = outside.map(|started| gateway(started, &status.data, &mesh)).collect();
     let cloud =
         status.data.gateway.get("cloud_connected").map(|up| json!({ "is_connected": *up > 0, "backlog": status.data.outbox.backlog }));
-    let needs = needs::list(&needs::Sources {
-        buildings: &buildings,
-        witnesses: &witnesses,
-        status: &status.data,
-        connections: &connections,
-        incidents: incidents.data.len(),
-        was_restored: overview.as_ref().is_some_and(|overview| overview.was_restored),
-    });
     let values = json!({
-        "needs": needs, "today": overview.as_ref().map(today), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,
+        "needs": needs::list(&buildings), "problems": problems,
+        "today": overview.as_ref().map(today), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,
         "connections": connections, "incidents": incidents, "is_stale": status.freshness.stale, "survival": mesh.survival,
-        "halted": mesh.groups.iter().filter_map(|group| group.halt.as_ref()).collect::<Vec<_>>(),
     });
     client.page("pages/buildings.html", values).await
 }
@@ -131,13 +123,20 @@ fn gateway<'a>(started: &'a StartedGateway, status: &GatewayStatus, mesh: &'a Me
     }
 }
 
-fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, all: Option<&'a Overview>, is_cut_off: bool) -> Building<'a> {
+fn building<'a>(
+    me: &Caller,
+    site: &'a KnownSite,
+    gateways: Vec<Gateway<'a>>,
+    all: Option<&'a Overview>,
+    problems: &[Problem],
+) -> Building<'a> {
     let id = SiteId::new(&site.name);
     let overviews: Vec<&SiteOverview> = gateways.iter().filter_map(|gateway| gateway.report?.site_overview.as_ref()).collect();
     let reachable = gateways.iter().any(|gateway| gateway.reachable);
-    let lacks_leader = gateways.iter().filter_map(|gateway| gateway.report).all(|report| report.lacks_site_leader);
-    // Release 0.1.0 does not report that.
-    let is_halted = reachable && (lacks_leader || overviews.is_empty() && gateways.iter().any(|gateway| !gateway.reachable));
+    let problems: Vec<&Problem> = problems.iter().filter(|problem| problem.site.as_ref() == Some(&id)).collect();
+    let count = |severity: Severity| problems.iter().filter(|problem| problem.severity == severity).count();
+    let is_cut_off = problems.iter().any(|problem| matches!(problem.kind.as_str(), "cut-off" | "no-leader"));
+    let is_halted = reachable && problems.iter().any(|problem| problem.kind == "no-decider");
     let figures = all.and_then(|all| all.buildings.get(&id)).filter(|_| reachable || gateways.is_empty());
     let is_locked_here = me.lockdowns.iter().any(|lockdown| lockdown.site.as_ref() == Some(&id));
     let locked = is_locked_here || me.lockdowns_elsewhere.contains(&id) || overviews.iter().any(|overview| overview.is_locked);
@@ -151,33 +150,18 @@ fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, al
     let is_evacuated = me.evacuations.iter().any(|evacuation| evacuation.site == id);
     let alarms_here = me.open_alarms.iter().filter(|alarms| alarms.site == id).map(|alarms| alarms.count).sum();
     let alarms = overviews.iter().map(|overview| overview.open_alarms).fold(alarms_here, usize::max);
-    let doors_not_back = overviews.iter().map(|overview| overview.doors_not_back).max().unwrap_or(0);
     let sought = overviews.iter().map(|overview| overview.sought).max().unwrap_or(0);
     let weighted = [
         (usize::from(is_cut_off), 2_000_000_000),
         (usize::from(!reachable || is_halted), 1_000_000_000),
         (usize::from(locked || modes.is_some() || is_evacuated), 100_000_000),
-        (alarms + doors_not_back + sought, 100_000),
-        (usize::from(gateways.iter().any(|gateway| !gateway.reachable)), 10_000),
-        (figures.map_or(0, |figures| figures.devices_offline), 10),
+        (alarms + sought, 100_000),
+        (count(Severity::Serious), 10_000),
+        (count(Severity::Warning), 10),
         (figures.map_or(0, |figures| figures.overstayed), 1),
         // Its alarms and lockdowns are not known.
         (usize::from(!site.is_local && overviews.is_empty()), 1),
     ];
     let trouble = weighted.into_iter().map(|(count, weight)| count.saturating_mul(weight)).fold(0, usize::saturating_add);
-    Building {
-        site,
-        gateways,
-        reachable,
-        is_cut_off,
-        is_halted,
-        locked,
-        modes,
-        is_evacuated,
-        figures,
-        alarms,
-        doors_not_back,
-        sought,
-        trouble,
-    }
+    Building { site, gateways, reachable, is_cut_off, is_halted, locked, modes, is_evacuated, figures, alarms, sought, trouble }
 }

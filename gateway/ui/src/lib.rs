@@ -64,6 +64,7 @@ mod people_import;
 mod people_invitations;
 mod person_roles;
 mod person_suggestions;
+mod problem_list;
 mod problems;
 mod qr;
 mod reports;

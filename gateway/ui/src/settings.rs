@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::{PageError, Ui, translations};
+use super::{PageError, Ui, problem_list, translations};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -18,7 +18,6 @@ use spalla_api::resources::apply::AppliedResources;
 use spalla_api::resources::declarations::{ListDocuments, ShowResource};
 use spalla_api::resources::pending_changes::{ChangeEffect, ListPendingChanges, PendingChangeRow, PendingResource};
 use spalla_api::resources::policies::ListPolicies;
-use spalla_api::systems::mail::ShowMail;
 use spalla_api::{PageQuery, Time};
 use spalla_shared::diff;
 use spalla_shared::id::{Actor, WorkItemId};
@@ -70,6 +69,7 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
     let policies = client.call(ListPolicies { query: PageQuery::default() }).await?.data;
     let permissions = client.me().await?.permissions;
     let mut values = json!({ "policies": policies, "pending": pending(client).await });
+    values["problems"] = json!(problem_list::read(client).await?);
     for (kind, verb) in COUNTED {
         let found = if permissions.contains(&verb) {
             client.call_optional(ListDocuments { kind: kind.into(), query: PageQuery::default() }).await.ok().map(|found| found.data)
@@ -86,7 +86,6 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
     }
     values["history"] = json!(client.call_optional(ShowHistory {}).await.ok().map(|found| found.data));
     if permissions.contains(&Verb::Mesh) {
-        values["mail"] = json!(client.call_optional(ShowMail {}).await.ok().map(|found| found.data));
         values["backups"] = json!(client.call_optional(ListBackups {}).await.ok().map(|found| found.data));
         values["ways"] = json!(client.call_optional(ShowLoginWays {}).await.ok().map(|found| found.data));
     }

@@ -91,6 +91,8 @@ fn load() -> Environment<'static> {
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));
     environment.add_filter("detail", |state: &State, value: Value| detail(&value, &zone(state)));
     environment.add_filter("work_text", |state: &State, title: &str| super::work_titles::translate(&language(state), title));
+    environment.add_filter("problem_text", |state: &State, problem: Value| write_problem(state, &problem).map(|(text, _)| text));
+    environment.add_filter("problem_step", |state: &State, problem: Value| write_problem(state, &problem).map(|(_, step)| step));
     environment.add_filter("id_in", spalla_api::records::names::id_in);
     environment.add_filter("segment", |text: &str| super::segment(text));
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
@@ -100,6 +102,13 @@ fn load() -> Environment<'static> {
     environment.add_filter("role_name", role_name);
     environment.add_filter("words", spalla_shared::diagram::sentence_case);
     environment
+}
+
+/// `problem`: a row of the list of problems, or `data.problem` of a work item.
+fn write_problem(state: &State, problem: &Value) -> Result<(String, String), Error> {
+    let problem = serde_json::to_value(problem).and_then(serde_json::from_value::<spalla_shared::health::Problem>);
+    let problem = problem.map_err(|error| Error::new(ErrorKind::InvalidOperation, format!("this is not a problem: {error}")))?;
+    Ok(super::problems::write(&language(state), &problem))
 }
 
 /// A value in the data of a record, as people read it: lists without brackets, and times as those of the building.

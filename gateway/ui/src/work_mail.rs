@@ -1,7 +1,7 @@
 //! The words of the mail about a work item.
 
 use super::translations::text as words;
-use super::{templates, work_titles};
+use super::{problems, templates, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::letters::WorkDraft;
@@ -12,10 +12,13 @@ const SUBJECT_LEN_MAX: usize = 120;
 pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let WorkDraft { language, organisation, building, link, .. } = *draft;
     let say = |key: &str| words(language, key, &[]);
-    let title = if draft.is_change { say("work-mail-change") } else { work_titles::translate(language, draft.title) };
+    let (title, hint, open) = match draft.problem.map(|problem| problems::write(language, problem)) {
+        Some((text, next_step)) => (text, next_step, say("need-show")),
+        None if draft.is_change => (say("work-mail-change"), say("work-mail-hint"), say("work-mail-link")),
+        None => (work_titles::translate(language, draft.title), say("work-mail-hint"), say("work-mail-link")),
+    };
     let subject = words(language, "work-mail-subject", &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
-    let (hint, open) = (say("work-mail-hint"), say("work-mail-link"));
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();
     let text = format!("{open}:\n{link}\n\n{title}\n\n{place}{hint}\n");
     let values = json!({

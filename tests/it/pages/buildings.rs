@@ -32,11 +32,14 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
         })
         .await
     };
-    wait_for(other, "All good").await;
+    // The disk of the machine that runs this test can be a problem too.
+    let calm = if api.get("/problems").await.text.contains("\"disk-") { "Needs attention" } else { "All good" };
+    wait_for(other, calm).await;
 
     // Numbers name nothing that the test of roles in other buildings could find.
     api.declare(&format!("{{ kind: person, id: ida, roles: [ guard@{own} ] }}")).await;
-    let overview = api.log_in("ida").await.get("/overview").await;
+    let ida = api.log_in("ida").await;
+    let overview = ida.get("/overview").await;
     let counted: Vec<&String> = overview.data()["buildings"].as_object().expect("buildings").keys().collect();
     assert_eq!(counted, [own], "a role ends at its building");
 
@@ -50,7 +53,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     let page = wait_for("R&amp;D", "One alarm").await;
     assert_eq!(between(&page, "<h2>", "</h2>"), "R&amp;D", "problems first");
     assert_eq!(page.matches("One alarm").count(), 2, "on top of every page, and at its building");
-    wait_for(other, "All good").await;
+    wait_for(other, calm).await;
 
     other_api.start_flow("it/alarm", &json!({})).await;
     let page = wait_for(other, "One alarm").await;
@@ -67,7 +70,10 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     mesh.nodes[there].kill();
     let page = wait_for(other, "No connection").await;
     assert!(!between(&page, &format!("<h2>{other}</h2>"), "</article>").contains("Devices working"), "nobody knows that");
-    assert!(between(&page, "id=\"needs\"", "</section>").contains("check the power and the network"), "{page}");
+    let needs = async || between(&gus.page("/buildings").await, "id=\"needs\"", "</section>").to_owned();
+    until("the next step is named", async || needs().await.contains("check the power and the network").then_some(())).await;
+    let seen_by_ida = ida.get("/problems").await;
+    assert!(seen_by_ida.data().as_array().expect("a list").iter().all(|problem| problem["site"] == own), "{}", seen_by_ida.text);
     let line = async || between(&gus.page("/my-work").await, "id=\"status-line\"", "</div>").to_owned();
     until("every page says what still works", async || line().await.contains("All other buildings answer.").then_some(())).await;
 }

@@ -37,7 +37,7 @@ use crate::effects::Connections;
 use crate::ingress::{ClientAuditBuffer, RecentCards};
 use crate::mesh::members::Members;
 use crate::mesh::secrets::badge_key::BadgeKey;
-use crate::problem_list::{DeclaredProblems, ProblemList};
+use crate::problem_list::{Observations, ProblemList};
 use crate::provisioning::system_codes::SystemCodes;
 use crate::webhooks::Webhooks;
 use axum::extract::Request;
@@ -92,7 +92,7 @@ pub struct App {
     pub write_login_mail: spalla_api::letters::LoginLetter,
     pub write_problem: spalla_api::letters::ProblemWriter,
     pub problems: ProblemList,
-    pub declared_problems: Arc<parking_lot::Mutex<DeclaredProblems>>,
+    pub observations: Arc<Observations>,
     pub started: Instant,
 }
 

@@ -387,6 +387,9 @@ impl Problems {
         {
             self.report("notify.webhook", format!("`{webhook}` is not a URL"), "use a URL that starts with https:// or http://");
         }
+        if config.notify.heartbeat.as_ref().is_some_and(|url| !url.starts_with("https://") && !url.starts_with("http://")) {
+            self.report("notify.heartbeat", "this is not a URL".to_owned(), "use a URL that starts with https:// or http://");
+        }
         if let Some(mail) = &config.notify.mail
             && !mail.server.starts_with("smtps://")
             && !mail.server.starts_with("smtp://")

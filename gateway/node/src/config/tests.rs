@@ -75,6 +75,7 @@ fn every_problem_names_its_setting() {
         ("history.traces_days", |c| c.history.traces_days = 0),
         ("history.audit_mb", |c| c.history.audit_mb = 1),
         ("notify.webhook", |c| c.notify.webhook = Some("ftp://x".into())),
+        ("notify.heartbeat", |c| c.notify.heartbeat = Some("example.com".into())),
         ("notify.secret_file", |c| c.notify.secret_file = Some(c.peers.key.clone())),
         ("cloud.url", |c| c.cloud = Some(cloud("tcp://x"))),
         ("cloud.ca", |c| c.cloud = Some(cloud("mqtts://x"))),

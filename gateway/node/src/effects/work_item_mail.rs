@@ -10,7 +10,9 @@ use spalla_api::letters::{WorkDraft, WorkLetter};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::State;
 use spalla_engine::core::permission;
+use spalla_engine::state::effect::Owner;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::health::Problem;
 use spalla_shared::id::{Actor, GroupId, SiteId, WorkItemId};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::time::Timestamp;
@@ -36,6 +38,7 @@ const SENDS_MAX: usize = 4;
 /// For all mails of a round. The queue takes those that remain.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(120);
 
+#[derive(Clone)]
 pub struct WorkItemMail {
     pub mesh: Weak<Mesh>,
     pub mail: MailSettings,
@@ -75,7 +78,34 @@ impl WorkItemMail {
         }
     }
 
+    /// For problems that no log can take. The operators get the mail that the work item would have, with a link to the list.
+    pub async fn mail_problems(&self, problems: &[&Problem]) {
+        let Some(mailer) = self.mail.mailer(&self.secrets) else { return };
+        let (link, mut letters) = (format!("{}/buildings", self.public_url), Vec::new());
+        for problem in problems {
+            let id = WorkItemId::new(format!("{:032x}", rand::random::<u128>()));
+            let kind = WorkItemKind::task(problem.text.as_str().into());
+            let item = WorkItem::new(id, Owner::Detached, "role:operator".into(), kind, Value::Null, problem.since);
+            letters.extend(self.write_letters(&item, problem.site.as_ref(), Some(problem), &link, None));
+        }
+        send(&mailer, letters).await;
+    }
+
     fn letters(&self, group: &GroupRef, item: &WorkItem, site: Option<&SiteId>) -> Vec<(String, Address, Letter)> {
+        let problem = group.state().read().problem_of_work_item(&item.id).cloned();
+        let (index, work_item) = (group.applied_index(), Some(item.id.clone()));
+        let occasion = Occasion { group: group.id().clone(), index, work_item, visit: None, pass: None, step: None };
+        self.write_letters(item, site, problem.as_ref(), &format!("{}/my-work/{}", self.public_url, item.id), Some(&occasion))
+    }
+
+    fn write_letters(
+        &self,
+        item: &WorkItem,
+        site: Option<&SiteId>,
+        problem: Option<&Problem>,
+        link: &str,
+        occasion: Option<&Occasion>,
+    ) -> Vec<(String, Address, Letter)> {
         let mesh = self.mail.mesh.state().read();
         let (place, proposer) =
             (permission::place_of_answer(&mesh, &item.to, site), mesh.change_of(&item.id).map(|(_, change)| &change.by));
@@ -102,15 +132,14 @@ impl WorkItemMail {
             building: building.as_deref(),
             title: &title,
             is_change,
-            link: &format!("{}/my-work/{}", self.public_url, item.id),
+            problem,
+            link,
         });
-        let (index, work_item) = (group.applied_index(), Some(item.id.clone()));
-        let occasion = Some(Occasion { group: group.id().clone(), index, work_item, visit: None, pass: None, step: None });
         let letter = || Letter {
             subject: subject.clone(),
             text: text.clone(),
             html: Some(html.clone()),
-            occasion: occasion.clone(),
+            occasion: occasion.cloned(),
             ..Letter::default()
         };
         addresses.into_iter().enumerate().map(|(number, address)| (format!("work.{}.{number}", item.id), address, letter())).collect()

@@ -148,6 +148,8 @@ folder = "secrets"
 # webhook = "https://example.com/hooks/spalla"
 # File with the secret that signs these requests; create it with `openssl rand -base64 32`.
 # secret_file = "webhook.secret"
+# Called every 20 s while doors work, for a service that alerts you when the calls stop. A single gateway needs this.
+# heartbeat = "https://example.com/ping/spalla"
 # A mail server for this gateway only, in place of that of the mesh (`spalla mail set`).
 # `login` is a file in the folder `secrets` with `hosts`, `username` and `password`.
 # [notify.mail]

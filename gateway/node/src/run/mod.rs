@@ -244,7 +244,7 @@ async fn serve(
     };
     let deferred = DeferredMail { mesh: Arc::downgrade(&mesh), mail: mail.clone(), secrets: work_item_mail.secrets.clone() };
     tasks.spawn("deferred mails", mail.outbox.clone().run(config.data.clone(), deferred));
-    tasks.spawn("mails about work items", work_item_mail.run());
+    tasks.spawn("mails about work items", work_item_mail.clone().run());
     tasks.spawn("photos of visitors", crate::visits::Photos::new(&config.data).sweep(Arc::downgrade(&mesh), config.site.clone()));
     let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);
     members.start(&mesh, isolation_timeout, &mut tasks);
@@ -381,12 +381,15 @@ async fn serve(
         write_login_mail: interface.letters.login,
         write_problem: interface.letters.problem,
         problems,
-        declared_problems: Arc::default(),
+        observations: Arc::default(),
         started: Instant::now(),
     };
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn("forwarded roll call links", api::access::muster_links::serve_forwarded(app.clone()));
-    tasks.spawn("problems", api::problems::watch_problems(app.clone()));
+    tasks.spawn("problems", api::problems::watch_problems(app.clone(), work_item_mail));
+    if let Some(url) = config.notify.heartbeat.clone() {
+        tasks.spawn("heartbeat", api::problems::send_heartbeats(app.clone(), HttpClient::new(local_calls(&config)), url));
+    }
     tasks.spawn("pictures of alarms", api::devices::alarms::take_pictures(app.clone()));
     tasks.spawn_on(requests, "requests of the cloud", api::answer_cloud(app, routes.clone(), cloud_requests));
     let proxies = spalla_service::proxy::Proxies::new(&config.api.trusted_proxies, config.api.url.as_deref());

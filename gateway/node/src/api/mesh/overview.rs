@@ -22,8 +22,8 @@ const DAY_QUARTERS_MAX: i64 = 25 * 4;
 const LONG_WAIT_MS: u64 = 10 * 60 * 1000;
 /// Records of a quarter of an hour can still be on their way into the history for this long after its end.
 const SETTLE_MS: i64 = 60 * 1000;
-const RESTORE_NOTICE_MS: u64 = 3 * 24 * HOUR_MS.unsigned_abs();
-const HOLIDAY_NOTICE_MS: u64 = 31 * 24 * HOUR_MS.unsigned_abs();
+pub const RESTORE_NOTICE_MS: u64 = 3 * 24 * HOUR_MS.unsigned_abs();
+pub const HOLIDAY_NOTICE_MS: u64 = 31 * 24 * HOUR_MS.unsigned_abs();
 
 pub fn routes() -> Routes {
     Routes::default().serve(show)

@@ -143,6 +143,7 @@ async fn metrics(app: App, _: ShowMetrics) -> Result<Raw, ApiError> {
     metrics.extend(app.gauges.read());
     let mut registry = metric::registry(metrics);
     app.gauges.register_others(&mut registry);
+    crate::api::problems::register_metrics(&app, &mut registry);
     Ok(Raw::new(([(header::CONTENT_TYPE, metric::CONTENT_TYPE)], metric::encode(&registry))))
 }
 

@@ -3,12 +3,15 @@
 use super::source::{Answer, AskedGateway, Find, Survey};
 use super::sources::SOURCES;
 use crate::api::App;
+use crate::api::systems::connections;
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_shared::health::Problem;
 use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::outside_text::unmark;
+use std::collections::BTreeMap;
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -51,19 +54,36 @@ impl Service for ProblemService {
 
 /// The current list.
 pub async fn ask_all(app: &App) -> Vec<Problem> {
-    let answers = futures::future::join_all(list_members(app).into_iter().map(|(node, site)| ask(app, node, site))).await;
+    let asked = futures::future::join_all(list_members(app).into_iter().map(|(node, site)| ask(app, node, site)));
+    let (answers, connections) = tokio::join!(asked, connections::list_rows(app));
     let (gateways, of_gateways): (Vec<AskedGateway>, Vec<Vec<Problem>>) = answers.into_iter().unzip();
-    let survey = Survey { app: app.clone(), gateways };
-    let mut found = run_blocking(move || find_in_mesh(&survey)).await;
-    found.extend(of_gateways.into_iter().flatten());
+    let mut found: Vec<Problem> = of_gateways.into_iter().flatten().collect();
+    let unheard: Vec<NodeId> = gateways.iter().filter(|one| one.answer != Answer::Listed).map(|one| one.node).collect();
+    let survey = Survey { app: app.clone(), gateways, connections };
+    found.extend(run_blocking(move || find_in_mesh(&survey)).await);
+    add_raised(app, &mut found, &unheard);
     app.problems.replace(found, app.group.now())
 }
 
-/// Takes over the list of the leader, so that not every gateway asks every other one. Returns whether the leader had one.
-pub async fn copy_from(app: &App, leader: NodeId) -> bool {
-    let Ok(Some(problems)) = call(app, leader, &GetLatestProblems).await else { return false };
-    app.problems.replace(problems, app.group.now());
-    true
+/// Takes over the list of the leader, so that not every gateway asks every other one. `None` unless another gateway leads and has one.
+pub async fn copy_from_leader(app: &App) -> Option<Vec<Problem>> {
+    let leader = app.group.freshness().current_leader().filter(|leader| *leader != app.config.node)?;
+    let problems = call(app, leader, &GetLatestProblems).await.ok()??;
+    Some(app.problems.replace(problems, app.group.now()))
+}
+
+/// Adds what the log knows: the work item and the start of each serious problem. One that only a gateway of `unheard` can know has not ended.
+fn add_raised(app: &App, found: &mut Vec<Problem>, unheard: &[NodeId]) {
+    let mesh = app.group.state().read();
+    let mut raised: BTreeMap<String, &Problem> = mesh.problems_with_work_item().map(|problem| (problem.key(), problem)).collect();
+    for problem in found.iter_mut() {
+        if let Some(known) = raised.get(&problem.key()) {
+            problem.since = known.since;
+            problem.work_item = known.work_item.clone().filter(|id| mesh.is_work_item_open(id));
+        }
+    }
+    raised.retain(|_, problem| problem.found_by.is_some_and(|node| unheard.contains(&node)));
+    found.extend(raised.into_values().cloned());
 }
 
 /// Until a new mesh has a roster, the configuration names its gateways.
@@ -118,7 +138,7 @@ fn find_in_mesh(survey: &Survey) -> Vec<Problem> {
 }
 
 fn find_in_declarations(app: &App) -> Vec<Problem> {
-    let mut known = app.declared_problems.lock();
+    let mut known = app.observations.declared.lock();
     let mesh = app.group.state().read();
     // A new semantics version changes what declarations mean.
     let revision = (mesh.declarations_index(), mesh.semantics);
@@ -138,8 +158,12 @@ fn find_in_declarations(app: &App) -> Vec<Problem> {
 fn describe(app: &App, mut problems: Vec<Problem>) -> Vec<Problem> {
     for problem in &mut problems {
         if let Some(site) = &problem.site {
-            let title = app.group.state().read().declared_site(site.as_str()).map(|declared| declared.title.to_string());
-            problem.values.insert("place".into(), title.filter(|title| !title.is_empty()).unwrap_or_else(|| site.to_string()));
+            problem.values.insert("place".into(), app.group.state().read().site_title(site.as_str()).to_owned());
+        }
+        for text in problem.values.values_mut() {
+            if let Some(as_entered) = unmark(text) {
+                *text = as_entered;
+            }
         }
         (problem.text, problem.next_step) = (app.write_problem)("en", problem);
     }

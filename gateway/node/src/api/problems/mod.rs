@@ -3,13 +3,19 @@
 //! ```text
 //! sources at each gateway --.
 //! sources about the mesh ---+--> gather --> ProblemList --> GET /problems (pages, command line), metrics, summary for the cloud
+//!                                       \-> reporting --> work item, mail, alarm for flows and the cloud
 //! ```
 
 mod gather;
+mod heartbeat;
+mod metrics;
 mod monitor;
+mod reporting;
 mod source;
 mod sources;
 
+pub use heartbeat::send_heartbeats;
+pub use metrics::register_metrics;
 pub use monitor::watch_problems;
 pub use sources::kinds;
 

@@ -1,6 +1,7 @@
 //! What a source of problems is, and what it is given.
 
 use crate::api::App;
+use spalla_api::systems::connections::ConnectionRow;
 use spalla_engine::State;
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::{NodeId, SiteId};
@@ -26,6 +27,7 @@ pub struct Survey {
     pub app: App,
     /// All members of the mesh, also this gateway.
     pub gateways: Vec<AskedGateway>,
+    pub connections: Vec<ConnectionRow>,
 }
 
 #[derive(Clone, Debug)]

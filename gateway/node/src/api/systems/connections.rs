@@ -64,12 +64,18 @@ fn problem_of(ledger: &Ledger) -> Option<Arc<str>> {
     ledger.comparison.as_ref()?.problem.clone()
 }
 
+/// All connections. Asks the other gateways only if there are any.
+pub(in crate::api) async fn list_rows(app: &App) -> Vec<ConnectionRow> {
+    if app.group.state().read().all_connections().next().is_none() {
+        return Vec::new();
+    }
+    let seen = Seen::of(app).await;
+    let state = app.group.state().read();
+    state.all_connections().map(|connection| summary(&state, connection, &seen)).collect()
+}
+
 async fn list(app: App, ListConnections { query }: ListConnections) -> Result<Page<ConnectionRow>, ApiError> {
-    let seen = Seen::of(&app).await;
-    let rows = {
-        let state = app.group.state().read();
-        state.all_connections().map(|connection| (connection.name.to_string(), summary(&state, connection, &seen))).collect()
-    };
+    let rows = list_rows(&app).await.into_iter().map(|row| (row.name.clone(), row)).collect();
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 

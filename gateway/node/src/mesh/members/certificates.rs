@@ -231,7 +231,7 @@ pub async fn watch_expiry(config: Arc<Config>, expires: watch::Sender<Option<Tim
     }
 }
 
-pub(super) fn first_to_expire(config: &Config) -> Option<(Timestamp, &Path)> {
+pub fn first_to_expire(config: &Config) -> Option<(Timestamp, &Path)> {
     let devices = config.devices.tls.as_ref().map(|tls| &tls.files.certificate);
     let api = config.api.tls.as_ref().map(|tls| &tls.certificate);
     let files = [&config.peers.certificate, &config.peers.ca].into_iter().chain(devices).chain(api);

@@ -35,7 +35,7 @@ mod survival;
 mod transfer;
 mod unreachable_sites;
 
-pub use certificates::{CertificateService, finish_interrupted_changes, watch_expiry};
+pub use certificates::{CertificateService, finish_interrupted_changes, first_to_expire, watch_expiry};
 pub use join::{Invitation, JoinResponse};
 pub use node_registration::register_node;
 pub use reconcile::SiteGroupReconciler;

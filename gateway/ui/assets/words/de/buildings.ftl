@@ -1,7 +1,5 @@
 # Gebäude
 buildings-title = Gebäude
-buildings-halted = Die Gruppe { $group } ist an einem internen Fehler im Log-Eintrag { $entry } stehen geblieben. Dort kann nichts geändert werden, bis jemand aus dem Betrieb eingreift; die Türen funktionieren weiter.
-buildings-halted-help = Was zu tun ist
 elsewhere-ask = Verwenden Sie das Gateway von:
 elsewhere-title = Das liegt vielleicht in einem anderen Gebäude
 elsewhere-page = Dieses Gateway kann es nicht zeigen und hat keine Antwort oder Änderung gespeichert.

@@ -68,7 +68,6 @@ survival-serial-port = Ohne Reserve: { $port } an Gateway { $number }.
 survival-heading = Wenn etwas ausfällt
 survival-guide = Einem Gebäude ein zweites Gateway geben
 map-gateways = Gateways und Versionen
-map-halted = Ein interner Fehler hat Änderungen gestoppt. Die Türen arbeiten weiter.
 
 # Was ansteht: worum es geht, der nächste Schritt und seine Schaltfläche
 needs-title = Das steht an
@@ -84,48 +83,11 @@ need-alarms = { $count ->
    *[other] { $count } offene Alarme in { $place }
 }
 need-alarms-step = Stellen Sie sicher, dass sich der Wachdienst kümmert.
-need-not-back = { $count ->
-    [one] Eine Tür in { $place } hat die Rückkehr zum Normalbetrieb nicht bestätigt
-   *[other] { $count } Türen in { $place } haben die Rückkehr zum Normalbetrieb nicht bestätigt
-}
-need-not-back-step = Eine solche Tür ist vielleicht noch entriegelt oder lässt niemanden ein. Lassen Sie jemanden nachsehen.
-need-cut-off = { $place } ist von den anderen Gebäuden abgeschnitten
-need-cut-off-step = Prüfen Sie seine Netzwerkverbindung und ob die anderen Gateways Strom haben.
-need-halted = Das Gateway von { $place } öffnet keine Türen und löst keine Alarme aus
-need-halted-step = Es wartet auf ein Gateway, das nicht antwortet, vielleicht in einem anderen Gebäude. Starten Sie dieses. Ist es endgültig verloren, entfernen Sie es.
 need-sought = { $count ->
     [one] Eine Person in { $place } wird vermisst oder braucht Hilfe
    *[other] { $count } Personen in { $place } werden vermisst oder brauchen Hilfe
 }
 need-sought-step = Die Namen stehen in der Zählung.
-need-unreachable = { $place } antwortet nicht
-need-unreachable-step = Bitten Sie jemanden vor Ort, Strom und Netzwerk des Gateways zu prüfen.
-need-no-gateway = { $place } hat noch kein Gateway
-need-no-gateway-step = Starten Sie dort eines. Bis dahin kann es keine Besucher empfangen, und seine Türen erhalten keine Befehle.
-need-restored = Die Daten wurden in den letzten drei Tagen wiederhergestellt
-need-restored-step = Die letzten Änderungen vor dem Ausfall können fehlen. Wiederholen Sie Austritte, Sperren, Verlustmeldungen und Abriegelungen.
-need-gateway = { $count ->
-    [one] Ein Gateway in { $place } antwortet nicht
-   *[other] { $count } Gateways in { $place } antworten nicht
-}
-need-gateway-step = Prüfen Sie Strom und Netzwerk, bevor ein weiteres ausfällt.
-need-witness = Der Zeuge antwortet nicht
-need-witness-step = Starten Sie ihn neu. Ohne ihn stoppt der Ausfall eines Gebäudes alle Änderungen.
-need-clock = Ein Gateway in { $place } traut seiner Uhr nicht
-need-clock-step = Türen können geschlossen bleiben und Zeiten falsch sein. Stellen Sie die Uhr, oder bestätigen Sie sie, wenn das Gateway monatelang aus war.
-need-certificate = Ein Zertifikat in { $place } läuft binnen vier Wochen ab
-need-certificate-step = Erneuern Sie es. Nach dem Ablauf können sich Geräte, Browser oder andere Gateways nicht mehr verbinden.
-need-holidays = Die Feiertage von { $place } laufen aus
-need-holidays-step = Tragen Sie die beweglichen ein, oder entfernen Sie die vergangenen. Sonst gelten sie an den Türen als Werktage.
-need-disk = Die Festplatte in { $place } läuft voll
-need-disk-step = Schaffen Sie Platz oder bewahren Sie weniger Verlauf auf.
-need-backup = Die geplante Sicherung in { $place } ist fehlgeschlagen
-need-backup-step = Lesen Sie den Grund nach und beheben Sie ihn. Bis dahin entsteht dort keine neue Sicherung.
-need-devices = { $count ->
-    [one] Ein Gerät in { $place } ist offline
-   *[other] { $count } Geräte in { $place } sind offline
-}
-need-devices-step = Prüfen Sie Strom und Netzwerk, zuerst bei den Türen.
 need-waiting = { $count ->
     [one] Ein Gast in { $place } wartet seit über zehn Minuten
    *[other] { $count } Gäste in { $place } warten seit über zehn Minuten
@@ -136,26 +98,6 @@ need-overstayed = { $count ->
    *[other] { $count } Gäste sind nach der gebuchten Zeit noch in { $place }
 }
 need-overstayed-step = Fragen Sie den Gastgeber; verlängern Sie dann den Besuch oder checken Sie den Gast aus.
-need-incidents = { $count ->
-    [one] Ein Ablauf ist stehen geblieben
-   *[other] Mehrere Abläufe sind stehen geblieben
-}
-need-incidents-step = Beheben Sie die Ursache; wiederholen oder überspringen Sie dann den Schritt.
-need-cloud = Die Cloud ist nicht erreichbar
-need-cloud-step = Prüfen Sie die Internetverbindung. Die Gebäude arbeiten auch ohne sie.
-need-connection = Die Verbindung zu { $place } ist gestört
-need-connection-step = Testen Sie sie und prüfen Sie Adresse und Anmeldung.
-need-confirmation = { $place } würde viele Einträge entfernen
-need-confirmation-step = Sehen Sie sich die Liste an und bestätigen Sie sie, wenn sie stimmt.
-need-tokens = { $count ->
-    [one] Das Token eines Programms braucht Aufmerksamkeit
-   *[other] Tokens von Programmen brauchen Aufmerksamkeit
-}
-need-tokens-step = Erneuern Sie, was noch benutzt wird, und entfernen Sie den Rest.
-need-export = Alte Aufzeichnungen in { $place } warten auf ihren Export
-need-export-step = Sie werden erst gelöscht, nachdem Sie sie exportiert haben.
-need-zone = { $place } hat keine Zeitzone
-need-zone-step = Wählen Sie eine. Bis dahin gelten dort Zeiten in UTC.
 need-work = { $count ->
     [one] Eine Frage wartet auf Ihre Antwort
    *[other] { $count } Fragen warten auf Ihre Antwort

@@ -1,7 +1,5 @@
 # Buildings
 buildings-title = Buildings
-buildings-halted = The group { $group } has stopped at an internal error in log entry { $entry }. Nothing can be changed there until an operator acts; doors keep working.
-buildings-halted-help = What to do
 elsewhere-ask = Use the gateway of:
 elsewhere-title = This may be in another building
 elsewhere-page = This gateway cannot show it, and has recorded no answer or change.

@@ -68,7 +68,6 @@ survival-serial-port = Single point of failure: { $port } at gateway { $number }
 survival-heading = When something fails
 survival-guide = Give a building a second gateway
 map-gateways = Gateways and versions
-map-halted = An internal error has stopped changes. Doors keep working.
 
 # Needs you: what it is, the next step, and its button
 needs-title = Needs you
@@ -84,48 +83,11 @@ need-alarms = { $count ->
    *[other] { $count } open alarms at { $place }
 }
 need-alarms-step = Make sure that a guard is on it.
-need-not-back = { $count ->
-    [one] A door at { $place } has not confirmed its return to normal
-   *[other] { $count } doors at { $place } have not confirmed their return to normal
-}
-need-not-back-step = Such a door may still be unlocked, or let nobody in. Send somebody to check.
-need-cut-off = { $place } is cut off from the other buildings
-need-cut-off-step = Check its network connection, and that the other gateways have power.
-need-halted = The gateway of { $place } opens no doors and raises no alarms
-need-halted-step = It waits for a gateway that does not answer, perhaps in another building. Start that one. If it is lost for good, remove it.
 need-sought = { $count ->
     [one] One person at { $place } is missing or needs help
    *[other] { $count } people at { $place } are missing or need help
 }
 need-sought-step = The roll call has the names.
-need-unreachable = { $place } does not answer
-need-unreachable-step = Ask somebody there to check the power and the network of the gateway.
-need-no-gateway = { $place } has no gateway yet
-need-no-gateway-step = Start one there. Until then, it cannot receive visitors, and its doors get no commands.
-need-restored = The data was restored in the last three days
-need-restored-step = The last changes before the outage may be lost. Repeat dismissals, blocks, reports of lost badges and lockdowns.
-need-gateway = { $count ->
-    [one] A gateway at { $place } does not answer
-   *[other] { $count } gateways at { $place } do not answer
-}
-need-gateway-step = Check power and network before another one fails.
-need-witness = The witness does not answer
-need-witness-step = Start it again. Without it, the failure of one building stops all changes.
-need-clock = A gateway at { $place } does not trust its clock
-need-clock-step = Its doors may stay shut, and times may be wrong. Correct the clock, or confirm it if the gateway was off for months.
-need-certificate = A certificate at { $place } expires within four weeks
-need-certificate-step = Renew it. Once it has expired, devices, browsers or other gateways can no longer connect.
-need-holidays = The holidays of { $place } run out
-need-holidays-step = Enter those whose date changes each year, or remove the past ones. Otherwise, doors treat them as working days.
-need-disk = The disk at { $place } is filling up
-need-disk-step = Free some space, or keep less history.
-need-backup = The scheduled backup at { $place } has failed
-need-backup-step = Read why and remove the cause. Until then, no new backup is made there.
-need-devices = { $count ->
-    [one] A device at { $place } is offline
-   *[other] { $count } devices at { $place } are offline
-}
-need-devices-step = Check power and network, doors first.
 need-waiting = { $count ->
     [one] A visitor at { $place } has waited for over ten minutes
    *[other] { $count } visitors at { $place } have waited for over ten minutes
@@ -136,26 +98,6 @@ need-overstayed = { $count ->
    *[other] { $count } visitors are still at { $place } after the booked time
 }
 need-overstayed-step = Ask the host, then extend the visit or check the visitor out.
-need-incidents = { $count ->
-    [one] A flow has stopped halfway
-   *[other] Several flows have stopped halfway
-}
-need-incidents-step = Repair the cause, then repeat or skip the step.
-need-cloud = The cloud cannot be reached
-need-cloud-step = Check the internet connection. The buildings work without it.
-need-connection = The connection to { $place } has a problem
-need-connection-step = Test it, and check its address and its login.
-need-confirmation = { $place } would remove many entries
-need-confirmation-step = Look at the list, and confirm it if it is right.
-need-tokens = { $count ->
-    [one] The token of a program needs attention
-   *[other] The tokens of programs need attention
-}
-need-tokens-step = Renew what is still in use, and remove the rest.
-need-export = Old records at { $place } wait for their export
-need-export-step = They are deleted only after you have exported them.
-need-zone = { $place } has no time zone
-need-zone-step = Choose one. Until then, its times are in UTC.
 need-work = { $count ->
     [one] A question waits for your answer
    *[other] { $count } questions wait for your answer

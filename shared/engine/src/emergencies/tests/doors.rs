@@ -234,7 +234,9 @@ fn the_all_clear_of_a_cut_off_building_locks_its_doors_also_in_a_lockdown() {
 
 #[test]
 fn a_door_that_has_let_somebody_in_confirms_nothing_until_the_lockdown_ends() {
-    for (device, direction, expected) in [("door-1", "in", Some(Doubt::Admitted)), ("pad", "in", Some(Doubt::Admitted)), ("pad", "out", None)] {
+    for (device, direction, expected) in
+        [("door-1", "in", Some(Doubt::Admitted)), ("pad", "in", Some(Doubt::Admitted)), ("pad", "out", None)]
+    {
         let mut building = Building::new("room-lock");
         building.declare("{ kind: profile, name: pad, version: 1, capabilities: [ { id: pad, type: reader, events: { admitted: {} } } ] }");
         building.declare("{ kind: device, id: hq/pad, profile: pad, opens: hq/door-1 }");

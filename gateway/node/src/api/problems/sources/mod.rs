@@ -1,11 +1,18 @@
 //! Every source of problems has a file here, and a line in [`SOURCES`].
 
+mod buildings;
 mod clock;
+mod connections;
 mod disk;
+mod fire_release;
 mod gateways;
 mod library;
+mod machine;
+mod mail;
+mod own_building;
 mod passback;
 mod spares;
+mod whole_mesh;
 
 use super::source::Source;
 use spalla_shared::health::ProblemKind;
@@ -14,7 +21,15 @@ pub const SOURCES: &[Source] = &[
     // The machine of a gateway.
     clock::SOURCE,
     disk::SOURCE,
+    machine::SOURCE,
+    mail::SOURCE,
+    // The buildings.
+    own_building::SOURCE,
+    fire_release::SOURCE,
+    buildings::SOURCE,
     // The mesh.
+    whole_mesh::SOURCE,
+    connections::SOURCE,
     gateways::SOURCE,
     spares::SOURCE,
     // What is declared.

@@ -1,0 +1,52 @@
+//! Certificates, backups, history and lines of one gateway.
+
+use crate::api::App;
+use crate::api::problems::source::{Find, Source};
+use crate::mesh::members::first_to_expire;
+use spalla_api::mesh::backup::StoredBackups;
+use spalla_broker::clock::wall_now;
+use spalla_shared::health::{Problem, ProblemKind};
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+use std::sync::atomic::Ordering;
+
+const HOUR_MS: u64 = 3_600_000;
+/// Shorter than the 30 days before which automatic renewals usually happen.
+const CERTIFICATE_NOTICE_MS: u64 = 28 * 24 * HOUR_MS;
+/// The longest day, and an hour to make the next backup.
+const BACKUP_AGE_MAX_MS: u64 = 26 * HOUR_MS;
+
+const CERTIFICATE: ProblemKind = ProblemKind::serious("certificate-expiring", Verb::Mesh, "/help/security#rotation", 600);
+/// The second attempt is made after a quarter of an hour.
+const BACKUP_FAILED: ProblemKind = ProblemKind::serious("backup-failed", Verb::Mesh, "/settings/backups", 1_200);
+const BACKUP_OVERDUE: ProblemKind = ProblemKind::serious("backup-overdue", Verb::Mesh, "/settings/backups", 3_600);
+const CLOUD: ProblemKind =
+    ProblemKind::warning("cloud-unreachable", Verb::Mesh, "/help/troubleshooting/warnings#the-cloud-cannot-be-reached");
+const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems#a-single-gateway");
+const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/operations#how-long-history-is-kept");
+const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/security");
+
+pub const SOURCE: Source =
+    Source { kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, PLAIN_MQTT], find: Find::AtEachGateway(find) };
+
+fn find(app: &App) -> Vec<Problem> {
+    let now = wall_now();
+    let checks = [
+        (CERTIFICATE, first_to_expire(&app.config).is_some_and(|(at, _)| at < now.plus(CERTIFICATE_NOTICE_MS))),
+        (CLOUD, app.gauges.is_cloud_connected() == Some(false)),
+        (HEARTBEAT, app.observations.is_heartbeat_failing.load(Ordering::Relaxed)),
+        (EXPORT, app.observations.needs_export.load(Ordering::Relaxed)),
+        (PLAIN_MQTT, app.config.devices.is_plain_mqtt_open()),
+    ];
+    let backup = app.members.backups.lock().as_ref().and_then(|stored| judge_backups(stored, now));
+    let kinds = checks.into_iter().filter(|(_, is_wrong)| *is_wrong).map(|(kind, _)| kind).chain(backup);
+    kinds.map(|kind| kind.at(&app.config.site).on_gateway(app.config.node)).collect()
+}
+
+fn judge_backups(stored: &StoredBackups, now: Timestamp) -> Option<ProblemKind> {
+    if stored.problem.is_some() {
+        return Some(BACKUP_FAILED);
+    }
+    let is_old = stored.newest_at.is_none_or(|newest| now.since(newest.0) > BACKUP_AGE_MAX_MS);
+    (stored.is_due && is_old).then_some(BACKUP_OVERDUE)
+}
