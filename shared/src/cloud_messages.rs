@@ -169,12 +169,64 @@ pub struct SiteSummary {
     #[serde(default)]
     pub oldest_work_item_at: Option<Timestamp>,
     pub alarms_open: u32,
+    /// `None`: the gateway does not report them, or its replica of the building is not current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarms: Option<AlarmReport>,
     /// The problems of this building, and those of no building in particular. `None`: the gateway does not report them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problems: Option<Vec<crate::health::Problem>>,
     pub outbox_depth: u64,
     /// This gateway's clock minus the timestamp that the leader gave the newest entry, milliseconds.
     pub clock_skew_ms: i64,
+}
+
+/// The open alarms of a building, as its guards see them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AlarmReport {
+    /// Dangers to life first, then the newest.
+    pub open: Vec<ReportedAlarm>,
+    /// More are open than a summary can list.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_more: bool,
+}
+
+/// An open alarm. Its times are milliseconds since 1970, UTC.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default)]
+pub struct ReportedAlarm {
+    /// Its work item in the building.
+    pub id: String,
+    /// Its kind, such as `forced`.
+    pub alarm: Option<String>,
+    /// The title of the work item.
+    pub text: String,
+    /// `site/name` of the device that has reported it.
+    pub device: Option<String>,
+    /// Of the door, or else of the device.
+    pub title: Option<String>,
+    /// The zone that an alarm panel has reported.
+    pub zone: Option<i64>,
+    #[schema(value_type = i64)]
+    pub at: Timestamp,
+    /// How often it has happened again while it was open.
+    pub repeats: u32,
+    #[schema(value_type = Option<i64>)]
+    pub repeated_at: Option<Timestamp>,
+    pub taken_by: Option<AlarmHolder>,
+    /// Who is asked to take it.
+    pub forwarded_to: Option<AlarmHolder>,
+    #[schema(value_type = Option<i64>)]
+    pub snoozed_until: Option<Timestamp>,
+    /// A camera shows the device, and the control plane may read its picture.
+    pub has_picture: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct AlarmHolder {
+    /// An actor, such as `user:gus`.
+    pub id: String,
+    /// Their name.
+    pub title: String,
 }
 
 /// The lockdowns and fire releases of a building, and which doors have confirmed them.

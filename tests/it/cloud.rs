@@ -269,6 +269,7 @@ async fn strangers_see_nothing(cloud: &Api) {
     let calls = [
         ("GET", "/buildings".into(), "/buildings", json!(null), 200),
         ("GET", "/alarms".into(), "/alarms", json!(null), 200),
+        ("GET", "/alarms/open".into(), "/alarms/open", json!(null), 200),
         ("GET", "/events".into(), "/events", json!(null), 200),
         ("GET", "/meshes".into(), "/meshes", json!(null), 200),
         ("GET", format!("/report?{today}"), "/report", json!(null), 200),

@@ -3,7 +3,7 @@
 //! ```text
 //! store: alarm_answers -> API of the building: its open alarms of that device -> complete their work items
 //! ```
-//! The other direction is the event `spalla.alarm.acknowledged`, which `ingest` handles.
+//! The other direction is in `store/alarms.rs`.
 
 use crate::requests::{AskError, Requests};
 use crate::store::AlarmAnswer;
@@ -45,7 +45,8 @@ async fn deliver(requests: &Requests, answer: &AlarmAnswer) {
 
 async fn acknowledge(requests: &Requests, answer: &AlarmAnswer) -> Result<(), AskError> {
     let AlarmAnswer { building, by, subject, .. } = answer;
-    let query = OpenAlarmQuery { device: Some(subject.clone()), ..OpenAlarmQuery::default() };
+    let device = Some(subject.clone()).filter(|subject| subject.contains('/'));
+    let query = OpenAlarmQuery { device, ..OpenAlarmQuery::default() };
     let open = requests.ask(building, by, ListOpenAlarms { site: building.site.clone().unwrap_or_default(), query }).await?.data;
     for OpenAlarm { id, .. } in open.into_iter().filter(|alarm| is_answered(alarm, answer)) {
         let choices = requests.ask(building, by, ShowWorkItem { id: id.clone() }).await?.data.choices;
@@ -63,7 +64,11 @@ async fn acknowledge(requests: &Requests, answer: &AlarmAnswer) -> Result<(), As
 /// An alarm that has happened again since the operator saw it stays open. So does one for the operators of the mesh, which a responder
 /// must not answer.
 fn is_answered(alarm: &OpenAlarm, answer: &AlarmAnswer) -> bool {
-    alarm.alarm.as_deref() == answer.kind.rsplit('.').next()
+    let is_same = match answer.work_item.as_str() {
+        "" => alarm.alarm.as_deref() == answer.kind.rsplit('.').next(),
+        id => alarm.id.as_str() == id,
+    };
+    is_same
         && alarm.repeated_at.unwrap_or(alarm.at).0 <= answer.known_at.plus(CLOCK_MARGIN_MS)
         && alarm.to.split('@').next() != Some("role:operator")
 }
@@ -79,7 +84,7 @@ mod tests {
         let building = GroupName { organisation: "example".into(), mesh: "campus".into(), site: Some("hq".into()) };
         let known_at = Timestamp::parse_rfc3339("2026-11-23T09:05:00Z").unwrap();
         let answer =
-            AlarmAnswer { event: 1, building, kind: "spalla.device.forced".into(), subject: "hq/gate".into(), by: "olga".into(), known_at };
+            AlarmAnswer { event: 1, building, kind: "spalla.device.forced".into(), subject: "hq/gate".into(), by: "olga".into(), work_item: String::new(), known_at };
         for (kind, to, repeated_at, expected) in [
             ("forced", "role:guard", None, true),
             ("forced", "role:guard", Some("2026-11-23T09:04:59Z"), true),
@@ -89,6 +94,11 @@ mod tests {
         ] {
             let alarm = json!({ "id": "1", "to": to, "at": "2026-11-23T09:00:00Z", "text": "", "alarm": kind, "repeated_at": repeated_at });
             assert_eq!(is_answered(&serde_json::from_value(alarm).unwrap(), &answer), expected, "{kind} {to} {repeated_at:?}");
+        }
+        for (id, expected) in [("1", true), ("2", false)] {
+            let alarm = json!({ "id": id, "to": "role:guard", "at": "2026-11-23T09:00:00Z", "text": "", "alarm": "forced" });
+            let answer = AlarmAnswer { work_item: "1".into(), ..answer.clone() };
+            assert_eq!(is_answered(&serde_json::from_value(alarm).unwrap(), &answer), expected, "another zone has its own alarm");
         }
     }
 }

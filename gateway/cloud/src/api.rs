@@ -41,6 +41,8 @@ pub struct App {
     pub passwords: Arc<PasswordChecker>,
     pub mqtt: Arc<MqttAddress>,
     pub has_tls: bool,
+    /// Alarms can be sent to `mailto:` addresses.
+    pub has_mail: bool,
     pub single_sign_on: Option<Arc<SingleSignOn>>,
     /// As people open the pages; needed for single sign-on.
     pub public_url: Arc<str>,

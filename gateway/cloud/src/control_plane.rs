@@ -17,6 +17,7 @@ use tokio::sync::watch;
 /// Gateways return within this time after a restart of the control plane: they try every five minutes at the latest.
 const RETURN_TIME_MAX_MS: i64 = 6 * 60_000;
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(60);
+const SILENCE_INTERVAL: Duration = Duration::from_secs(5);
 const ERASURE_PAUSE_MIN: Duration = Duration::from_secs(5);
 const ERASURE_PAUSE_MAX: Duration = Duration::from_secs(180);
 /// A search reads all events of a mesh. The pause after it is this many times as long, so that the next erasures share one.
@@ -58,6 +59,7 @@ impl ControlPlane {
         tasks.spawn("drift", rollout::driver::compare(requests.clone()));
         tasks.spawn("lockdowns", lockdown::driver::run(requests.clone()));
         tasks.spawn("acknowledgements of alarms", crate::alarm_answers::run(requests.clone()));
+        tasks.spawn("silent buildings", watch_silences(store.clone(), stored_tx.clone()));
         tasks.spawn("ingest", ingest::run(queued, store.clone(), broker.clone(), stored_tx));
         tasks.spawn("erasures", erase_people(store.clone()));
         tasks.spawn("retention", expire(store.clone(), events_kept));
@@ -121,6 +123,21 @@ async fn exchange_requests(requests: Requests) {
     }
 }
 
+async fn watch_silences(store: Store, stored: watch::Sender<u64>) {
+    let started_at = wall_now();
+    loop {
+        tokio::time::sleep(SILENCE_INTERVAL).await;
+        let now = wall_now();
+        // At first, gateways need time to return to this process.
+        let lost_after = if now.0 - started_at.0 > RETURN_TIME_MAX_MS { Timestamp(0) } else { started_at };
+        match store.watch_silences(lost_after, now).await {
+            Ok(true) => stored.send_modify(|count| *count += 1),
+            Ok(false) => {}
+            Err(error) => tracing::error!(%error, "cannot check which buildings are silent; it will be retried"),
+        }
+    }
+}
+
 async fn erase_people(store: Store) {
     let mut took = Duration::ZERO;
     loop {
@@ -150,6 +167,8 @@ async fn expire(store: Store, events_kept: Duration) {
             store.delete_old_usage(now).await?;
             store.delete_old_messages(now).await?;
             store.delete_old_gateways(now).await?;
+            store.delete_old_happenings(now).await?;
+            store.release_old_alarms(now).await?;
             store.delete_old_lockdowns(now).await?;
             store.delete_old_documents(before).await?;
             while store.delete_events(before, DELETED_MAX).await? == DELETED_MAX {}

@@ -3,8 +3,10 @@
 use crate::door_report::DoorReport;
 use serde::Serialize;
 use spalla_shared::cloud_messages::SiteSummary;
+use spalla_shared::health::{Problem, Severity};
 use spalla_shared::time::Timestamp;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// A work item that is open for longer is late.
 const LATE_AFTER_MS: u64 = 3_600_000;
@@ -12,6 +14,10 @@ const LATE_AFTER_MS: u64 = 3_600_000;
 const EXPIRY_NOTICE_MS: u64 = 30 * 86_400_000;
 /// A summary that arrives this long after the last connection was lost did not overtake the loss.
 const LOSS_SLACK_MS: u64 = 15_000;
+/// Summaries are repeated every 5 minutes.
+const SUMMARY_AGE_MAX_MS: u64 = 660_000;
+/// Of one building or mesh, as many as a gateway reports.
+const PROBLEMS_MAX: usize = 30;
 /// Characters of a title that a gateway reports.
 const TITLE_LEN_MAX: usize = 200;
 
@@ -43,7 +49,7 @@ pub struct Building {
     pub connection: Connection,
     /// When the last of its connections was lost.
     pub disconnected_at: Option<Timestamp>,
-    /// Alarms that no operator has acknowledged.
+    /// Alarms that are open here or in the building.
     pub alarms: u64,
     pub people_inside: i64,
     pub doors_forced: u32,
@@ -57,6 +63,8 @@ pub struct Building {
     pub certificate_expires_at: Option<Timestamp>,
     /// Versions of Spalla on its gateways.
     pub versions: Vec<String>,
+    /// As its gateways list them. `None`: they are of an earlier release.
+    pub problems: Option<Vec<Problem>>,
     pub labels: Vec<String>,
 }
 
@@ -80,6 +88,8 @@ pub struct Mesh {
     pub differs: String,
     /// That rollout.
     pub rollout: Option<i64>,
+    /// Those of no building in particular. `None`: no gateway that lists them is reachable.
+    pub problems: Option<Vec<Problem>>,
 }
 
 /// What the store knows about a building.
@@ -109,8 +119,9 @@ pub struct GatewayRow {
 }
 
 impl Fleet {
-    pub fn new(rows: Vec<BuildingRow>, meshes: Vec<Mesh>, now: Timestamp) -> Self {
+    pub fn new(rows: Vec<BuildingRow>, mut meshes: Vec<Mesh>, now: Timestamp) -> Self {
         let mut buildings: Vec<Building> = rows.into_iter().map(|row| Building::new(row, now)).collect();
+        move_problems_of_meshes(&mut buildings, &mut meshes);
         buildings.sort_by_cached_key(|building| {
             (Reverse(building.severity()), building.organisation.clone(), building.mesh.clone(), building.site.clone())
         });
@@ -118,16 +129,40 @@ impl Fleet {
     }
 }
 
+/// Every building reports the problems of its whole mesh. They are shown once, and not by the last report of a building that is gone.
+fn move_problems_of_meshes(buildings: &mut [Building], meshes: &mut [Mesh]) {
+    let mut of_meshes: BTreeMap<(String, String), BTreeMap<String, Problem>> = BTreeMap::new();
+    for building in buildings {
+        let Some(listed) = building.problems.take() else { continue };
+        let (own, shared): (Vec<Problem>, Vec<Problem>) = listed.into_iter().take(PROBLEMS_MAX).partition(|problem| problem.site.is_some());
+        building.problems = Some(own);
+        if building.connection != Connection::Unreachable {
+            let of_mesh = of_meshes.entry((building.organisation.clone(), building.mesh.clone())).or_default();
+            of_mesh.extend(shared.into_iter().map(|problem| (problem.key(), problem)));
+        }
+    }
+    for mesh in meshes {
+        let Some(by_key) = of_meshes.remove(&(mesh.organisation.clone(), mesh.mesh.clone())) else { continue };
+        let mut problems: Vec<Problem> = by_key.into_values().collect();
+        problems.sort_by_key(|problem| problem.severity);
+        problems.truncate(PROBLEMS_MAX);
+        mesh.problems = Some(problems);
+    }
+}
+
+impl Connection {
+    /// Of a building whose last connection ended at `lost_at`. `reported_at`: when its newest summary arrived.
+    pub fn after_loss(lost_at: Timestamp, reported_at: Option<Timestamp>, now: Timestamp) -> Self {
+        let is_reported = reported_at.is_some_and(|at| at > lost_at.plus(LOSS_SLACK_MS) && now.since(at) <= SUMMARY_AGE_MAX_MS);
+        if is_reported { Self::ThroughMesh } else { Self::Unreachable }
+    }
+}
+
 impl Building {
     fn new(row: BuildingRow, now: Timestamp) -> Self {
         let is_connected = row.gateways.is_empty() || row.gateways.iter().any(|gateway| gateway.is_online);
         let disconnected_at = row.gateways.iter().map(|gateway| gateway.changed_at).max().filter(|_| !is_connected);
-        let is_reported = |lost_at: Timestamp| row.summary_received_at.is_some_and(|at| at > lost_at.plus(LOSS_SLACK_MS));
-        let connection = match disconnected_at {
-            None => Connection::Connected,
-            Some(lost_at) if is_reported(lost_at) => Connection::ThroughMesh,
-            Some(_) => Connection::Unreachable,
-        };
+        let connection = disconnected_at.map_or(Connection::Connected, |lost_at| Connection::after_loss(lost_at, row.summary_received_at, now));
         let received = row.summary.as_ref().zip(row.summary_received_at);
         let report = received.map(|(summary, at)| DoorReport::new(summary, at, connection != Connection::Unreachable, now));
         let summary = row.summary.unwrap_or_default();
@@ -156,6 +191,7 @@ impl Building {
             report,
             certificate_expires_at,
             versions,
+            problems: summary.problems,
             labels: row.labels,
         }
     }
@@ -166,6 +202,10 @@ impl Building {
         counts.into_iter().sum::<u64>().try_into().unwrap_or(i64::MAX)
     }
 
+    fn count_problems(&self, severity: Severity) -> usize {
+        self.problems.iter().flatten().filter(|problem| problem.severity == severity).count()
+    }
+
     /// The kinds of problems in order of their urgency, each with its extent.
     fn severity(&self) -> impl Ord + use<> {
         (
@@ -173,7 +213,9 @@ impl Building {
             self.doors_forced,
             self.alarms > 0,
             self.connection == Connection::Unreachable,
+            self.count_problems(Severity::Serious),
             self.alarms,
+            self.count_problems(Severity::Warning),
             self.flows.stuck,
             self.doors_held,
             self.flows.late_since.is_some(),
@@ -234,8 +276,33 @@ mod tests {
         let online = GatewayRow { is_online: true, ..GatewayRow::default() };
         assert_eq!(connection(vec![lost(50_000), online], 40_000), (Connection::Connected, None));
         assert_eq!(connection(vec![lost(20_000), lost(50_000)], 51_000), (Connection::Unreachable, Some(Timestamp(50_000))));
-        assert_eq!(connection(vec![lost(50_000)], 70_000), (Connection::ThroughMesh, Some(Timestamp(50_000))));
+        assert_eq!(connection(vec![lost(50_000)], NOW.0 - 300_000), (Connection::ThroughMesh, Some(Timestamp(50_000))));
+        assert_eq!(connection(vec![lost(50_000)], 70_000).0, Connection::Unreachable, "the others have stopped reporting about it");
         assert_eq!(connection(Vec::new(), 0), (Connection::Connected, None));
+    }
+
+    #[test]
+    fn each_problem_that_gateways_list_is_shown_once_and_raises_its_building() {
+        let problem = |kind: &str, site: Option<&str>| Problem {
+            kind: kind.into(),
+            severity: Severity::Serious,
+            site: site.map(Into::into),
+            ..Problem::default()
+        };
+        let listing = |site: &str, problems| BuildingRow {
+            summary: Some(SiteSummary { problems: Some(problems), ..SiteSummary::default() }),
+            ..row(site)
+        };
+        let rows = vec![
+            listing("calm", vec![problem("mail", None)]),
+            row("earlier-release"),
+            listing("full", vec![problem("mail", None), problem("disk", Some("full"))]),
+            BuildingRow { gateways: vec![lost(50)], ..listing("gone", vec![problem("repaired-since", None)]) },
+        ];
+        let fleet = Fleet::new(rows, vec![Mesh::default()], NOW);
+        let shown: Vec<_> = fleet.buildings.iter().map(|one| (one.site.as_str(), one.problems.as_ref().map(Vec::len))).collect();
+        assert_eq!(shown, [("gone", Some(0)), ("full", Some(1)), ("calm", Some(0)), ("earlier-release", None)]);
+        assert_eq!(fleet.meshes[0].problems, Some(vec![problem("mail", None)]));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! after the commit.
 
 pub mod broker_hooks;
+pub mod happening;
 pub mod report;
 
 use crate::ingest::report::Report;

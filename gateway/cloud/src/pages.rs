@@ -8,7 +8,7 @@ mod titles;
 use crate::endpoints::alarm_routes::{AddAlarmRoute, ListAlarmRoutes, NewAlarmRoute, RemoveAlarmRoute};
 use crate::endpoints::buildings::{BuildingQuery, Labels, ListBuildings, SetLabels};
 use crate::endpoints::enrolment::{CodeRequest, CreateCode, ListMeshes, NewCode, RevokeMesh};
-use crate::endpoints::events::{AcknowledgeAlarm, AlarmQuery, EventQuery, ListAlarms, ListEvents};
+use crate::endpoints::events::{AcknowledgeAlarm, EventQuery, ListEvents, ListOpenAlarms, OpenAlarmQuery};
 use crate::endpoints::lockdowns::{ListLockdowns, LockdownQuery};
 use crate::endpoints::login::Caller;
 use crate::endpoints::operators::{GiveRole, GivenRole, ListOperators, OrganisationQuery, RoleRequest, TakeRole};
@@ -88,7 +88,7 @@ struct FleetQuery {
 async fn show(client: Client, Query(query): Query<FleetQuery>) -> Result<Response, PageError> {
     let buildings = BuildingQuery { search: query.search.clone(), after: query.after, ..BuildingQuery::default() };
     let fleet = client.call(ListBuildings { query: buildings }).await?;
-    let alarms = client.call(ListAlarms { query: AlarmQuery::default() }).await?;
+    let alarms = client.call(ListOpenAlarms { query: OpenAlarmQuery::default() }).await?;
     let lockdowns = client.call(ListLockdowns { query: LockdownQuery { active: true } }).await?.data;
     let values = json!({ "fleet": fleet, "alarms": alarms, "lockdowns": lockdowns, "search": query.search });
     render(&client, "pages/fleet.html", values).await
@@ -100,7 +100,7 @@ async fn acknowledge(client: Client, Path(id): Path<i64>) -> Result<Response, Pa
 }
 
 async fn events(client: Client, Query(query): Query<EventQuery>) -> Result<Response, PageError> {
-    let page = client.call(ListEvents { query: query.clone() }).await?;
+    let page = client.call(ListEvents { query: EventQuery { originals: true, ..query.clone() } }).await?;
     let place = match query.building {
         Some(id) => client.call(ListBuildings { query: BuildingQuery { id: Some(id), ..BuildingQuery::default() } }).await?.data.pop(),
         None => None,

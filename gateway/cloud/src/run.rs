@@ -25,6 +25,8 @@ use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::{open_file_limit, process};
 use spalla_shared::cloud_messages::MeshLogin;
 use spalla_systems::http::{HttpClient, LocalCalls};
+use spalla_systems::mail::{Mailer, Outbox, ServerInFile, ServerInForce};
+use spalla_systems::secrets::SecretFolder;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -82,6 +84,9 @@ pub struct CloudArgs {
     /// Address of the pages, as people open them.
     #[arg(long, value_name = "URL")]
     public_url: Option<String>,
+    /// Settings (TOML) of the mail server for alarms: the keys of the section [notify.mail] of a gateway. Its login is a file next to it.
+    #[arg(long, value_name = "FILE")]
+    mail: Option<PathBuf>,
     /// Send alarms also to services on this machine.
     #[arg(long)]
     allow_local_alarms: bool,
@@ -101,6 +106,7 @@ pub fn run(args: CloudArgs) -> Result<ExitCode> {
 async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     // Also without TLS: the signal would end the process.
     let sighup = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
+    let mailer = args.mail.as_deref().map(read_mailer).transpose()?;
     let store = args.store.open().await?;
     let first_password = match store.has_operators().await? {
         false => Some(operators::reset(&store, FIRST_OPERATOR).await?),
@@ -112,7 +118,8 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
     let control_plane = Arc::new(control_plane.context("cannot start the MQTT broker (--mqtt)")?);
     let local_calls = if args.allow_local_alarms { LocalCalls::Allowed } else { LocalCalls::Refused };
     let mut tasks = control_plane.tasks.child();
-    tasks.spawn("alarms", alarm_routes::send(control_plane.store.clone(), HttpClient::new(local_calls)));
+    let has_mail = mailer.is_some();
+    tasks.spawn("alarms", alarm_routes::send(control_plane.store.clone(), HttpClient::new(local_calls), mailer));
     let public_url = args.public_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned();
     let single_sign_on = args.single_sign_on.as_deref().map(|file| read_single_sign_on(file, &public_url)).transpose()?;
     let addresses = control_plane.broker.addresses();
@@ -123,6 +130,7 @@ async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
         passwords: Arc::new(PasswordChecker::default()),
         mqtt: Arc::new(api::MqttAddress { url: args.mqtt_url, port: mqtt.port(), ca_pem: ca_pem.into() }),
         has_tls: tls.is_some(),
+        has_mail,
         single_sign_on: single_sign_on.map(Arc::new),
         public_url: public_url.into(),
     };
@@ -170,6 +178,15 @@ impl StoreArgs {
         std::fs::create_dir_all(data).with_context(|| format!("cannot create the data folder {}", data.display()))?;
         Ok(Store::open(&data.join(FILE_NAME))?)
     }
+}
+
+fn read_mailer(file: &Path) -> Result<Mailer> {
+    let server: ServerInFile = Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--mail {}", file.display()))?;
+    let mailer = Mailer::new(ServerInForce::File(server), SecretFolder::new(file.parent().map(Path::to_path_buf)), Outbox::default());
+    if mailer.from().is_err() {
+        bail!("--mail {}: `from` is no sender; write it as `Spalla <spalla@example.com>`", file.display());
+    }
+    Ok(mailer)
 }
 
 fn read_single_sign_on(file: &Path, public_url: &str) -> Result<SingleSignOn> {

@@ -46,6 +46,6 @@ fn door(door: &DoorSummary) -> Option<UnconfirmedDoor> {
     Some(UnconfirmedDoor { id: door.id.to_string(), title: as_entered(&door.title), reason: door.doubt?.as_str().into() })
 }
 
-fn as_entered(text: &str) -> String {
+pub fn as_entered(text: &str) -> String {
     unmark(text).unwrap_or_else(|| text.to_owned())
 }

@@ -16,6 +16,7 @@ mod web_service;
 
 pub use failure::{NotSent, is_refusal};
 pub use letter::{Attachment, Letter, Occasion};
+pub use lettre::Address;
 pub use queue::WaitingRecipient;
 
 use self::failure::{Failure, configuration};
@@ -27,7 +28,6 @@ use self::transport::{ATTEMPT_TIME_MAX, CONNECTIONS_MAX, Protocol, Transport, wi
 use self::web_service::WebService;
 use crate::http::{HttpClient, LocalCalls};
 use crate::secrets::SecretFolder;
-use lettre::Address;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use parking_lot::Mutex;

@@ -50,15 +50,16 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
         let page = olga.page(address).await;
         assert!(page.contains(text) && page.contains("href=\"/fleet\""), "{address}: {page}");
     }
-    an_alarm_that_is_acknowledged_here_ends_in_its_building(&olga, &mesh).await;
+    an_alarm_is_the_same_here_and_in_its_building(&olga, &mesh).await;
+    every_figure_is_that_of_the_gateway(&olga, &mesh).await;
     a_rollout_copies_what_a_mesh_has(&olga, &mesh).await;
     every_role_opens_every_page(&olga, building).await;
     let revoked = olga.submit("/meshes", "/meshes/revoke", &[("organisation", "example"), ("mesh", "campus")]).await;
     assert!(revoked.location == "/meshes?done=mesh-revoked" && !revoked.text.contains("example/campus"), "{revoked:?}");
 }
 
-async fn an_alarm_that_is_acknowledged_here_ends_in_its_building(olga: &Browser, mesh: &Mesh) {
-    use spalla_cloud::endpoints::events::{AcknowledgeAlarm, AlarmQuery, ListAlarms};
+async fn an_alarm_is_the_same_here_and_in_its_building(olga: &Browser, mesh: &Mesh) {
+    use spalla_cloud::endpoints::events::{AcknowledgeAlarm, ListOpenAlarms, OpenAlarmQuery};
     let node = &mesh.nodes[0];
     let login = crate::isolated_site::declare_device(
         node,
@@ -67,19 +68,68 @@ async fn an_alarm_that_is_acknowledged_here_ends_in_its_building(olga: &Browser,
     .await;
     let gate = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
     crate::isolated_site::wait_device_online(node, "site:hq", &login).await;
-    gate.publish_event("forced", &serde_json::json!({})).await.expect("acknowledged");
+    for id in ["f1", "f2", "f3"] {
+        gate.publish_event("forced", &serde_json::json!({ "id": id })).await.expect("acknowledged");
+    }
     let has_open = async |count: usize| (node.api.try_get("/sites/hq/alarms").await?.body["total"] == count).then_some(());
     until("the building has the alarm", async || has_open(1).await).await;
-    let alarm = until("the control plane has it", async || {
-        let alarms = olga.api.try_call(ListAlarms { query: AlarmQuery::default() }).await?.data;
-        alarms.into_iter().find(|alarm| alarm.kind == "spalla.device.forced")
+    let open = async || Some(olga.api.try_call(ListOpenAlarms { query: OpenAlarmQuery::default() }).await?.data);
+    let alarm = until("the control plane has it as the building has", async || {
+        let own = node.api.try_get("/sites/hq/alarms").await?.data()[0].clone();
+        let mut rows = open().await?;
+        rows.retain(|row| row.event.subject == "hq/gate");
+        assert!(rows.len() <= 1, "{rows:?}");
+        rows.pop().filter(|row| own["id"] == row.alarm.id && own["repeats"] == 2 && row.alarm.repeats == 2)
     })
     .await;
-    assert!(olga.page("/fleet").await.contains("</strong> North entrance"));
+    for address in ["/fleet", "/events", "/reports", "/rollouts", "/meshes", "/operators", "/lockdowns", "/account", "/help"] {
+        let page = olga.page(address).await;
+        let bar = between(&page, "class=\"alarm-bar\"", "</div>");
+        assert!(["Opened by force", "North entrance", "3 times"].iter().all(|text| bar.contains(text)), "{address}: {bar}");
+    }
     let recorded = async || olga.page("/events?search=spalla.audit.event.received").await.contains("<span>North entrance").then_some(());
     until("its record has the title too", recorded).await;
-    olga.api.call(AcknowledgeAlarm { id: alarm.id }).await.expect("acknowledged");
+    olga.api.call(AcknowledgeAlarm { id: alarm.event.id }).await.expect("acknowledged");
     until("it has ended in the building", async || has_open(0).await).await;
+    until("it has ended here", async || open().await?.iter().all(|row| row.event.id != alarm.event.id).then_some(())).await;
+}
+
+/// After three alarms: a visitor, and a door controller that admits two people and refuses one.
+async fn every_figure_is_that_of_the_gateway(olga: &Browser, mesh: &Mesh) {
+    use serde_json::json;
+    let node = &mesh.nodes[0];
+    let events = "{ admitted: { title: Admitted }, refused: { title: Refused } }";
+    let capabilities = format!("[ {{ id: reader, type: reader, events: {events} }} ]");
+    node.api.apply(&format!("{{ kind: profile, name: controller, version: 1, title: Controller, capabilities: {capabilities} }}")).await;
+    let login = crate::isolated_site::declare_device(node, json!({ "id": "hq/reader", "profile": "controller", "opens": "hq/gate" })).await;
+    let reader = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
+    crate::isolated_site::wait_device_online(node, "site:hq", &login).await;
+    for (event, card) in [("admitted", "7701"), ("admitted", "7702"), ("refused", "7709")] {
+        reader.publish_event(event, &json!({ "id": card, "card": card, "direction": "in" })).await.expect("acknowledged");
+    }
+    let invite = ["visit", "invite", "Ida Brandt", "--site", "hq", "--host", "anna@example.com"];
+    let invited = node.cli_async(&invite).await;
+    assert!(invited.status.success(), "{invited:?}");
+    let visit = until("the visit is listed", async || Some(node.api.try_get("/visits").await?.data()[0]["id"].as_str()?.to_owned())).await;
+    until("she is checked in", async || node.cli_async(&["visit", "check-in", &visit]).await.status.success().then_some(())).await;
+
+    let day = |offset: i64| spalla_shared::time::Timestamp(spalla_broker::clock::wall_now().0 + offset * 86_400_000).to_rfc3339()[..10].to_owned();
+    let period = format!("from={}&until={}", day(-1), day(1));
+    until("both have the same figures", async || {
+        let own = node.api.try_get(&format!("/audit/report?{period}")).await?.data()["totals"].clone();
+        let lines = olga.api.try_get(&format!("/report?{period}")).await?.data().clone();
+        let here = lines.as_array()?.iter().find(|line| line["name"] == "hq")?.clone();
+        let counts = [("visitors", "visits", 1), ("passages", "entries", 2), ("refusals", "refusals", 1), ("alarms", "alarms", 3)];
+        let has_same_counts = counts.iter().all(|(there, name, count)| own[*there] == *count && here[*name] == *count);
+        let building = olga.api.try_get("/buildings").await?.data()[0].clone();
+        let overview = node.api.try_get("/overview").await?.data()["buildings"]["hq"].clone();
+        let alarms = node.api.try_get("/sites/hq/alarms").await?.body["total"].clone();
+        let inside = node.api.try_get("/muster/hq").await?.data()["people"].as_array()?.len();
+        let has_same_state =
+            building["devices_offline"] == overview["devices_offline"] && building["alarms"] == alarms && building["people_inside"] == inside;
+        (has_same_counts && has_same_state).then_some(())
+    })
+    .await;
 }
 
 async fn every_role_opens_every_page(olga: &Browser, building: i64) {

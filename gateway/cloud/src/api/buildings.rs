@@ -103,6 +103,7 @@ impl From<Building> for BuildingStatus {
             report,
             certificate_expires_at,
             versions,
+            problems,
             labels,
         } = stored;
         Self {
@@ -124,6 +125,7 @@ impl From<Building> for BuildingStatus {
             report,
             certificate_expires_at: certificate_expires_at.map(|at| at.0),
             versions,
+            problems,
             labels,
         }
     }
@@ -148,7 +150,7 @@ impl From<Flows> for WaitingFlows {
 
 impl From<Mesh> for MeshStatus {
     fn from(stored: Mesh) -> Self {
-        let Mesh { organisation, mesh, flows, differs, rollout } = stored;
-        Self { organisation, mesh, flows: flows.into(), differs, rollout }
+        let Mesh { organisation, mesh, flows, differs, rollout, problems } = stored;
+        Self { organisation, mesh, flows: flows.into(), differs, rollout, problems }
     }
 }

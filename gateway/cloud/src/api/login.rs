@@ -3,7 +3,7 @@
 use super::{Answer, App, Routes, Session, data};
 use crate::endpoints::Done;
 use crate::endpoints::login::{
-    Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest, ShowLoginWays,
+    AlarmNotice, Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest, ShowLoginWays,
     SignOnStart, StartSignOn, Whoami,
 };
 use crate::store::Role;
@@ -80,9 +80,11 @@ async fn log_out(app: App, session: Session, _: LogOut) -> Answer<Done> {
     data(Done {})
 }
 
-async fn whoami(_: App, Session { operator, .. }: Session, _: Whoami) -> Answer<Caller> {
+async fn whoami(app: App, Session { operator, .. }: Session, _: Whoami) -> Answer<Caller> {
     let zone = jiff::tz::TimeZone::system();
+    let open = app.control_plane.store.open_alarms(&operator.name, 0, wall_now()).await?;
     data(Caller {
+        alarms: open.urgent.map(|urgent| AlarmNotice { total: open.total, urgent: urgent.into(), newest_waiting: open.newest_waiting }),
         name: account::parts(&operator.name).1.to_owned(),
         actor: operator.name,
         organisation: String::new(),

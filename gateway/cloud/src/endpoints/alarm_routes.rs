@@ -51,5 +51,6 @@ pub struct NewAlarmRoute {
     /// How long an alarm is open before it is sent.
     #[serde(default)]
     pub after_minutes: i64,
+    /// A web address, or `mailto:` and an e-mail address.
     pub url: String,
 }

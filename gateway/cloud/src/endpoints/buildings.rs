@@ -5,6 +5,7 @@ use crate::door_report::DoorReport;
 use serde::{Deserialize, Serialize};
 use spalla_api::content::Raw;
 use spalla_api::{Access, Data, endpoints};
+use spalla_shared::health::Problem;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
@@ -80,7 +81,7 @@ pub struct BuildingStatus {
     pub connection: BuildingConnection,
     /// When the last of its connections was lost.
     pub disconnected_at: Option<i64>,
-    /// Alarms that no operator has acknowledged.
+    /// Alarms that are open here or in the building.
     pub alarms: u64,
     pub people_inside: i64,
     pub doors_forced: u32,
@@ -95,6 +96,9 @@ pub struct BuildingStatus {
     pub certificate_expires_at: Option<i64>,
     /// Versions of Spalla on its gateways.
     pub versions: Vec<String>,
+    /// As its gateways list them, the most severe first. Null: they are of an earlier release.
+    #[serde(default)]
+    pub problems: Option<Vec<Problem>>,
     pub labels: Vec<String>,
 }
 
@@ -127,6 +131,9 @@ pub struct MeshStatus {
     pub differs: String,
     /// That rollout.
     pub rollout: Option<i64>,
+    /// Those of no building in particular. Null: no gateway that lists them is reachable.
+    #[serde(default)]
+    pub problems: Option<Vec<Problem>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

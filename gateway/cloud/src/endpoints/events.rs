@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_api::content::Raw;
 use spalla_api::{Access, Data, endpoints};
+use spalla_shared::cloud_messages::ReportedAlarm;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
@@ -14,6 +15,14 @@ endpoints! {
         route: GET "/api/v1/alarms",
         query: AlarmQuery,
         response: EventList,
+        access: Access::LoggedIn,
+    }
+
+    /// The alarms that are open here or in their buildings, the most severe first, each with its count and holder.
+    ListOpenAlarms {
+        route: GET "/api/v1/alarms/open",
+        query: OpenAlarmQuery,
+        response: OpenAlarmList,
         access: Access::LoggedIn,
     }
 
@@ -54,7 +63,33 @@ pub struct AlarmQuery {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
+pub struct OpenAlarmQuery {
+    /// 100 by default, at most 1,000.
+    pub limit: Option<usize>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OpenAlarmList {
+    pub data: Vec<OpenAlarmRow>,
+    /// Also counts those after `limit`.
+    pub total: usize,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OpenAlarmRow {
+    /// What has opened it. Its `id` acknowledges the alarm; with `acknowledged_at`, only the building has yet to end it.
+    pub event: EventRow,
+    /// Empty if the building has none.
+    pub site_title: String,
+    /// As the building lists it. If it does not, `id` is empty, and the rest is taken from the events.
+    pub alarm: ReportedAlarm,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
 pub struct EventQuery {
+    /// Each thing that happened once: leaves out the records that one group of a mesh repeats of another.
+    #[serde(default)]
+    pub originals: bool,
     /// Text in the event, upper and lower case alike.
     #[serde(default)]
     pub search: String,

@@ -1,6 +1,7 @@
 //! Sessions of operators.
 
 use super::Done;
+use super::events::OpenAlarmRow;
 use crate::store::Role;
 use serde::{Deserialize, Serialize};
 use spalla_api::{Access, Data, Time, endpoints};
@@ -129,6 +130,19 @@ pub struct Caller {
     pub roles: BTreeMap<String, Role>,
     #[schema(value_type = Option<String>)]
     pub highest_role: Option<Role>,
+    /// Null while no alarm is open.
+    #[serde(default)]
+    pub alarms: Option<AlarmNotice>,
+}
+
+/// What every page shows of the open alarms.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AlarmNotice {
+    pub total: usize,
+    /// The most severe one that waits for somebody, or else the most severe one.
+    pub urgent: OpenAlarmRow,
+    /// The highest id of those that no one has taken, snoozed or acknowledged.
+    pub newest_waiting: Option<i64>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -83,7 +83,7 @@ pub struct ReportLine {
     pub building: Option<i64>,
     /// Visitors who arrived.
     pub visits: i64,
-    /// Doors that a person has opened with a pass or a card.
+    /// `passages` in the report of a gateway, also at doors that decide by themselves.
     pub entries: i64,
     /// People whom a door has refused.
     pub refusals: i64,

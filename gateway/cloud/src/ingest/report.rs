@@ -1,6 +1,5 @@
 //! Decodes what gateways publish. An event that cannot be decoded is kept as text, so that it never blocks the others.
 
-use crate::store::Usage;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_broker::message::Message;
@@ -22,8 +21,6 @@ pub struct Report {
     pub content: Content,
 }
 
-/// Published by flows when a visitor has arrived.
-const ARRIVED: &str = "spalla.visit.arrived";
 /// Published by the flow `alarm` when a guard has acknowledged an alarm.
 const ACKNOWLEDGED: &str = "spalla.alarm.acknowledged";
 
@@ -182,22 +179,6 @@ impl ReceivedEvent {
     fn is_refusal(&self) -> bool {
         let error = || Some(serde_json::from_str::<Value>(&self.body).ok()?["data"]["error"]["type"].as_str()?.to_owned());
         self.kind == FLOW_FAULTED && error().is_some_and(|error| REFUSALS.contains(&&*error))
-    }
-
-    /// What the event adds to the reports.
-    pub fn usage(&self) -> Usage {
-        // The mesh group repeats the decisions of buildings in its own trail.
-        let is_repeated = || serde_json::from_str::<Value>(&self.body).is_ok_and(|event| !event["data"]["data"]["decidedBy"].is_null());
-        if self.kind.starts_with(ACCESS) && is_repeated() {
-            return Usage::default();
-        }
-        Usage {
-            visits: (self.kind == ARRIVED).into(),
-            entries: (self.kind == format!("{ACCESS}granted")).into(),
-            refusals: (self.kind == format!("{ACCESS}denied")).into(),
-            alarms: self.needs_acknowledgement().into(),
-            ..Usage::default()
-        }
     }
 
     /// Somebody has declared, changed or deleted something in the mesh, or decided about such a change.

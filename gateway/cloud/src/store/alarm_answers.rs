@@ -18,24 +18,26 @@ pub struct AlarmAnswer {
     pub kind: String,
     pub subject: String,
     pub by: String,
+    /// The id of the alarm in its building; empty if that has not listed it.
+    pub work_item: String,
     /// When the last report of this alarm arrived that the operator could see.
     pub known_at: Timestamp,
 }
 
 /// The operator has acknowledged `event` just now.
 pub(super) fn add(connection: &mut Connection, event: i64) -> Result<()> {
-    let sql = "INSERT INTO alarm_answers (event, known_at, due_at) SELECT id, coalesce((SELECT max(other.received_at) FROM events other \
-        WHERE other.open = 1 AND other.building = events.building AND other.subject = events.subject AND other.kind = events.kind \
-        AND other.id > events.id), received_at), 0 FROM events WHERE id = $1 AND building <> 0 AND subject LIKE '%/%' ON CONFLICT DO NOTHING";
+    let sql = "INSERT INTO alarm_answers (event, known_at, due_at) SELECT id, known_at, 0 FROM events JOIN alarms ON alarms.event = id \
+        WHERE id = $1 AND events.building <> 0 AND (subject LIKE '%/%' OR work_item <> '') ON CONFLICT DO NOTHING";
     connection.execute(sql, &values![event]).map(drop)
 }
 
 impl Store {
     /// Answers to send now. Each is returned to one process, and again after a while unless it is removed.
     pub async fn take_alarm_answers(&self, limit: usize, now: Timestamp) -> Result<Vec<AlarmAnswer>> {
-        let due = "SELECT event, organisation, name, site, kind, subject, acknowledged_by, known_at, acknowledged_at FROM alarm_answers \
-            LEFT JOIN events ON events.id = event LEFT JOIN meshes ON meshes.id = events.mesh \
-            LEFT JOIN buildings ON buildings.id = events.building WHERE due_at <= $1 ORDER BY due_at LIMIT $2";
+        let due = "SELECT answer.event, organisation, name, site, kind, subject, acknowledged_by, answer.known_at, acknowledged_at, work_item \
+            FROM alarm_answers AS answer LEFT JOIN events ON events.id = answer.event LEFT JOIN alarms ON alarms.event = answer.event \
+            LEFT JOIN meshes ON meshes.id = events.mesh LEFT JOIN buildings ON buildings.id = events.building \
+            WHERE due_at <= $1 ORDER BY due_at LIMIT $2";
         self.change(move |connection| {
             let mut taken = Vec::new();
             for row in connection.query(due, &values![now, limit])? {
@@ -46,7 +48,7 @@ impl Store {
                 } else if connection.execute(take, &values![event, now, now.plus(RETRY_MS)])? > 0 {
                     let building = GroupName { organisation: row.text(1), mesh: row.text(2), site: Some(row.text(3)) };
                     let (kind, subject, by, known_at) = (row.text(4), row.text(5), row.text(6), Timestamp(row.number(7)));
-                    taken.push(AlarmAnswer { event, building, kind, subject, by, known_at });
+                    taken.push(AlarmAnswer { event, building, kind, subject, by, work_item: row.text(9), known_at });
                 }
             }
             Ok(taken)

@@ -1,5 +1,6 @@
 //! Where alarms are sent that no operator has acknowledged.
 
+use super::silences::MESH_SILENT;
 use super::sql::Access;
 use super::value::{Result, Row, values};
 use super::{Store, VISIBLE, has_label};
@@ -85,7 +86,8 @@ impl Store {
             AND (at > $3 - after_minutes * 60000 OR (received_at > $3 AND received_at <= $4 AND NOT EXISTS \
                 (SELECT 1 FROM events AS earlier WHERE earlier.at = events.at AND earlier.id < events.id \
                 AND earlier.mesh = events.mesh AND earlier.kind = events.kind AND earlier.subject = events.subject))) \
-            AND (label = '' OR {has_label}) \
+            AND (label = '' OR {has_label} OR (kind = '{MESH_SILENT}' AND EXISTS \
+                (SELECT 1 FROM buildings WHERE buildings.mesh = events.mesh AND {has_label}))) \
             AND NOT EXISTS (SELECT 1 FROM alarm_notices WHERE event = events.id AND route = alarm_routes.id) ORDER BY events.id LIMIT $2"
         );
         let notice = |row: Row| Notice {

@@ -4,14 +4,17 @@
 mod accounts;
 mod alarm_answers;
 mod alarm_routes;
+mod alarms;
 mod erasures;
 mod lockdowns;
+mod open_alarms;
 mod postgres;
 mod postgres_address;
 mod read;
 mod requests;
 mod rollouts;
 mod schema;
+mod silences;
 mod sql;
 #[cfg(test)]
 mod suite;
@@ -23,7 +26,9 @@ pub use accounts::{ClaimResult, Member, Operator, Role};
 pub use alarm_answers::AlarmAnswer;
 pub use alarm_routes::{AlarmRoute, Notice};
 pub use lockdowns::{Lockdown, LockedBuilding, NewLockdown};
+pub use open_alarms::{OpenAlarms, ShownAlarm};
 pub use read::{EventFilter, EventPage, EventPeriod, StoredEvent, Totals};
+pub use silences::{BUILDING_SILENT, MESH_SILENT};
 pub use usage::{BuildingUsage, HOUR_MS, Usage};
 
 pub(crate) use requests::RoutedMessage;

@@ -1,6 +1,7 @@
 //! What people see: buildings, alarms and events. Lists contain only what the operator may see.
 
 use super::accounts::Role;
+use super::silences::BUILDING_SILENT;
 use super::sql::{Access, Connection};
 use super::usage::{self, HOUR_MS, Usage};
 use super::value::{Result, Row, Value, values};
@@ -15,6 +16,8 @@ use std::collections::HashMap;
 
 /// Events that one search examines. Older ones are found with the next page.
 const SEARCHED_MAX: i64 = 200_000;
+/// The copy of a record arrives at the latest when a building returns that was cut off for its longest offline lease of 30 days.
+const COPY_DELAY_MAX_MS: i64 = 35 * 24 * HOUR_MS;
 /// A gateway that is offline for this long counts as replaced.
 const GATEWAY_OFFLINE_MAX_MS: i64 = 30 * 24 * HOUR_MS;
 
@@ -40,6 +43,8 @@ pub struct EventFilter {
     pub text: String,
     pub building: Option<i64>,
     pub alarms_only: bool,
+    /// Leaves out events that only repeat another one.
+    pub originals_only: bool,
     /// Only events that were stored before this one.
     pub before: Option<i64>,
     pub limit: usize,
@@ -126,6 +131,7 @@ impl Store {
         self.change(move |connection| {
             connection.transaction(Access::Write, |connection| {
                 let Some(alarm) = connection.query_one(sql, &values)? else { return Ok(false) };
+                super::alarms::note_acknowledgement(connection, event)?;
                 super::alarm_answers::add(connection, event)?;
                 let answer = Usage::answer(Timestamp(alarm.number(2)), at);
                 usage::write(connection, &[((alarm.number(0), alarm.number(1), at.0 / HOUR_MS), answer)].into())?;
@@ -166,19 +172,31 @@ impl Store {
         self.change(move |connection| connection.execute(sql, &values).map(drop)).await
     }
 
+    pub(crate) async fn delete_old_happenings(&self, now: Timestamp) -> Result<()> {
+        let values = values![now.0.saturating_sub(COPY_DELAY_MAX_MS)];
+        self.change(move |connection| connection.execute("DELETE FROM happenings WHERE received_at < $1", &values).map(drop)).await
+    }
+
     /// Deletes up to `max` events that were received before `before`, and returns their number.
     pub async fn delete_events(&self, before: Timestamp, max: usize) -> Result<usize> {
         let sql = "DELETE FROM events WHERE id IN (SELECT id FROM events ORDER BY id LIMIT $2) AND received_at < $1";
         // In the same transaction, because SQLite uses the ids above the highest remaining one again.
-        let notices = "DELETE FROM alarm_notices \
-            WHERE event < (SELECT min(id) FROM events) OR event > (SELECT coalesce(max(id), 0) FROM events)";
+        let is_deleted = "event < (SELECT min(id) FROM events) OR event > (SELECT coalesce(max(id), 0) FROM events)";
         let delete = move |connection: &mut Connection| {
             let deleted = connection.execute(sql, &values![before, max])?;
-            connection.execute(notices, &[]).map(|_| deleted)
+            for table in ["alarm_notices", "alarms"] {
+                connection.execute(&format!("DELETE FROM {table} WHERE {is_deleted}"), &[])?;
+            }
+            Ok(deleted)
         };
         let deleted = self.change(move |connection| connection.transaction(Access::Write, delete)).await?;
         Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
     }
+}
+
+/// A query for the ids of the events whose alarms are open here or in their buildings.
+pub(super) fn select_open_alarms(connection: &Connection) -> String {
+    format!("SELECT id FROM events {} WHERE open = 1 UNION SELECT event FROM alarms WHERE is_open = 1", connection.with_index("open_alarms"))
 }
 
 /// Buildings of the meshes for which the condition holds; `$1` in it is `value`.
@@ -193,8 +211,10 @@ fn fleet(connection: &mut Connection, condition: &str, value: String, now: Times
         };
         gateways.entry(row.number(0)).or_default().push(gateway);
     }
-    let alarms = "SELECT building, count(*) FROM events WHERE open = 1 GROUP BY building";
-    let alarms: HashMap<i64, i64> = connection.query(alarms, &[])?.iter().map(|row| (row.number(0), row.number(1))).collect();
+    // The connection of a building shows its silence.
+    let alarms = format!("SELECT building, count(*) FROM events WHERE id IN ({}) AND kind <> $1 GROUP BY building", select_open_alarms(connection));
+    let alarms = connection.query(&alarms, &values![BUILDING_SILENT])?;
+    let alarms: HashMap<i64, i64> = alarms.iter().map(|row| (row.number(0), row.number(1))).collect();
     let buildings = format!(
         "SELECT buildings.id, organisation, name, site, buildings.summary, summary_received_at, own_summary, labels \
          FROM buildings JOIN meshes ON meshes.id = buildings.mesh WHERE {condition}"
@@ -225,6 +245,7 @@ fn fleet(connection: &mut Connection, condition: &str, value: String, now: Times
         flows: row.json(2).map(|summary| Flows::new(&summary, now)).unwrap_or_default(),
         differs: differing.get(&row.number(3)).map(|(_, differs)| differs.clone()).unwrap_or_default(),
         rollout: differing.get(&row.number(3)).map(|(rollout, _)| *rollout),
+        problems: None,
     };
     let meshes = connection.query(&meshes, &values![value])?.iter().map(mesh).collect();
     Ok(Fleet::new(buildings, meshes, now))
@@ -252,9 +273,10 @@ fn events(connection: &mut Connection, operator: String, filter: &EventFilter) -
         (false, Some(_)) => ("", connection.with_index("events_by_building")),
         (false, None) => ("", String::new()),
     };
+    let originals = if filter.originals_only { "AND is_copy = 0" } else { "" };
     let sql = format!(
         "SELECT {EVENT_COLUMNS} FROM events {index} JOIN meshes ON meshes.id = events.mesh LEFT JOIN buildings ON buildings.id = events.building \
-         WHERE {VISIBLE} AND events.id <= $2 AND events.id > $3 {open} {building} {text} ORDER BY events.id DESC LIMIT $4"
+         WHERE {VISIBLE} AND events.id <= $2 AND events.id > $3 {open} {originals} {building} {text} ORDER BY events.id DESC LIMIT $4"
     );
     let events: Vec<StoredEvent> = connection.query(&sql, &values)?.iter().map(stored_event).collect();
     let next = match events.last() {
@@ -270,9 +292,9 @@ fn like(text: &str) -> String {
 }
 
 /// As [`stored_event`] reads them.
-const EVENT_COLUMNS: &str = "events.id, organisation, name, site, at, class, kind, subject, body, acknowledged_at, acknowledged_by";
+pub(super) const EVENT_COLUMNS: &str = "events.id, organisation, name, site, at, class, kind, subject, body, acknowledged_at, acknowledged_by";
 
-fn stored_event(row: &Row) -> StoredEvent {
+pub(super) fn stored_event(row: &Row) -> StoredEvent {
     StoredEvent {
         id: row.number(0),
         organisation: row.text(1),

@@ -21,7 +21,7 @@ const ADVISORY_LOCK: i64 = 0x5370_436C;
 /// way between processes. `labels`: each between blanks. `alarm_notices`:
 /// which alarms were sent to which route. `driven_by`: the process that sends the change to the meshes.
 /// `differs`: what was changed in the mesh since. `known_until`: the end of the lockdown that the building knows. In `roles`, an empty `organisation` means all of them.
-const VERSIONS: [&str; 4] = [FIRST, ASKED_UNTIL, ACCOUNTS_OF_ORGANISATIONS, AWAITED_APPROVALS];
+const VERSIONS: [&str; 5] = [FIRST, ASKED_UNTIL, ACCOUNTS_OF_ORGANISATIONS, AWAITED_APPROVALS, ALARMS_OF_BUILDINGS];
 
 const FIRST: &str = "
 CREATE TABLE meshes (
@@ -209,6 +209,31 @@ ALTER TABLE rollouts ADD COLUMN restored_by TEXT NOT NULL DEFAULT '';
 ALTER TABLE rollout_targets ADD COLUMN awaited TEXT NOT NULL DEFAULT '';
 UPDATE rollout_targets SET state = 'waiting', compared_at = 0 WHERE state = 'applied' AND detail = 'waits for an approval in the mesh'
     AND rollout IN (SELECT id FROM rollouts WHERE state IN ('running', 'halted'));
+";
+
+/// `is_copy`: another event tells of the same thing. `happenings`: digests of what several trails record, to recognise the copies.
+///
+/// `alarms` adds to the event that has opened an alarm. `work_item`: its id in the building, empty until that has reported it. `is_open`: the
+/// building still reports it, as in `reported`. `known_at`: when its last repetition arrived here. `silences`: buildings, or with 0 whole
+/// meshes, whose silence has raised an alarm.
+const ALARMS_OF_BUILDINGS: &str = "
+ALTER TABLE events ADD COLUMN is_copy BIGINT NOT NULL DEFAULT 0;
+CREATE TABLE happenings (digest BIGINT PRIMARY KEY, received_at BIGINT NOT NULL);
+CREATE INDEX happenings_by_time ON happenings (received_at);
+CREATE TABLE alarms (
+    event BIGINT PRIMARY KEY,
+    building BIGINT NOT NULL,
+    work_item TEXT NOT NULL DEFAULT '',
+    is_open BIGINT NOT NULL DEFAULT 0,
+    reported TEXT NOT NULL DEFAULT '',
+    repeats BIGINT NOT NULL DEFAULT 0,
+    repeated_at BIGINT,
+    known_at BIGINT NOT NULL
+);
+CREATE INDEX alarms_by_building ON alarms (building);
+CREATE INDEX alarms_by_work_item ON alarms (work_item);
+CREATE INDEX reported_alarms ON alarms (event) WHERE is_open = 1;
+CREATE TABLE silences (mesh BIGINT NOT NULL, building BIGINT NOT NULL, PRIMARY KEY (mesh, building));
 ";
 
 /// Tables that earlier releases can ignore, so they need no new version. `packed`: the documents of a large rollout, whose column `documents`

@@ -2,9 +2,12 @@
 //! `host=/tmp user=postgres`. Without it, they use only SQLite.
 
 mod accounts;
+mod alarms;
 mod erasures;
+mod figures;
 mod labels;
 mod lockdowns;
+mod silences;
 
 use super::*;
 use crate::ingest::report::{Batch, Content, EventClass, ReceivedEvent};
@@ -138,8 +141,8 @@ async fn alarms_stay_open_until_they_are_acknowledged_or_end() {
 #[tokio::test]
 async fn an_acknowledgement_is_offered_to_its_building_until_it_is_removed_or_a_day_old() {
     for store in stores().await {
-        let alarm = |seq| event(seq, EventClass::Alarm, "spalla.device.forced");
-        write(&store, [batch(1, 0, vec![alarm(1), alarm(2)])]).await;
+        let alarm = |seq, kind| event(seq, EventClass::Alarm, kind);
+        write(&store, [batch(1, 0, vec![alarm(1, "spalla.device.forced"), alarm(2, "spalla.device.held")])]).await;
         let alarms = store.events(OLGA, EventFilter { limit: 10, ..EventFilter::default() }).await.expect("reads").events;
         for alarm in &alarms {
             assert!(store.acknowledge_alarm(alarm.id, OLGA, Timestamp(9)).await.expect("writes"));
@@ -334,10 +337,11 @@ async fn usage_is_counted_per_hour_and_outlives_the_events() {
     for store in stores().await {
         let at = |event: ReceivedEvent, at| ReceivedEvent { at: Timestamp(at), ..event };
         let events = vec![
-            at(event(1, EventClass::State, "spalla.visit.arrived"), HOUR_MS),
+            at(event(1, EventClass::Audit, "spalla.audit.visit.arrived"), HOUR_MS),
             at(event(2, EventClass::Audit, "spalla.audit.access.granted"), HOUR_MS + 1),
             at(event(3, EventClass::Audit, "spalla.audit.access.denied"), 2 * HOUR_MS),
             at(event(4, EventClass::Alarm, "spalla.device.forced"), 2 * HOUR_MS),
+            at(event(5, EventClass::Audit, "spalla.audit.door.forced"), 2 * HOUR_MS),
         ];
         let header = BatchHeader { epoch: 1, acknowledged_seq: 0, after_seq: 0 };
         let batch = Content::Events(Batch { incarnation: "i".into(), header, events });

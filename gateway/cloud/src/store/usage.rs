@@ -4,6 +4,7 @@ use super::sql::Connection;
 use super::value::{Result, Row, Value, values};
 use super::{Store, VISIBLE};
 use serde::Serialize;
+use spalla_api::records::figures::Figure;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ const ROWS_MAX: usize = 64;
 pub struct Usage {
     /// Visitors who arrived.
     pub visits: i64,
-    /// Doors that a person has opened with a pass or a card.
+    /// The passages of the reports of gateways.
     pub entries: i64,
     /// People whom a door has refused.
     pub refusals: i64,
@@ -53,6 +54,15 @@ impl Usage {
         self.answers += other.answers;
         self.answer_ms += other.answer_ms;
         self.people = self.people.max(other.people);
+    }
+
+    pub fn one(figure: Figure) -> Self {
+        match figure {
+            Figure::Visitors => Self { visits: 1, ..Self::default() },
+            Figure::Passages => Self { entries: 1, ..Self::default() },
+            Figure::Refusals => Self { refusals: 1, ..Self::default() },
+            Figure::Alarms => Self { alarms: 1, ..Self::default() },
+        }
     }
 
     pub fn answer(raised_at: Timestamp, answered_at: Timestamp) -> Self {

@@ -1,14 +1,18 @@
 //! Writes reports: the only place where events and the state of their streams change, in one transaction. Statements handle many rows each, because
 //! with PostgreSQL the way to the server and back takes longer than a row.
 
-use super::Position;
+use super::{Position, alarms, silences};
 use super::sql::{Access, Connection};
 use super::usage::{self, HOUR_MS, Hours, Usage};
 use super::value::{Result, Value, values};
+use crate::ingest::happening::{Happening, Origin};
 use crate::ingest::report::{Batch, Content, EndedAlarms, EventClass, GroupName, ReceivedEvent, Report};
 use serde::Serialize;
+use sha2::{Digest, Sha256};
+use spalla_api::records::figures::Figure;
 use spalla_service::uplink::event_sequence::EventSequence;
 use spalla_service::uplink::wire::Encoding;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
@@ -23,6 +27,8 @@ const INCARNATIONS_MAX: i64 = 16;
 const ROWS_MAX: usize = 64;
 
 const EVENT_COLUMNS: usize = 11;
+/// Visitor flows emit it. Only in release 0.1.0 is there no audit record of the same arrival.
+const ARRIVED: &str = "spalla.visit.arrived";
 
 /// The numbers of meshes and buildings in the database.
 #[derive(Default)]
@@ -58,7 +64,17 @@ struct Writer<'t> {
     streams: BTreeMap<(GroupName, String), OpenStream>,
     usage: Hours,
     /// New events that are not written yet.
-    events: Vec<[Value; EVENT_COLUMNS]>,
+    events: Vec<NewEvent>,
+}
+
+struct NewEvent {
+    columns: [Value; EVENT_COLUMNS],
+    received_at: Timestamp,
+    is_copy: bool,
+    /// It is a copy too if an earlier event had the same.
+    digest: Option<i64>,
+    /// Where and as what it counts, unless it is a copy.
+    counted: Option<((i64, i64, i64), Figure)>,
 }
 
 struct OpenStream {
@@ -136,15 +152,17 @@ impl Writer<'_> {
         (open.is_accepted, open.encoding) = (true, report.encoding);
         let stream = open.id;
         for event in batch.events.iter().filter(|event| new.remove(&event.seq)) {
-            self.write_event(mesh, stream, report.received_at, event)?;
+            self.write_event(mesh, stream, report, event)?;
         }
         Ok(())
     }
 
-    fn write_event(&mut self, mesh: i64, stream: i64, received_at: Timestamp, event: &ReceivedEvent) -> Result<()> {
-        let building = match &event.site {
-            Some(site) => self.known.building(self.connection, mesh, site)?,
-            None => None,
+    fn write_event(&mut self, mesh: i64, stream: i64, report: &Report, event: &ReceivedEvent) -> Result<()> {
+        let received_at = report.received_at;
+        let happening = Happening::of(event, report.group.site.as_deref());
+        let building = match happening.as_ref().and_then(|happening| happening.site.as_ref()).or(event.site.as_ref()) {
+            Some(site) => self.known.building(self.connection, mesh, site)?.unwrap_or_default(),
+            None => 0,
         };
         let class = match event.class {
             EventClass::Audit => 0_i64,
@@ -152,58 +170,101 @@ impl Writer<'_> {
             EventClass::State => 2,
             EventClass::Unreadable => 3,
         };
-        if let Some(EndedAlarms { kind, by }) = event.ended_alarms() {
-            let building = building.unwrap_or_default();
-            self.write_events()?;
-            let end = "UPDATE events SET open = 0, acknowledged_at = $3, acknowledged_by = $5 \
-                WHERE open = 1 AND building = $1 AND mesh = $6 AND subject = $2 AND at <= $3 AND kind LIKE '%.' || $4 RETURNING at";
-            for alarm in self.connection.query(end, &values![building, &*event.subject, event.at, kind, &*by, mesh])? {
-                if !by.is_empty() {
-                    self.count(mesh, building, event.at, received_at, Usage::answer(Timestamp(alarm.number(0)), event.at));
-                }
+        self.end_alarms(mesh, building, event, received_at)?;
+        let is_answer = event.kind.strip_prefix("spalla.audit.") == Some(AuditAction::WorkItemCompleted.as_str());
+        if is_answer && let Some(Happening { actor, .. }) = &happening {
+            let by = actor.trim_start_matches("user:");
+            if let Some((building, answer)) = alarms::receive_answer(self.connection, mesh, event, by)? {
+                self.count(mesh, building, event.at, received_at, answer);
             }
+        }
+        let mut is_open = event.needs_acknowledgement();
+        if is_open {
+            self.write_events()?;
+            is_open = !silences::is_raised_here(self.connection, mesh, building, event)?
+                && alarms::receive_event(self.connection, building, event, received_at)?;
         }
         let mut body = event.body.clone();
         if let Some((erasure, rest)) = event.erasure() {
-            super::erasures::add(self.connection, mesh, building.unwrap_or_default(), &erasure)?;
+            super::erasures::add(self.connection, mesh, building, &erasure)?;
             body = rest;
         }
         if event.changes_configuration() {
             // What was rolled out is compared with the mesh again.
             self.connection.execute("UPDATE rollout_targets SET compared_at = 0 WHERE mesh = $1", &values![mesh])?;
         }
-        self.count(mesh, building.unwrap_or_default(), event.at, received_at, event.usage());
-        self.events.push(values![
-            stream,
-            event.seq,
-            mesh,
-            building.unwrap_or_default(),
+        let (origin, figure, happened_at) = match happening {
+            Some(Happening { origin, figure, at, .. }) => (origin, figure, at),
+            None if event.kind != ARRIVED => (Origin::Original, None, event.at),
+            None if self.has_release_0_1(mesh)? => (Origin::Original, Some(Figure::Visitors), event.at),
+            None => (Origin::Copy, None, event.at),
+        };
+        self.events.push(NewEvent {
+            columns: values![stream, event.seq, mesh, building, received_at, event.at, class, &*event.kind, &*event.subject, body, is_open],
             received_at,
-            event.at,
-            class,
-            &*event.kind,
-            &*event.subject,
-            body,
-            event.needs_acknowledgement()
-        ]);
+            is_copy: origin == Origin::Copy,
+            digest: if let Origin::FirstWith(identity) = &origin { Some(digest(mesh, identity)) } else { None },
+            counted: figure.map(|figure| ((mesh, building, hour(happened_at, received_at)), figure)),
+        });
         if self.events.len() >= ROWS_MAX { self.write_events() } else { Ok(()) }
     }
 
-    /// A clock that is ahead must not fill the future.
+    /// Those that their building lists end with its summary instead, which tells them apart by their ids.
+    fn end_alarms(&mut self, mesh: i64, building: i64, event: &ReceivedEvent, received_at: Timestamp) -> Result<()> {
+        let Some(EndedAlarms { kind, by }) = event.ended_alarms() else { return Ok(()) };
+        self.write_events()?;
+        let end = "UPDATE events SET open = 0, acknowledged_at = $3, acknowledged_by = $5 \
+            WHERE open = 1 AND building = $1 AND mesh = $6 AND subject = $2 AND at <= $3 AND kind LIKE '%.' || $4 \
+            AND NOT EXISTS (SELECT 1 FROM alarms WHERE event = events.id AND is_open = 1) RETURNING at";
+        for alarm in self.connection.query(end, &values![building, &*event.subject, event.at, kind, &*by, mesh])? {
+            if !by.is_empty() {
+                self.count(mesh, building, event.at, received_at, Usage::answer(Timestamp(alarm.number(0)), event.at));
+            }
+        }
+        Ok(())
+    }
+
+    fn has_release_0_1(&mut self, mesh: i64) -> Result<bool> {
+        let sql = "SELECT node FROM gateways JOIN buildings ON buildings.id = building WHERE mesh = $1 AND online = 1 AND version LIKE '0.1.%'";
+        Ok(self.connection.query_one(sql, &values![mesh])?.is_some())
+    }
+
     fn count(&mut self, mesh: i64, building: i64, at: Timestamp, received_at: Timestamp, usage: Usage) {
-        self.usage.entry((mesh, building, at.min(received_at).0 / HOUR_MS)).or_default().add(&usage);
+        self.usage.entry((mesh, building, hour(at, received_at))).or_default().add(&usage);
     }
 
     fn write_events(&mut self) -> Result<()> {
-        let events: Vec<Value> = std::mem::take(&mut self.events).into_iter().flatten().collect();
+        let events = std::mem::take(&mut self.events);
         if events.is_empty() {
             return Ok(());
         }
+        let mut first = self.remember_digests(&events)?;
         let sql = format!(
-            "INSERT INTO events (stream, seq, mesh, building, received_at, at, class, kind, subject, body, open) VALUES {}",
-            rows(events.len() / EVENT_COLUMNS, EVENT_COLUMNS)
+            "INSERT INTO events (stream, seq, mesh, building, received_at, at, class, kind, subject, body, open, is_copy) VALUES {}",
+            rows(events.len(), EVENT_COLUMNS + 1)
         );
-        self.connection.execute(&sql, &events).map(drop)
+        let mut values = Vec::new();
+        for event in events {
+            let is_copy = event.is_copy || event.digest.is_some_and(|digest| !first.remove(&digest));
+            if !is_copy && let Some((hour, figure)) = event.counted {
+                self.usage.entry(hour).or_default().add(&Usage::one(figure));
+            }
+            values.extend(event.columns);
+            values.push(Value::from(is_copy));
+        }
+        self.connection.execute(&sql, &values).map(drop)
+    }
+
+    /// Returns the digests that no earlier event had.
+    fn remember_digests(&mut self, events: &[NewEvent]) -> Result<BTreeSet<i64>> {
+        let digests: BTreeMap<i64, Timestamp> = events.iter().filter_map(|event| Some((event.digest?, event.received_at))).collect();
+        if digests.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        let sql =
+            format!("INSERT INTO happenings (digest, received_at) VALUES {} ON CONFLICT DO NOTHING RETURNING digest", rows(digests.len(), 2));
+        let values: Vec<Value> = digests.into_iter().flat_map(|(digest, received_at)| values![digest, received_at]).collect();
+        Ok(self.connection.query(&sql, &values)?.iter().map(|row| row.number(0)).collect())
     }
 
     /// The gateways of a site connect for its group. The same gateways also connect for the mesh, which adds nothing.
@@ -232,9 +293,16 @@ impl Writer<'_> {
     /// People, doors and devices are counted in the building. Flows and work items belong to the group that reports them.
     fn write_summary(&mut self, mesh: i64, report: &Report, summary: &SiteSummary) -> Result<()> {
         let Some(building) = self.known.building(self.connection, mesh, &summary.site)? else { return Ok(()) };
-        let text = to_json(&SiteSummary { sensors: BTreeMap::new(), ..summary.clone() });
+        let text = to_json(&SiteSummary { sensors: BTreeMap::new(), alarms: None, ..summary.clone() });
         let update = "UPDATE buildings SET summary = $2, summary_received_at = $3 WHERE id = $1 AND coalesce(summary_received_at, 0) <= $3";
         self.connection.execute(update, &values![building, &*text, report.received_at])?;
+        // The summary that the mesh passes on can be older than that of the building itself.
+        if let Some(open) = &summary.alarms
+            && (report.group.site.is_some() || !self.is_connected(building)?)
+        {
+            self.write_events()?;
+            alarms::receive_report(self.connection, mesh, building, open, report.received_at)?;
+        }
         let people = Usage { people: summary.occupancy, ..Usage::default() };
         self.count(mesh, building, report.received_at, report.received_at, people);
         let (update, id) = match report.group.site {
@@ -242,6 +310,10 @@ impl Writer<'_> {
             None => ("UPDATE meshes SET summary = $2 WHERE id = $1", mesh),
         };
         self.connection.execute(update, &values![id, text]).map(drop)
+    }
+
+    fn is_connected(&mut self, building: i64) -> Result<bool> {
+        Ok(self.connection.query_one("SELECT node FROM gateways WHERE building = $1 AND online = 1", &values![building])?.is_some())
     }
 
     fn finish(mut self) -> Result<Vec<Position>> {
@@ -302,6 +374,16 @@ impl Known {
         }
         Ok(id)
     }
+}
+
+/// A clock that is ahead must not fill the future.
+fn hour(at: Timestamp, received_at: Timestamp) -> i64 {
+    at.min(received_at).0 / HOUR_MS
+}
+
+fn digest(mesh: i64, identity: &str) -> i64 {
+    let hash = Sha256::digest(format!("{mesh} {identity}"));
+    i64::from_be_bytes(std::array::from_fn(|position| hash[position]))
 }
 
 /// `($1, $2), ($3, $4), …`

@@ -5,6 +5,7 @@ use super::{Now, Timings};
 use crate::devices::telemetry::{Quality, Telemetry};
 use crate::ingress::log_offset::offset_between;
 use crate::mode_report;
+use crate::open_alarms;
 use crate::problem_list::ProblemList;
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -13,7 +14,7 @@ use spalla_engine::State;
 use spalla_engine::doors::modes::summary::locked_since;
 use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::record::InstanceStatus;
-use spalla_shared::cloud_messages::{Aggregate, Doors, ModeReport, SiteSummary};
+use spalla_shared::cloud_messages::{Aggregate, AlarmReport, Doors, ModeReport, SiteSummary};
 use spalla_shared::health::Problem;
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -46,6 +47,7 @@ pub struct LocalCounts {
     /// Start of the lockdown of the whole building, if there is one.
     pub locked_since: Option<Timestamp>,
     pub modes: Option<ModeReport>,
+    pub alarms: Option<AlarmReport>,
     pub doors: Doors,
     pub devices_live: u32,
     pub devices_stale: u32,
@@ -91,7 +93,7 @@ impl SummaryBuilder {
     }
 
     /// The current summary. Returns the previous one, with current sensors, unless its other content has changed and it is old enough, or it
-    /// is too old. A change of the door modes always counts at once.
+    /// is too old. A change of the door modes or the alarms always counts at once.
     pub fn current(&self) -> SiteSummary {
         let node = self.group.node();
         let now = (self.now)();
@@ -114,6 +116,7 @@ impl SummaryBuilder {
         let age_max = self.timings.summary_interval_max.min(if is_emergency { EMERGENCY_INTERVAL } else { Duration::MAX });
         if let (Some(last), Some(age)) = (&last_summary.summary, age)
             && (last.boot, last.locked_since, &last.modes) == (summary.boot, summary.locked_since, &summary.modes)
+            && last.alarms == summary.alarms
             && (age < self.timings.summary_interval_min || (is_unchanged(last, &summary) && age < age_max))
         {
             return SiteSummary { sensors, ..last.clone() };
@@ -146,6 +149,7 @@ fn summary_from_state(state: &State, node: NodeId, site: &SiteId, counts: LocalC
         occupancy: counts.occupancy,
         locked_since: counts.locked_since,
         modes: counts.modes,
+        alarms: counts.alarms,
         problems: counts.problems,
         devices_live: counts.devices_live,
         devices_stale: counts.devices_stale,
@@ -204,6 +208,7 @@ impl SummarySource for TelemetrySource {
         let is_here = |problem: &Problem| problem.site.as_ref().is_none_or(|site| *site == self.site);
         counts.problems = self.problems.latest().map(|all| all.into_iter().filter(is_here).take(PROBLEMS_MAX).collect());
         counts.modes = mode_report::of(&self.groups[1]);
+        counts.alarms = open_alarms::report(&self.groups, &self.site, now);
         for view in self.telemetry.snapshot(now).into_values() {
             let live =
                 |name: &str| view.properties.get(name).filter(|reading| reading.quality == Quality::Live).map(|reading| &reading.value);

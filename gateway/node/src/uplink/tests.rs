@@ -340,7 +340,7 @@ fn a_summary_counts_the_devices_of_its_site_and_only_live_readings() {
     let counts = view.counts(Timestamp(10_000));
     assert_eq!(
         counts,
-        LocalCounts { occupancy: 15, locked_since: None, modes: None, doors, devices_live: 2, devices_stale: 1, problems: None }
+        LocalCounts { occupancy: 15, doors, devices_live: 2, devices_stale: 1, alarms: Some(Default::default()), ..LocalCounts::default() }
     );
     assert!(view.sensors(Timestamp(0), Timestamp(10_000)).contains_key("hq/counter-1/occupancy"));
 }

@@ -7,10 +7,11 @@ use crate::api::pagination;
 use crate::api::sight::Sight;
 use crate::api::{App, Routes, propose_and_apply};
 use crate::auth::Principal;
+use crate::open_alarms::{self, device_of, kind_of, position};
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Raw;
 use spalla_api::devices::alarms::{
-    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture, danger_to_life,
+    AlarmDetails, AlarmHandled, AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarm, ShowAlarm, ShowAlarmPicture, severity,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
 use spalla_broker::clock::wall_now;
@@ -53,15 +54,6 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
     let (sight, site) = (Sight::of(&app, &principal), SiteId::new(site));
     let rows = items.iter().map(|item| row(&app, &sight, &site, item)).collect();
     Ok(pagination::page(&app, rows, total, next))
-}
-
-/// A text that sorts dangers to life first, then the newest.
-fn position(item: &WorkItem) -> String {
-    format!("{:03},{:020},{}", u8::MAX - danger_to_life(kind_of(item)), i64::MAX.abs_diff(item.created_at.millis()), item.id)
-}
-
-fn kind_of(item: &WorkItem) -> Option<&str> {
-    item.data.get("alarm")?.as_str()
 }
 
 async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm) -> Result<Data<AlarmDetails>, ApiError> {
@@ -151,8 +143,7 @@ pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm>
     let (now, mut urgent) = (wall_now(), None);
     for_each(app, |state, site, item| {
         let is_waiting = item.claimed_by.is_none() && item.handling.snoozed_until.is_none_or(|until| until <= now);
-        let kind = kind_of(item);
-        let danger = (danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown")));
+        let danger = severity(kind_of(item));
         let rank = (is_waiting, sight.may_answer(state, item, Some(site)), danger, item.handling.repeated_at.unwrap_or(item.created_at));
         if sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
             urgent = Some((rank, site.clone(), item.clone()));
@@ -177,12 +168,8 @@ fn for_each(app: &App, mut visit: impl FnMut(&State, &SiteId, &WorkItem)) {
     let flows = versions::with_form(app, "alarm");
     for group in app.local_groups() {
         let state = group.state().read();
-        for item in state.open_work_items() {
-            if state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow))
-                && let Some(site) = state.building_of_work_item(item)
-            {
-                visit(&state, &site, item);
-            }
+        for (site, item) in open_alarms::in_state(&state, &flows) {
+            visit(&state, &site, item);
         }
     }
 }
@@ -196,10 +183,6 @@ fn find(app: &App, site: &SiteId, id: &WorkItemId) -> Result<(GroupRef, WorkItem
     });
     let (group, item) = found.ok_or_else(|| ApiError::not_found("this alarm is not open; somebody may have acknowledged it"))?;
     Ok((app.local_group(&group)?, item))
-}
-
-fn device_of(item: &WorkItem) -> Option<DeviceId> {
-    item.data.get("device")?.as_str().map(DeviceId::new)
 }
 
 fn camera_of(mesh: &State, item: &WorkItem) -> Option<DeviceId> {
@@ -226,11 +209,7 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     let may_answer = sight.may_answer(&mesh, item, Some(site));
     let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;
     let (device, watched_by) = (device_of(item), camera_of(&mesh, item));
-    let named = |actor: &Actor| {
-        let name = actor.as_str().split_once(':').map_or(actor.as_str(), |(_, name)| name);
-        let title = if actor.as_str().starts_with("user:") { titles::person(&mesh, name).title } else { name.to_owned() };
-        Titled { id: actor.to_string(), title }
-    };
+    let named = |actor: &Actor| Titled { id: actor.to_string(), title: open_alarms::name_of(&mesh, actor).to_owned() };
     let picture = app.alarm_pictures.get(&item.id);
     let happened_at = item.data.get("at").and_then(|at| Timestamp::parse_rfc3339(at.as_str()?));
     OpenAlarm {

@@ -8,6 +8,10 @@ fleet-buildings = { $count ->
 }
 fleet-alarms = Offene Alarme
 fleet-more-alarms = Es gibt weitere Alarme. Bestätigen Sie zuerst diese.
+fleet-alarm-still-open = Quittiert von { $who }; im Gebäude noch offen
+event-spalla-building-silent = Die Gateways des Gebäudes melden sich nicht
+event-spalla-mesh-silent = Die Gateways aller Gebäude melden sich nicht
+event-spalla-alarm-raised = Alarm
 fleet-building = Gebäude
 fleet-state = Zustand
 fleet-inside = Anwesende
@@ -73,10 +77,6 @@ report-by-building = Nach Gebäude
 report-by-day = Nach Tag
 report-building = Gebäude
 report-day = Tag
-report-visits = Besuche
-report-entries = Eintritte
-report-refusals = Abgewiesen
-report-alarms = Alarme
 report-answer = Quittiert nach
 report-minutes = { $minutes } min
 report-people = Meiste Anwesende
@@ -127,8 +127,8 @@ escalation-after = { $minutes ->
    *[other] Nach { $minutes } min
 }
 escalation-minutes = Minuten ohne Antwort
-escalation-url = Webadresse
-escalation-url-help = Die Adresse eines eingehenden Webhooks Ihres Chats oder Pagers.
+escalation-url = Adresse
+escalation-url-help = Die Adresse eines eingehenden Webhooks Ihres Chats oder Pagers, oder mailto: und eine E-Mail-Adresse.
 done-mesh-not-named = Diese Adresse gibt es nicht, oder sie nennt keine Installation. Wählen Sie hier das Gebäude.
 escalation-label-unused = Erhält keine Alarme: Kein Gebäude hat dieses Merkmal
 escalation-label-help = Nur Gebäude mit diesem Merkmal.

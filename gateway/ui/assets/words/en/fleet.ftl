@@ -8,6 +8,10 @@ fleet-buildings = { $count ->
 }
 fleet-alarms = Open alarms
 fleet-more-alarms = There are more alarms. Acknowledge these first.
+fleet-alarm-still-open = Acknowledged by { $who }; still open in the building
+event-spalla-building-silent = The gateways of the building are silent
+event-spalla-mesh-silent = The gateways of all buildings are silent
+event-spalla-alarm-raised = Alarm
 fleet-building = Building
 fleet-state = State
 fleet-inside = People inside
@@ -73,10 +77,6 @@ report-by-building = By building
 report-by-day = By day
 report-building = Building
 report-day = Day
-report-visits = Visits
-report-entries = Entries
-report-refusals = Refused
-report-alarms = Alarms
 report-answer = Acknowledged after
 report-minutes = { $minutes } min
 report-people = Peak number of people
@@ -127,8 +127,8 @@ escalation-after = { $minutes ->
    *[other] After { $minutes } min
 }
 escalation-minutes = Minutes without an acknowledgement
-escalation-url = Web address
-escalation-url-help = The address of an incoming webhook of your chat or pager.
+escalation-url = Address
+escalation-url-help = The address of an incoming webhook of your chat or pager, or mailto: and an e-mail address.
 done-mesh-not-named = That address does not exist, or does not name its installation. Choose the building here.
 escalation-label-unused = Gets no alarms: no building has this label
 escalation-label-help = Only buildings with this label.

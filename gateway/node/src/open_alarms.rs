@@ -1,0 +1,96 @@
+//! Which work items are alarms, for the API and for the report to the cloud.
+
+use crate::mode_report::as_entered;
+use spalla_api::devices::alarms::danger_to_life;
+use spalla_consensus::GroupRef;
+use spalla_engine::State;
+use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_shared::cloud_messages::{AlarmHolder, AlarmReport, ReportedAlarm};
+use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::time::Timestamp;
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
+
+/// Alarms in one report, at about 300 bytes each.
+const REPORTED_MAX: usize = 100;
+/// Characters of a text that a flow has written.
+const TEXT_LEN_MAX: usize = 200;
+
+/// The open work items of `flows`, which have the tag `form: alarm`, each with its building.
+pub fn in_state<'a>(state: &'a State, flows: &'a BTreeSet<FlowKey>) -> impl Iterator<Item = (SiteId, &'a WorkItem)> {
+    let alarms = state.open_work_items().filter(move |item| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
+    alarms.filter_map(move |item| Some((state.building_of_work_item(item)?, item)))
+}
+
+/// A text that sorts dangers to life first, then the newest.
+pub fn position(item: &WorkItem) -> String {
+    format!("{:03},{:020},{}", u8::MAX - danger_to_life(kind_of(item)), i64::MAX.abs_diff(item.created_at.millis()), item.id)
+}
+
+pub fn kind_of(item: &WorkItem) -> Option<&str> {
+    item.data.get("alarm")?.as_str()
+}
+
+pub fn device_of(item: &WorkItem) -> Option<DeviceId> {
+    item.data.get("device")?.as_str().map(DeviceId::new)
+}
+
+/// The name of whoever has taken an alarm, or is asked to.
+pub fn name_of<'a>(mesh: &'a State, actor: &'a Actor) -> &'a str {
+    let name = actor.as_str().split_once(':').map_or(actor.as_str(), |(_, name)| name);
+    if actor.as_str().starts_with("user:") { mesh.known_name(name).unwrap_or(name) } else { name }
+}
+
+/// `groups`: the mesh group and the group of the site. `None` while an alarm may be missing, which the cloud would take for its end.
+pub fn report(groups: &[GroupRef; 2], site: &SiteId, now: Timestamp) -> Option<AlarmReport> {
+    let [mesh, own] = groups;
+    if !mesh.is_loaded() || !own.is_loaded() || own.state_freshness().stale {
+        return None;
+    }
+    let flows = mesh.state().read().flows_with_form("alarm");
+    let mut items: Vec<WorkItem> = Vec::new();
+    for group in groups {
+        let state = group.state().read();
+        items.extend(in_state(&state, &flows).filter(|(building, _)| building == site).map(|(_, item)| item.clone()));
+    }
+    items.sort_by_cached_key(position);
+    let state = mesh.state().read();
+    let open = items.iter().take(REPORTED_MAX).map(|item| describe(&state, item, now)).collect();
+    Some(AlarmReport { open, has_more: items.len() > REPORTED_MAX })
+}
+
+/// Whose card it was stays in the building.
+fn describe(mesh: &State, item: &WorkItem, now: Timestamp) -> ReportedAlarm {
+    let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;
+    let device = device_of(item);
+    let door = device.as_ref().and_then(|id| mesh.door_with_contact(id)).map(|door| &door.id);
+    let camera = device.as_ref().and_then(|id| mesh.camera_of(id));
+    let holder = |actor: &Actor| AlarmHolder { id: actor.to_string(), title: as_entered(name_of(mesh, actor)) };
+    ReportedAlarm {
+        id: item.id.to_string(),
+        alarm: kind_of(item).map(shorten),
+        text: shorten(text),
+        title: door.or(device.as_ref()).map(|id| shorten(mesh.device_title(id).unwrap_or(id.as_str()))),
+        device: device.as_ref().map(|id| shorten(id.as_str())),
+        zone: item.data.get("zone").and_then(|zone| zone.as_i64()),
+        at: item.created_at,
+        repeats: item.handling.repeats,
+        repeated_at: item.handling.repeated_at,
+        taken_by: item.claimed_by.as_ref().map(holder),
+        forwarded_to: item.handling.forwarded_to.as_ref().map(holder),
+        snoozed_until: item.handling.snoozed_until.filter(|until| now < *until),
+        has_picture: camera.is_some_and(|camera| is_open_to_cloud(mesh, &camera, now)),
+    }
+}
+
+fn shorten(text: &str) -> String {
+    as_entered(text).chars().take(TEXT_LEN_MAX).collect()
+}
+
+/// Spares the control plane requests that would be refused. Each request is still checked.
+fn is_open_to_cloud(mesh: &State, camera: &DeviceId, now: Timestamp) -> bool {
+    let Some((_, token)) = mesh.token_named("cloud") else { return false };
+    let covers_site = token.sites.is_empty() || token.sites.iter().any(|site| **site == *camera.site().as_str());
+    covers_site && now < token.expires_at && token.allows.contains(&Verb::Open)
+}
