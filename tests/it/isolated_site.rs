@@ -137,6 +137,19 @@ async fn an_isolated_site_keeps_operating() {
         assert_eq!(verified.data()["result"], "verified", "{group}: {}", verified.text);
     }
     wait_replicas_equal(&mesh, "site:hq").await;
+    a_verification_finds_damage_in_the_trail_of_a_building(hq).await;
+}
+
+async fn a_verification_finds_damage_in_the_trail_of_a_building(hq: &Node) {
+    let file = hq.data.join("history.db");
+    let history = rusqlite::Connection::open(&file).expect("opens");
+    history.busy_timeout(spalla_tests::wait::STEP_TIMEOUT).expect("is set");
+    assert_eq!(history.execute("UPDATE audit SET actor = 'user:eve' WHERE grp = 'site:hq' AND seq = 2", []).expect("writes"), 1);
+    for source in [&[][..], &["--file", file.to_str().expect("a path")]] {
+        let output = hq.cli_async(&[&["audit", "verify"][..], source].concat()).await;
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(!output.status.success() && printed.contains("INVALID at record 2") && printed.contains("site:hq"), "{output:?}");
+    }
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 use crate::operation::{Schemas, add_schemas, reference};
 use serde::{Deserialize, Serialize};
 use spalla_shared::freshness::Freshness;
+use spalla_shared::id::SiteId;
 use std::collections::BTreeMap;
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder};
 use utoipa::openapi::{RefOr, Schema};
@@ -37,6 +38,9 @@ pub struct Page<T> {
     /// Gateways that did not answer. Only in lists that ask other gateways.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unreachable: Option<Vec<u64>>,
+    /// Buildings whose items are missing, because this gateway has no replica of their groups. A gateway there lists them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_sites: Vec<SiteId>,
     /// `None` on the last page.
     pub next: Option<String>,
     pub freshness: Freshness,
@@ -49,13 +53,15 @@ struct ReceivedPage<T> {
     total: Option<usize>,
     totals: Option<BTreeMap<String, usize>>,
     unreachable: Option<Vec<u64>>,
+    #[serde(default)]
+    without_sites: Vec<SiteId>,
     next: Option<String>,
     freshness: Freshness,
 }
 
 impl<T> From<ReceivedPage<T>> for Page<T> {
-    fn from(ReceivedPage { data, total, totals, unreachable, next, freshness }: ReceivedPage<T>) -> Self {
-        Self { total: total.unwrap_or(data.len()), data, totals, unreachable, next, freshness }
+    fn from(ReceivedPage { data, total, totals, unreachable, without_sites, next, freshness }: ReceivedPage<T>) -> Self {
+        Self { total: total.unwrap_or(data.len()), data, totals, unreachable, without_sites, next, freshness }
     }
 }
 
@@ -108,6 +114,7 @@ impl<T: ToSchema> PartialSchema for Page<T> {
             .required("total")
             .property("totals", BTreeMap::<String, usize>::schema())
             .property("unreachable", Vec::<u64>::schema())
+            .property("without_sites", Vec::<String>::schema())
             .property("next", Option::<String>::schema());
         with_freshness(page)
     }

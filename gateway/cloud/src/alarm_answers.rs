@@ -83,8 +83,15 @@ mod tests {
     fn an_acknowledgement_ends_only_what_the_operator_has_seen() {
         let building = GroupName { organisation: "example".into(), mesh: "campus".into(), site: Some("hq".into()) };
         let known_at = Timestamp::parse_rfc3339("2026-11-23T09:05:00Z").unwrap();
-        let answer =
-            AlarmAnswer { event: 1, building, kind: "spalla.device.forced".into(), subject: "hq/gate".into(), by: "olga".into(), work_item: String::new(), known_at };
+        let answer = AlarmAnswer {
+            event: 1,
+            building,
+            kind: "spalla.device.forced".into(),
+            subject: "hq/gate".into(),
+            by: "olga".into(),
+            work_item: String::new(),
+            known_at,
+        };
         for (kind, to, repeated_at, expected) in [
             ("forced", "role:guard", None, true),
             ("forced", "role:guard", Some("2026-11-23T09:04:59Z"), true),

@@ -162,7 +162,8 @@ impl Building {
     fn new(row: BuildingRow, now: Timestamp) -> Self {
         let is_connected = row.gateways.is_empty() || row.gateways.iter().any(|gateway| gateway.is_online);
         let disconnected_at = row.gateways.iter().map(|gateway| gateway.changed_at).max().filter(|_| !is_connected);
-        let connection = disconnected_at.map_or(Connection::Connected, |lost_at| Connection::after_loss(lost_at, row.summary_received_at, now));
+        let connection =
+            disconnected_at.map_or(Connection::Connected, |lost_at| Connection::after_loss(lost_at, row.summary_received_at, now));
         let received = row.summary.as_ref().zip(row.summary_received_at);
         let report = received.map(|(summary, at)| DoorReport::new(summary, at, connection != Connection::Unreachable, now));
         let summary = row.summary.unwrap_or_default();

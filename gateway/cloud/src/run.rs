@@ -181,7 +181,8 @@ impl StoreArgs {
 }
 
 fn read_mailer(file: &Path) -> Result<Mailer> {
-    let server: ServerInFile = Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--mail {}", file.display()))?;
+    let server: ServerInFile =
+        Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--mail {}", file.display()))?;
     let mailer = Mailer::new(ServerInForce::File(server), SecretFolder::new(file.parent().map(Path::to_path_buf)), Outbox::default());
     if mailer.from().is_err() {
         bail!("--mail {}: `from` is no sender; write it as `Spalla <spalla@example.com>`", file.display());

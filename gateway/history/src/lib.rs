@@ -65,7 +65,7 @@ pub use rows::{
     AuditFilter, AuditRow, DecisionFilter, GapPage, GapRow, InstanceFilter, InstanceRow, PAGE_LEN_MAX, Page, TaskRow, VisibleInstances,
 };
 pub use status::{GroupHistory, HistoryStatus, StoredKind};
-pub use verify::{Verification, verify_audit};
+pub use verify::{Verification, trails_in_file, verify_audit};
 
 use crate::disk::{ReserveFile, disk_space};
 use parking_lot::Mutex;

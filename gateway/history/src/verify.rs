@@ -47,6 +47,12 @@ pub fn verify_audit(path: &Path, group: &GroupId) -> Result<Verification, Histor
     Ok(verified)
 }
 
+/// The groups with an audit trail in a history file, by name.
+pub fn trails_in_file(path: &Path) -> Result<Vec<GroupId>, HistoryError> {
+    let names = groups(&schema::open_for_reading(path)?).map_err(|error| HistoryError::File { path: path.into(), error })?;
+    Ok(names.iter().map(GroupId::new).collect())
+}
+
 /// The groups with an audit trail in this file.
 pub fn groups(connection: &Connection) -> rusqlite::Result<Vec<String>> {
     let mut groups: BTreeSet<String> = connection

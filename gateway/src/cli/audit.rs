@@ -9,7 +9,7 @@ use serde_json::json;
 use spalla_api::Data;
 use spalla_api::flows::GroupQuery;
 use spalla_api::records::audit::{AuditCheckpoint, AuditQuery, AuditRecord, AuditVerification, ExportAudit, SearchAudit, VerifyAudit};
-use spalla_history::{AuditFilter, read_audit, verify_audit, verify_export};
+use spalla_history::{AuditFilter, read_audit, trails_in_file, verify_audit, verify_export};
 use spalla_shared::id::GroupId;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -20,12 +20,12 @@ pub enum AuditCommand {
     Tail(TailArgs),
     /// Write all matching records to a file, with the head of the hash chain.
     Export(ExportArgs),
-    /// Verify the hash chain of the audit trail.
+    /// Verify the hash chains of the audit trails.
     Verify {
         /// Read this history.db file, or an exported .json file, instead of a gateway.
         #[arg(long, value_name = "FILE")]
         file: Option<PathBuf>,
-        /// `mesh` or `site:NAME` [default: mesh].
+        /// `mesh` or `site:NAME` [default: every trail of the gateway or the file].
         #[arg(long, value_name = "GROUP")]
         group: Option<String>,
     },
@@ -143,14 +143,14 @@ pub fn run(connection: &Connection, command: AuditCommand, json: bool) -> Result
     match command {
         AuditCommand::Tail(TailArgs { file: Some(file), filter }) => tail_file(&file, &filter, json),
         AuditCommand::Tail(TailArgs { file: None, filter }) => {
-            with_gateway(connection, async |client| show(&client.call(filter.request()).await?, json))
+            with_gateway(connection, async |client| show(&client.call(filter.request()).await?, &filter, json))
         }
         AuditCommand::Export(args) => with_gateway(connection, async |client| {
             client.download(args.request()?, &args.file).await?;
             if json {
-                output::json(&json!({ "file": args.file }));
+                output::json(&json!({ "file": args.file, "group": args.group.as_deref().unwrap_or("mesh") }));
             } else {
-                outln!("written to {}", args.file.display());
+                outln!("written to {} with the records {}", args.file.display(), name_trail(args.group.as_deref()));
             }
             Ok(ExitCode::SUCCESS)
         }),
@@ -167,14 +167,40 @@ pub fn run(connection: &Connection, command: AuditCommand, json: bool) -> Result
             }
             Ok(ExitCode::SUCCESS)
         }
-        AuditCommand::Verify { file: Some(file), group } => {
-            let group = group.as_deref().map_or_else(GroupId::mesh, GroupId::new);
-            print_verification(&serde_json::from_value(json!(verify_audit(&file, &group)?))?, json)
-        }
+        AuditCommand::Verify { file: Some(file), group } => print_verification(&verify_file(&file, group.as_deref())?, json),
         AuditCommand::Verify { file: None, group } => with_gateway(connection, async |client| {
-            let body = client.call(VerifyAudit { query: GroupQuery { group, site: None } }).await?;
-            print_verification(&body.data, json)
+            let asked = GroupId::new(group.as_deref().unwrap_or("mesh"));
+            let mut found = client.call(VerifyAudit { query: GroupQuery { group, site: None } }).await?.data;
+            // A gateway of an earlier release verifies one trail, and does not name it.
+            let (AuditVerification::Verified { group, .. } | AuditVerification::Broken { group, .. }) = &mut found;
+            group.get_or_insert(asked);
+            print_verification(&found, json)
         }),
+    }
+}
+
+/// Without `group`, every trail in the file, beginning with that of the mesh.
+fn verify_file(file: &Path, group: Option<&str>) -> Result<AuditVerification> {
+    let verify = |trail: &GroupId| -> Result<AuditVerification> {
+        let mut found = json!(verify_audit(file, trail)?);
+        found["group"] = json!(trail);
+        Ok(serde_json::from_value(found)?)
+    };
+    let first = group.map_or_else(GroupId::mesh, GroupId::new);
+    let mut found = verify(&first)?;
+    if group.is_none() {
+        for trail in trails_in_file(file)?.iter().filter(|trail| **trail != first) {
+            found = found.and(verify(trail)?);
+        }
+    }
+    Ok(found)
+}
+
+/// Names the one trail that a command has read.
+fn name_trail(group: Option<&str>) -> String {
+    match group {
+        Some(group) => format!("in the trail of {group}"),
+        None => "in the trail of the mesh; each building has its own, for --group site:NAME".into(),
     }
 }
 
@@ -185,19 +211,20 @@ fn tail_file(file: &Path, args: &FilterArgs, json: bool) -> Result<ExitCode> {
     if filter.after_seq.is_none() {
         records.reverse();
     }
-    show(&Data::<Vec<AuditRecord>> { data: serde_json::from_value(json!(records))? }, json)
+    show(&Data::<Vec<AuditRecord>> { data: serde_json::from_value(json!(records))? }, args, json)
 }
 
-fn show(body: &impl output::List<Row = AuditRecord>, json: bool) -> Result<ExitCode> {
-    let columns: [Column<AuditRecord>; 6] = [
+fn show(body: &impl output::List<Row = AuditRecord>, args: &FilterArgs, json: bool) -> Result<ExitCode> {
+    let columns: [Column<AuditRecord>; 7] = [
         ("SEQ", |record| cell(&record.seq)),
         ("AT", |record| format_time(&record.at)),
         ("ACTOR", |record| cell(&record.actor)),
         ("ACTION", |record| cell(&record.action)),
         ("SUBJECT", |record| cell(&record.subject)),
+        ("TRAIL", |record| cell(&record.group)),
         ("DATA", |record| record.data.to_string()),
     ];
-    output::list(body, json, &columns, "no matching audit records");
+    output::list(body, json, &columns, &format!("no matching audit records {}", name_trail(args.group.as_deref())));
     Ok(ExitCode::SUCCESS)
 }
 
@@ -225,13 +252,18 @@ fn checkpoint_text(checkpoint: &AuditCheckpoint, signed: Option<bool>) -> String
 fn print_verification(data: &AuditVerification, json: bool) -> Result<ExitCode> {
     match data {
         _ if json => output::json(data),
-        AuditVerification::Verified { count, head, checkpoint, signed, .. } => {
-            outln!("audit trail verified: {count} records, head {}", cell(head));
+        AuditVerification::Verified { count, head, checkpoint, signed, group, also_verified, without_sites, .. } => {
+            let others: String = also_verified.iter().map(|trail| format!("; {} verified too", cell(trail))).collect();
+            outln!("audit trail verified: {count} records, head {} in the trail of {}{others}", cell(head), cell(group));
+            if !without_sites.is_empty() {
+                let sites: Vec<String> = without_sites.iter().map(cell).collect();
+                outln!("NOT verified: the trails of the buildings {}; use a gateway there", sites.join(", "));
+            }
             if let Some(checkpoint) = checkpoint {
                 outln!("{}", checkpoint_text(checkpoint, *signed));
             }
         }
-        AuditVerification::Broken { seq, reason } => outln!("audit trail INVALID at record {seq}: {}", cell(reason)),
+        AuditVerification::Broken { seq, reason, group } => outln!("audit trail INVALID at record {seq}: {} (trail of {})", cell(reason), cell(group)),
     }
     Ok(if matches!(data, AuditVerification::Verified { .. }) { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

@@ -5,7 +5,7 @@ use utoipa::IntoParams;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
 pub struct GroupQuery {
-    /// `mesh` (default) or `site:<name>`.
+    /// `mesh` or `site:<name>`. Unless the endpoint says otherwise, the default is `mesh`.
     pub group: Option<String>,
     /// Site name; short for `group=site:<name>`.
     pub site: Option<String>,

@@ -6,7 +6,7 @@ use crate::flows::GroupQuery;
 use crate::{Page, Read, Scope, endpoints};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use spalla_shared::id::{Actor, GroupId};
+use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -34,7 +34,8 @@ endpoints! {
         access: Needs(Verb::Export, Scope::Any),
     }
 
-    /// Verifies the hash chain of the audit trail on this gateway's disk.
+    /// Verifies the hash chain of an audit trail on this gateway's disk. Without `group` and `site`, it verifies every trail that the gateway
+    /// has, and returns the first broken one, or else that of the mesh.
     VerifyAudit {
         route: GET "/api/v1/audit/verify",
         query: GroupQuery,
@@ -205,9 +206,37 @@ pub enum AuditVerification {
         /// Whether a gateway of this mesh has signed the checkpoint.
         #[serde(skip_serializing_if = "Option::is_none")]
         signed: Option<bool>,
+        /// The trail. Absent from gateways up to release 0.2.0.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        group: Option<GroupId>,
+        /// The other trails that were verified.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        also_verified: Vec<GroupId>,
+        /// Buildings whose trails were to be verified, and are not at this gateway.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        without_sites: Vec<SiteId>,
     },
     /// The first record that is missing or was changed.
-    Broken { seq: u64, reason: String },
+    Broken {
+        seq: u64,
+        reason: String,
+        /// The trail. Absent from gateways up to release 0.2.0.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        group: Option<GroupId>,
+    },
+}
+
+impl AuditVerification {
+    /// The result for this trail and another one together: the first broken one decides.
+    #[must_use]
+    pub fn and(mut self, other: Self) -> Self {
+        let Self::Verified { also_verified, .. } = &mut self else { return self };
+        match other {
+            Self::Verified { group, .. } => also_verified.extend(group),
+            broken @ Self::Broken { .. } => return broken,
+        }
+        self
+    }
 }
 
 /// The last deleted audit record: the next one contains its hash.

@@ -2,7 +2,9 @@
 
 use super::{Answer, App, Routes, Session, data, page_len, rows};
 use crate::endpoints::Done;
-use crate::endpoints::events::{AcknowledgeAlarm, EventList, EventRow, ListAlarms, ListEvents, ListOpenAlarms, OpenAlarmList, OpenAlarmRow};
+use crate::endpoints::events::{
+    AcknowledgeAlarm, EventList, EventRow, ListAlarms, ListEvents, ListOpenAlarms, OpenAlarmList, OpenAlarmRow,
+};
 use crate::store::{EventFilter, ShownAlarm, StoredEvent};
 use spalla_api::ApiError;
 use spalla_broker::clock::wall_now;
@@ -17,7 +19,11 @@ async fn alarms(app: App, Session { operator, .. }: Session, ListAlarms { query 
     Ok(EventList { data: rows(page.events), next: page.next })
 }
 
-async fn open_alarms(app: App, Session { operator, .. }: Session, ListOpenAlarms { query }: ListOpenAlarms) -> Result<OpenAlarmList, ApiError> {
+async fn open_alarms(
+    app: App,
+    Session { operator, .. }: Session,
+    ListOpenAlarms { query }: ListOpenAlarms,
+) -> Result<OpenAlarmList, ApiError> {
     let open = app.control_plane.store.open_alarms(&operator.name, page_len(query.limit), wall_now()).await?;
     Ok(OpenAlarmList { data: rows(open.shown), total: open.total })
 }

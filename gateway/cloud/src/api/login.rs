@@ -3,8 +3,8 @@
 use super::{Answer, App, Routes, Session, data};
 use crate::endpoints::Done;
 use crate::endpoints::login::{
-    AlarmNotice, Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest, ShowLoginWays,
-    SignOnStart, StartSignOn, Whoami,
+    AlarmNotice, Caller, CallerSite, ChangePassword, FinishSignOn, LogIn, LogOut, LoginRequest, LoginWays, NewSession, PasswordRequest,
+    ShowLoginWays, SignOnStart, StartSignOn, Whoami,
 };
 use crate::store::Role;
 use crate::{account, digest};

@@ -206,7 +206,7 @@ struct RemoteCaller {
 fn own_connectors() -> Page<ConnectorRow> {
     let data: Vec<ConnectorRow> = spalla_library::connectors().map(ConnectorRow::from).collect();
     let freshness = Freshness { applied: 0, leader: None, stale: false, leader_seen_ms: None };
-    Page { total: data.len(), data, totals: None, unreachable: None, next: None, freshness }
+    Page { total: data.len(), data, totals: None, unreachable: None, without_sites: Vec::new(), next: None, freshness }
 }
 
 impl From<RequestError> for ApiError {

@@ -208,6 +208,7 @@ pub fn receive_answer(connection: &mut Connection, mesh: i64, event: &ReceivedEv
 
 /// An operator has acknowledged the event. A summary that lists the alarm afterwards must not open it again.
 pub fn note_acknowledgement(connection: &mut Connection, event: i64) -> Result<()> {
-    let sql = "INSERT INTO alarms (event, building, known_at) SELECT id, building, received_at FROM events WHERE id = $1 ON CONFLICT DO NOTHING";
+    let sql =
+        "INSERT INTO alarms (event, building, known_at) SELECT id, building, received_at FROM events WHERE id = $1 ON CONFLICT DO NOTHING";
     connection.execute(sql, &values![event]).map(drop)
 }

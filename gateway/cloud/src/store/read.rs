@@ -196,7 +196,10 @@ impl Store {
 
 /// A query for the ids of the events whose alarms are open here or in their buildings.
 pub(super) fn select_open_alarms(connection: &Connection) -> String {
-    format!("SELECT id FROM events {} WHERE open = 1 UNION SELECT event FROM alarms WHERE is_open = 1", connection.with_index("open_alarms"))
+    format!(
+        "SELECT id FROM events {} WHERE open = 1 UNION SELECT event FROM alarms WHERE is_open = 1",
+        connection.with_index("open_alarms")
+    )
 }
 
 /// Buildings of the meshes for which the condition holds; `$1` in it is `value`.
@@ -212,7 +215,8 @@ fn fleet(connection: &mut Connection, condition: &str, value: String, now: Times
         gateways.entry(row.number(0)).or_default().push(gateway);
     }
     // The connection of a building shows its silence.
-    let alarms = format!("SELECT building, count(*) FROM events WHERE id IN ({}) AND kind <> $1 GROUP BY building", select_open_alarms(connection));
+    let alarms =
+        format!("SELECT building, count(*) FROM events WHERE id IN ({}) AND kind <> $1 GROUP BY building", select_open_alarms(connection));
     let alarms = connection.query(&alarms, &values![BUILDING_SILENT])?;
     let alarms: HashMap<i64, i64> = alarms.iter().map(|row| (row.number(0), row.number(1))).collect();
     let buildings = format!(
@@ -292,7 +296,8 @@ fn like(text: &str) -> String {
 }
 
 /// As [`stored_event`] reads them.
-pub(super) const EVENT_COLUMNS: &str = "events.id, organisation, name, site, at, class, kind, subject, body, acknowledged_at, acknowledged_by";
+pub(super) const EVENT_COLUMNS: &str =
+    "events.id, organisation, name, site, at, class, kind, subject, body, acknowledged_at, acknowledged_by";
 
 pub(super) fn stored_event(row: &Row) -> StoredEvent {
     StoredEvent {

@@ -37,7 +37,9 @@ impl Store {
         let mut wanted = BTreeMap::new();
         for (mesh, contacts) in &contacts {
             let is_raised = |building: i64| raised.contains(&(*mesh, building));
-            wanted.extend(select_silences(contacts, is_raised, lost_after, now).into_iter().map(|(building, since)| ((*mesh, building), since)));
+            wanted.extend(
+                select_silences(contacts, is_raised, lost_after, now).into_iter().map(|(building, since)| ((*mesh, building), since)),
+            );
         }
         let ended: Vec<(i64, i64)> = raised.iter().filter(|place| !wanted.contains_key(*place)).copied().collect();
         wanted.retain(|place, _| !raised.contains(place));

@@ -1,10 +1,10 @@
 //! Writes reports: the only place where events and the state of their streams change, in one transaction. Statements handle many rows each, because
 //! with PostgreSQL the way to the server and back takes longer than a row.
 
-use super::{Position, alarms, silences};
 use super::sql::{Access, Connection};
 use super::usage::{self, HOUR_MS, Hours, Usage};
 use super::value::{Result, Value, values};
+use super::{Position, alarms, silences};
 use crate::ingest::happening::{Happening, Origin};
 use crate::ingest::report::{Batch, Content, EndedAlarms, EventClass, GroupName, ReceivedEvent, Report};
 use serde::Serialize;
@@ -225,7 +225,8 @@ impl Writer<'_> {
     }
 
     fn has_release_0_1(&mut self, mesh: i64) -> Result<bool> {
-        let sql = "SELECT node FROM gateways JOIN buildings ON buildings.id = building WHERE mesh = $1 AND online = 1 AND version LIKE '0.1.%'";
+        let sql =
+            "SELECT node FROM gateways JOIN buildings ON buildings.id = building WHERE mesh = $1 AND online = 1 AND version LIKE '0.1.%'";
         Ok(self.connection.query_one(sql, &values![mesh])?.is_some())
     }
 
@@ -261,8 +262,10 @@ impl Writer<'_> {
         if digests.is_empty() {
             return Ok(BTreeSet::new());
         }
-        let sql =
-            format!("INSERT INTO happenings (digest, received_at) VALUES {} ON CONFLICT DO NOTHING RETURNING digest", rows(digests.len(), 2));
+        let sql = format!(
+            "INSERT INTO happenings (digest, received_at) VALUES {} ON CONFLICT DO NOTHING RETURNING digest",
+            rows(digests.len(), 2)
+        );
         let values: Vec<Value> = digests.into_iter().flat_map(|(digest, received_at)| values![digest, received_at]).collect();
         Ok(self.connection.query(&sql, &values)?.iter().map(|row| row.number(0)).collect())
     }

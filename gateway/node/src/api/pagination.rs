@@ -44,7 +44,7 @@ pub fn cut<K: Ord + fmt::Display + FromStr, T>(
 
 /// `data` is from the mesh group.
 pub fn page<T>(app: &App, data: Vec<T>, total: usize, next: Option<String>) -> Page<T> {
-    Page { data, total, totals: None, unreachable: None, next, freshness: app.group.state_freshness() }
+    Page { data, total, totals: None, unreachable: None, without_sites: Vec::new(), next, freshness: app.group.state_freshness() }
 }
 
 /// For lists that are usually short: without a `limit`, the page has all items, in the order of their keys.

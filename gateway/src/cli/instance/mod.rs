@@ -164,6 +164,9 @@ async fn list(client: &Client, args: &ListArgs, json: bool) -> Result<ExitCode> 
     };
     let body = client.call(ListInstances { query }).await?;
     output::warn_if_stale(&body.freshness);
+    if args.group.is_none() {
+        output::warn_of_sites_elsewhere(&client.sites_elsewhere(None).await, "instances");
+    }
     if json {
         output::json(&body);
         return Ok(ExitCode::SUCCESS);

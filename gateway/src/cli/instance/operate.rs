@@ -104,6 +104,7 @@ impl Target {
             started_before: self.started_before.clone(),
             ..InstanceQuery::default()
         };
+        output::warn_of_sites_elsewhere(&client.sites_elsewhere(None).await, "instances");
         let mut found = Vec::new();
         loop {
             let page = client.call(ListInstances { query: query.clone() }).await?;

@@ -53,7 +53,8 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
     let (items, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
     let (sight, site) = (Sight::of(&app, &principal), SiteId::new(site));
     let rows = items.iter().map(|item| row(&app, &sight, &site, item)).collect();
-    Ok(pagination::page(&app, rows, total, next))
+    let without_sites = app.sites_elsewhere(|other| *other == site).into_iter().map(|other| other.name).collect();
+    Ok(Page { without_sites, ..pagination::page(&app, rows, total, next) })
 }
 
 async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm) -> Result<Data<AlarmDetails>, ApiError> {

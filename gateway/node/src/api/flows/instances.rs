@@ -129,7 +129,8 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
     let next = items.last().filter(|_| has_more).map(|(at, item)| format!("{},{}", at.millis(), item.id));
     let mut items: Vec<InstanceItem> = items.into_iter().map(|(_, item)| item).collect();
     add_names(&app, &principal, &mut items);
-    Ok(pagination::page(&app, items, total, next))
+    let without_sites = app.sites_missing_in_list(&group_query, |site| sight.views(Some(site)));
+    Ok(Page { without_sites, ..pagination::page(&app, items, total, next) })
 }
 
 fn add_names(app: &App, principal: &Principal, items: &mut [InstanceItem]) {

@@ -48,7 +48,9 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
     let flows = query.form.as_deref().map(|form| versions::with_form(&app, form));
     let mut totals = BTreeMap::from([("open", 0), ("claimed", 0)]);
     let mut items: Vec<(TimeKey, Found)> = Vec::new();
-    for group in app.requested_groups(&GroupQuery { group: query.group, site: None })? {
+    let group_query = GroupQuery { group: query.group, site: None };
+    let without_sites = app.sites_missing_in_list(&group_query, |site| sight.views(Some(site)));
+    for group in app.requested_groups(&group_query)? {
         let state = group.state().read();
         let is_of_flow =
             |item: &&WorkItem| flows.as_ref().is_none_or(|flows| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
@@ -76,7 +78,7 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
     let rows = items.into_iter().map(|(group, site, item)| row(&mesh, &group, site, item)).collect();
     drop(mesh);
     let totals = totals.into_iter().map(|(state, count)| (state.to_owned(), count)).collect();
-    Ok(Page { totals: Some(totals), ..pagination::page(&app, rows, total, next) })
+    Ok(Page { totals: Some(totals), without_sites, ..pagination::page(&app, rows, total, next) })
 }
 
 async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem) -> Result<WorkItemResponse, ApiError> {

@@ -193,7 +193,8 @@ impl Tally {
         }
         let action = record.kind();
         let happened = record.stated_time();
-        let identity = (action, &subject, happened, text("id"), text("credentialId").or(text("holder")).or(text("person")), text("numberId"));
+        let identity =
+            (action, &subject, happened, text("id"), text("credentialId").or(text("holder")).or(text("person")), text("numberId"));
         let is_known_once = happened.is_some() || text("id").is_some();
         let site = record.site().unwrap_or_default();
         let at = record.happened_at(row.at);

@@ -169,7 +169,19 @@ async fn verify(app: App, principal: Principal, VerifyAudit { query }: VerifyAud
     principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
     let group = app.requested_group(&query)?;
     let found = app.history.verify(group.id().clone()).await.map_err(internal)?;
-    Ok(Read { data: verification(&app, group.id(), found), freshness: group.state_freshness() })
+    let mut data = verification(&app, group.id(), found);
+    // Whoever may read the trail of the mesh may read all.
+    if query.is_empty() {
+        for site in app.loaded_sites() {
+            let trail = GroupId::of_site(&site);
+            let found = app.history.verify(trail.clone()).await.map_err(internal)?;
+            data = data.and(verification(&app, &trail, found));
+        }
+        if let AuditVerification::Verified { without_sites, .. } = &mut data {
+            *without_sites = app.sites_elsewhere(|_| true).into_iter().map(|site| site.name).collect();
+        }
+    }
+    Ok(Read { data, freshness: group.state_freshness() })
 }
 
 async fn check(app: App, principal: Principal, CheckAudit { query }: CheckAudit) -> Result<Read<AuditCheck>, ApiError> {
@@ -185,9 +197,9 @@ fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerific
     match found {
         Verification::Verified { count, last, head, checkpoint } => {
             let signed = checkpoint.as_ref().map(|checkpoint| is_checkpoint_signed(&app.group.state().read(), group, checkpoint));
-            AuditVerification::Verified { count, last, head, checkpoint: checkpoint.map(audit_checkpoint), signed }
+            AuditVerification::Verified { count, last, head, checkpoint: checkpoint.map(audit_checkpoint), signed, group: Some(group.clone()), also_verified: Vec::new(), without_sites: Vec::new() }
         }
-        Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason },
+        Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason, group: Some(group.clone()) },
     }
 }
 
