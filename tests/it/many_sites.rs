@@ -97,7 +97,14 @@ async fn searches_name_what_they_lack(lab: &Node) {
     assert_eq!(wait_for(&lab.api, "/people/anna/data", names_plant).await["complete"], false);
     assert_page(&lab.api, "/erasure?person=anna", "were not searched").await;
     assert_page(&lab.api, "/access/doors/plant/entrance", "are missing here").await;
-    for command in ["person data anna", "person erase anna", "work-item list", "instance list", "instance cancel --all --dry-run", "access who plant/entrance"] {
+    for command in [
+        "person data anna",
+        "person erase anna",
+        "work-item list",
+        "instance list",
+        "instance cancel --all --dry-run",
+        "access who plant/entrance",
+    ] {
         let output = lab.cli_async(&Vec::from_iter(command.split(' '))).await;
         let warning = String::from_utf8_lossy(&output.stderr);
         assert!(warning.contains("not searched") && warning.contains("plant"), "{command}: {output:?}");

@@ -263,7 +263,9 @@ fn print_verification(data: &AuditVerification, json: bool) -> Result<ExitCode> 
                 outln!("{}", checkpoint_text(checkpoint, *signed));
             }
         }
-        AuditVerification::Broken { seq, reason, group } => outln!("audit trail INVALID at record {seq}: {} (trail of {})", cell(reason), cell(group)),
+        AuditVerification::Broken { seq, reason, group } => {
+            outln!("audit trail INVALID at record {seq}: {} (trail of {})", cell(reason), cell(group))
+        }
     }
     Ok(if matches!(data, AuditVerification::Verified { .. }) { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

@@ -113,7 +113,9 @@ async fn every_figure_is_that_of_the_gateway(olga: &Browser, mesh: &Mesh) {
     let visit = until("the visit is listed", async || Some(node.api.try_get("/visits").await?.data()[0]["id"].as_str()?.to_owned())).await;
     until("she is checked in", async || node.cli_async(&["visit", "check-in", &visit]).await.status.success().then_some(())).await;
 
-    let day = |offset: i64| spalla_shared::time::Timestamp(spalla_broker::clock::wall_now().0 + offset * 86_400_000).to_rfc3339()[..10].to_owned();
+    let day = |offset: i64| {
+        spalla_shared::time::Timestamp(spalla_broker::clock::wall_now().0 + offset * 86_400_000).to_rfc3339()[..10].to_owned()
+    };
     let period = format!("from={}&until={}", day(-1), day(1));
     until("both have the same figures", async || {
         let own = node.api.try_get(&format!("/audit/report?{period}")).await?.data()["totals"].clone();
@@ -125,8 +127,9 @@ async fn every_figure_is_that_of_the_gateway(olga: &Browser, mesh: &Mesh) {
         let overview = node.api.try_get("/overview").await?.data()["buildings"]["hq"].clone();
         let alarms = node.api.try_get("/sites/hq/alarms").await?.body["total"].clone();
         let inside = node.api.try_get("/muster/hq").await?.data()["people"].as_array()?.len();
-        let has_same_state =
-            building["devices_offline"] == overview["devices_offline"] && building["alarms"] == alarms && building["people_inside"] == inside;
+        let has_same_state = building["devices_offline"] == overview["devices_offline"]
+            && building["alarms"] == alarms
+            && building["people_inside"] == inside;
         (has_same_counts && has_same_state).then_some(())
     })
     .await;

@@ -197,7 +197,16 @@ fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerific
     match found {
         Verification::Verified { count, last, head, checkpoint } => {
             let signed = checkpoint.as_ref().map(|checkpoint| is_checkpoint_signed(&app.group.state().read(), group, checkpoint));
-            AuditVerification::Verified { count, last, head, checkpoint: checkpoint.map(audit_checkpoint), signed, group: Some(group.clone()), also_verified: Vec::new(), without_sites: Vec::new() }
+            AuditVerification::Verified {
+                count,
+                last,
+                head,
+                checkpoint: checkpoint.map(audit_checkpoint),
+                signed,
+                group: Some(group.clone()),
+                also_verified: Vec::new(),
+                without_sites: Vec::new(),
+            }
         }
         Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason, group: Some(group.clone()) },
     }
