@@ -55,6 +55,7 @@ debian_package() {
   chmod 755 "$root"
   install -D "$program" "$root/usr/bin/spalla"
   install -D -t "$root/usr/sbin" "$packaging/spalla-setup"
+  install -D -t "$root/usr/lib/spalla" "$packaging/spalla-address"
   install -D -m 644 -t "$root/lib/systemd/system" "$packaging"/*.service
   install -D -m 644 LICENSE "$root/usr/share/doc/spalla/copyright"
   install -m 644 -t "$root/usr/share/doc/spalla" gateway/desk/LICENSE-DejaVu-*

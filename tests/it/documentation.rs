@@ -65,6 +65,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("spalla run --new-mesh", "only before the first start of a mesh"),
     ("spalla run --trust-clock", "only after months without power"),
     ("spalla mesh restart-turn", "waits for a minute after a change of the leader"),
+    ("spalla mesh demote NODE", "needs two voters"),
     ("spalla delete KIND NAME", "the next command is an example"),
     ("spalla recover", "names the command that operations.md explains"),
     ("spalla login", "waits for a browser"),

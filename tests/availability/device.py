@@ -1,0 +1,102 @@
+"""A device with one field for its broker: MQTT 3.1.1 over TLS, with the keep-alive that the manual asks for."""
+
+import json
+import select
+import socket
+import ssl
+import threading
+import time
+
+PORT = 8883
+KEEP_ALIVE_S = 5
+RECONNECT_PAUSE_S = 0.5
+CONNECT_TIMEOUT_S = 2
+CONNECT, CONNACK, PUBLISH, SUBSCRIBE, PINGREQ = 0x10, 0x20, 0x30, 0x82, 0xC0
+
+
+def text(value):
+    encoded = value.encode()
+    return len(encoded).to_bytes(2, "big") + encoded
+
+
+def packet(kind, body=b""):
+    length, encoded = len(body), b""
+    while length > 127:
+        encoded += bytes([length % 128 | 128])
+        length //= 128
+    return bytes([kind]) + encoded + bytes([length]) + body
+
+
+class Device:
+    """Executes each command, and sends `event` at every `interval_s` if there is one. `commands` has the time and name of each."""
+
+    def __init__(self, name, password, address, authority, event=None, interval_s=0.25):
+        self.name, self.password, self.address, self.event, self.interval_s = name, password, address, event, interval_s
+        self.tls = ssl.create_default_context(cafile=authority)
+        self.commands = []
+        self.is_stopped = False
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self):
+        while not self.is_stopped:
+            try:
+                with socket.create_connection((self.address, PORT), CONNECT_TIMEOUT_S) as plain:
+                    with self.tls.wrap_socket(plain, server_hostname=self.address) as self.stream:
+                        self.log_in()
+                        self.serve()
+            except OSError:
+                time.sleep(RECONNECT_PAUSE_S)
+
+    def log_in(self):
+        # User name, password and a clean session.
+        header = text("MQTT") + bytes([4, 0xC2, 0, KEEP_ALIVE_S])
+        self.stream.sendall(packet(CONNECT, header + text(self.name) + text(self.name) + text(self.password)))
+        if self.receive() != (CONNACK, b"\0\0"):
+            raise ConnectionError("the login was refused")
+        self.stream.sendall(packet(SUBSCRIBE, b"\0\1" + text(f"spalla/v1/{self.name}/command") + b"\0"))
+
+    def serve(self):
+        received_at = sent_event_at = time.monotonic()
+        pinged_at = None
+        while not self.is_stopped:
+            if self.stream.pending() or select.select([self.stream], [], [], 0.05)[0]:
+                self.handle(*self.receive())
+                received_at, pinged_at = time.monotonic(), None
+            now = time.monotonic()
+            if pinged_at is None and now - received_at > KEEP_ALIVE_S:
+                self.stream.sendall(packet(PINGREQ))
+                pinged_at = now
+            if pinged_at is not None and now - pinged_at > KEEP_ALIVE_S:
+                raise TimeoutError("no answer to a ping")
+            if self.event and now - sent_event_at > self.interval_s:
+                self.publish(f"event/{self.event[0]}", {**self.event[1], "id": str(time.monotonic_ns())})
+                sent_event_at = now
+
+    def handle(self, kind, body):
+        if kind & 0xF0 != PUBLISH:
+            return
+        command = json.loads(body[2 + int.from_bytes(body[:2], "big") :])
+        self.commands.append((time.monotonic(), command["name"]))
+        self.publish("ack", {"id": command["id"], "status": "done"})
+
+    def publish(self, topic, payload):
+        self.stream.sendall(packet(PUBLISH, text(f"spalla/v1/{self.name}/{topic}") + json.dumps(payload).encode()))
+
+    def receive(self):
+        kind = self.read(1)[0]
+        length = 0
+        for shift in range(0, 28, 7):
+            digit = self.read(1)[0]
+            length |= (digit & 127) << shift
+            if digit < 128:
+                break
+        return kind, self.read(length)
+
+    def read(self, count):
+        data = b""
+        while len(data) < count:
+            part = self.stream.recv(count - len(data))
+            if not part:
+                raise ConnectionError("the gateway has closed the connection")
+            data += part
+        return data
