@@ -4,6 +4,7 @@ use super::client::Client;
 use super::error::CliError;
 use super::output::{self, cell, outln};
 use anyhow::Result;
+use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::problems::ListProblems;
 use spalla_api::mesh::status::{GatewayStatus, GroupSummary, ShowGatewayStatus};
 use spalla_api::{ErrorCode, Read, Time};
@@ -62,6 +63,7 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
         cell(&data.outbox.lease_holder.as_ref().map(|lease| lease.node))
     );
     print_groups(&data.groups);
+    super::spares::print_survival(&client.call(ShowMeshStatus {}).await?.data.survival);
     print_problems(problems.as_deref());
     Ok(ExitCode::SUCCESS)
 }
