@@ -12,6 +12,11 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations: { summary: 'The mesh has no leader. Sites decide about doors with their last data, and flows of the mesh wait. Check `spalla mesh status`.' }
+      - alert: SpallaSeriousProblem
+        expr: max by (kind) (spalla_problems{severity="serious"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: 'The mesh has a problem of the kind {{ $labels.kind }}. `spalla status` names the place and the next step.' }
       - alert: SpallaOpeningUnknown
         expr: increase(spalla_opening_unknown_total[10m]) > 0
         labels: { severity: warning }

@@ -17,18 +17,9 @@ pub struct ProblemList(Arc<Mutex<Option<Vec<Problem>>>>);
 /// What the sources of problems cannot find out anew each time.
 #[derive(Default)]
 pub struct Observations {
-    pub declared: Mutex<DeclaredProblems>,
     pub is_heartbeat_failing: AtomicBool,
     /// Expired audit records can only be deleted after their export.
     pub needs_export: AtomicBool,
-}
-
-/// What was found in the declarations, so that they are searched again only after a change.
-#[derive(Default)]
-pub struct DeclaredProblems {
-    /// The index of the last declaration, and the semantics version.
-    pub revision: Option<(u64, u32)>,
-    pub problems: Vec<Problem>,
 }
 
 impl ProblemList {

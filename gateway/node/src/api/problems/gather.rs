@@ -128,30 +128,13 @@ async fn find_own(app: &App) -> Vec<Problem> {
 }
 
 fn find_in_mesh(survey: &Survey) -> Vec<Problem> {
-    let mut found = find_in_declarations(&survey.app);
+    let mut found = Vec::new();
     for source in SOURCES {
         if let Find::InMesh(find) = source.find {
             found.extend(find(survey));
         }
     }
     describe(&survey.app, found)
-}
-
-fn find_in_declarations(app: &App) -> Vec<Problem> {
-    let mut known = app.observations.declared.lock();
-    let mesh = app.group.state().read();
-    // A new semantics version changes what declarations mean.
-    let revision = (mesh.declarations_index(), mesh.semantics);
-    if known.revision != Some(revision) {
-        known.revision = Some(revision);
-        known.problems.clear();
-        for source in SOURCES {
-            if let Find::InDeclarations(find) = source.find {
-                known.problems.extend(find(&mesh));
-            }
-        }
-    }
-    known.problems.clone()
 }
 
 /// Adds the title of the building, and the English texts for readers that do not know the kind.

@@ -32,7 +32,9 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, principal: Principal, _: ListProblems) -> Result<Read<Vec<Problem>>, ApiError> {
     let mut problems = gather::ask_all(&app).await;
-    let viewed = principal.sites(&app.group.state().read(), Verb::View);
-    problems.retain(|problem| viewed.contains(problem.site.as_ref()));
+    let [viewed, connected] = [Verb::View, Verb::Connections].map(|verb| principal.sites(&app.group.state().read(), verb));
+    // Only those who may list the connections learn which systems there are.
+    let is_hidden = |problem: &Problem| problem.repair == Verb::Connections.as_str() && !connected.contains(None);
+    problems.retain(|problem| viewed.contains(problem.site.as_ref()) && !is_hidden(problem));
     Ok(app.read(problems))
 }

@@ -2,7 +2,6 @@
 
 use crate::api::App;
 use spalla_api::systems::connections::ConnectionRow;
-use spalla_engine::State;
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::{NodeId, SiteId};
 
@@ -19,8 +18,6 @@ pub enum Find {
     AtEachGateway(fn(&App) -> Vec<Problem>),
     /// The gateway that puts the list together runs it, after it has asked the others.
     InMesh(fn(&Survey) -> Vec<Problem>),
-    /// It reads only what is declared in the mesh group, and runs only after that has changed.
-    InDeclarations(fn(&State) -> Vec<Problem>),
 }
 
 pub struct Survey {
