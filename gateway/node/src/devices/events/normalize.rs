@@ -48,7 +48,9 @@ impl NormalizedEvent {
     /// that log, and no card would open a door.
     fn in_log_time(&self, group: &GroupRef, reception: &Reception) -> Event {
         let log_time = group.now();
-        let ahead_ms = log_time.since(group.time_of_day().now);
+        // For the time of a device, only a lead counts that the leader has reported. If this gateway is behind, the event is really that old.
+        let time_of_day = if self.has_device_time { group.state().read().time_of_day_at(log_time) } else { group.time_of_day().now };
+        let ahead_ms = log_time.since(time_of_day);
         let time = if ahead_ms < CLOCK_TOLERANCE_MS { self.event.time } else { self.event.time.plus(ahead_ms) };
         let age = reception.first_arrived.elapsed();
         Event {

@@ -380,6 +380,8 @@ async fn a_new_event_is_recent_even_if_log_time_is_ahead_of_the_clocks() {
     fixture.group.change(|state| state.clock = ahead);
     let old = format!(r#"{{"time":{}}}"#, wall_now().millis() - 11_000);
     let new = format!(r#"{{"time":{}}}"#, wall_now().millis());
+    let reported = spalla_engine::state::civil_clock::CivilClock { lead_ms: 7_200_000, since: ahead, is_in_doubt: false };
+    fixture.group.change(|state| state.civil_clock = reported);
     for payload in ["{}", old.as_str(), new.as_str()] {
         fixture.mqtt.publish(&reader(), &message("event/presented", payload)).await;
     }
