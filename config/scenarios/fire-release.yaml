@@ -24,6 +24,7 @@ given:
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
   - event: { type: spalla.site.all-clear, source: /flows, data: {} }
+  - wait: PT3S
 expect:
   instance: fire-release
   status: completed
@@ -37,6 +38,7 @@ given:
 when:
   - event: { type: spalla.site.all-clear, source: /flows, data: {} }
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: roof } }
+  - wait: PT3S
 expect:
   running: 1
   deviceCommands: { release: 4, resume: 0 }
@@ -48,6 +50,7 @@ given:
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: roof } }
   - event: { type: spalla.site.all-clear, source: /flows, extensions: { historical: true }, data: {} }
+  - wait: PT3S
 expect:
   running: 1
   deviceCommands: { release: 4, resume: 0 }
@@ -58,6 +61,7 @@ given:
 when:
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: roof } }
   - event: { type: spalla.site.all-clear, source: /flows, data: { buildings: [ hq ] } }
+  - wait: PT3S
 expect:
   running: 1
   deviceCommands: { release: 4, resume: 0 }
@@ -81,6 +85,7 @@ when:
   - person: { who: max@example.com, choose: all-clear }
   - event: { type: spalla.device.fire-confirmed, source: /sites/plant/devices/fire-panel, data: { zone: hall } }
   - person: { who: cleo@example.com, choose: all-clear }
+  - wait: PT3S
 expect:
   running: 1
   deviceCommands: { recallToGround: 2, resume: 0 }
