@@ -144,6 +144,7 @@ fn the_buttons_for_emergencies_need_no_deployed_flow() {
     assert_eq!(count_openings(&mut building), 0, "a company can do without opening by hand");
     assert_eq!(press(&mut building, Button::Lockdown), Some(Progress::Reached));
     building.restart_gateway();
+    building.connect(DOOR);
     press(&mut building, Button::OpenForResponders);
     assert_eq!(count_openings(&mut building), 1);
     assert_eq!(press(&mut building, Button::EndLockdown), Some(Progress::Reached));
