@@ -15,9 +15,10 @@ use crate::record::RecordBody;
 use crate::state::effect::{Outcome, Request};
 use crate::state::journey::{Proof, Terms, VisitKind};
 use crate::state::visit::{Booking, Visitor};
+use crate::tests::harness::Harness;
 use spalla_shared::id::{Actor, InstanceId, NodeId, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::resource;
+use spalla_shared::resource::{self, Resource};
 use spalla_shared::semantics::{DOORS, VERSION};
 
 const SECOND: u64 = 1_000;
@@ -115,16 +116,21 @@ struct Building {
     serial: u64,
 }
 
+fn declare(group: &mut Harness, resources: Vec<Resource>) {
+    group.apply(validation::deploy(&group.state, resources, Actor::system()).unwrap()).reply.unwrap();
+}
+
 impl Building {
     fn new(door: Door, contact: Contact, semantics: u32) -> Self {
         let mut groups = GroupPair::new(&[VISIT_FLOW.into()]);
+        let profiles = resource::read(&PROFILES.join("\n---\n")).unwrap();
         for group in [&mut groups.mesh, &mut groups.site] {
-            group.state.semantics = semantics;
             group.check_replica = false;
+            // Today's profiles may have keys that an older version refuses.
+            declare(group, profiles.clone());
+            group.state.semantics = semantics;
         }
-        let text = [PROFILES.join("\n---\n").as_str(), door.declaration().as_str(), READERS, RULES].join("\n---\n");
-        let deploy = validation::deploy(&groups.mesh.state, resource::read(&text).unwrap(), Actor::system()).unwrap();
-        groups.mesh.apply(deploy).reply.unwrap();
+        declare(&mut groups.mesh, resource::read(&[door.declaration().as_str(), READERS, RULES].join("\n---\n")).unwrap());
         let resources = missing_resources(&groups.mesh.state, &groups.site.state);
         let commands = [
             Command::NodeUp { node: NodeId(1), site: "hq".into(), boot: 1, version: "1".into(), api: None },
@@ -155,6 +161,13 @@ impl Building {
             building.walk(direction);
         }
         building
+    }
+
+    /// Cheaper than setting a building up again.
+    fn copy(&self) -> Self {
+        let copy_group = |group: &Harness| Harness { state: group.state.clone(), records: Vec::new(), log: Vec::new(), ..*group };
+        let groups = GroupPair { mesh: copy_group(&self.groups.mesh), site: copy_group(&self.groups.site) };
+        Self { groups, person: self.person.clone(), medium: self.medium.clone(), answer: self.answer.clone(), ..*self }
     }
 
     fn receive_visitor(&mut self) {
@@ -440,19 +453,21 @@ fn areas_roll_call_visits_and_alarms_agree_at_every_kind_of_door_with_rough_devi
             &["held"],
         ),
     ];
-    for (name, doors, story, position, alarms) in stories {
-        for door in doors {
-            let has_contact = WITH_CONTACT.contains(door) || *door == Door::Controller;
-            let contacts = if has_contact { &ALL_CONTACTS[..] } else { &ALL_CONTACTS[..1] };
-            for (contact, is_visitor) in contacts.iter().flat_map(|contact| [(*contact, false), (*contact, true)]) {
+    for door in ALL_DOORS {
+        let has_contact = WITH_CONTACT.contains(&door) || door == Door::Controller;
+        let contacts = if has_contact { &ALL_CONTACTS[..] } else { &ALL_CONTACTS[..1] };
+        for (contact, is_visitor) in contacts.iter().flat_map(|contact| [(*contact, false), (*contact, true)]) {
+            let mut in_use = Building::in_use(door, contact, is_visitor);
+            assert_eq!(in_use.position(), Outside, "{door:?}, {contact:?}, visitor: {is_visitor}");
+            for (name, _, story, position, alarms) in stories.into_iter().filter(|(_, doors, ..)| doors.contains(&door)) {
                 let label = format!("{name}: {door:?}, {contact:?}, visitor: {is_visitor}");
-                let mut building = Building::in_use(*door, contact, is_visitor);
-                assert_eq!(building.position(), Outside, "before {label}");
+                let mut building = in_use.copy();
                 story(&mut building);
                 building.wait(60 * SECOND);
                 assert_eq!(building.alarms(), alarms, "{label}");
                 assert_eq!(building.position(), position, "{label}");
-                assert!(building.present("out") != "anti-passback", "no one is kept in: {label}");
+                let exit = building.present("out");
+                assert!(exit == "granted" || exit.starts_with("warned"), "{label}: the exit is denied with {exit}");
             }
         }
     }
@@ -483,8 +498,7 @@ fn a_rule_from_before_the_upgrade_only_warns_where_it_did_nothing_until_it_is_co
         assert_eq!(building.try_entry(), if did_nothing { "granted" } else { "anti-passback" }, "{door:?}");
         building.walk("out");
         building.upgrade();
-        let mesh = &mut building.groups.mesh;
-        mesh.apply(validation::deploy(&mesh.state, resource::read(RULES).unwrap(), Actor::system()).unwrap()).reply.unwrap();
+        declare(&mut building.groups.mesh, resource::read(RULES).unwrap());
         assert_eq!(awaits_confirmation(&building), did_nothing, "{door:?}");
         building.walk("in");
         assert!(building.is_listed());
