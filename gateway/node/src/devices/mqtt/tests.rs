@@ -121,8 +121,11 @@ async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
 async fn an_alarm_reaches_each_group_whatever_the_other_one_does() {
     for (has_mesh, has_site) in [(true, true), (false, true), (true, false)] {
         let (mesh, site) = (LocalGroup::new(3, &[READER]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]));
+        let alarm = spalla_library::find("spalla/alarm").unwrap().resource().unwrap();
         for (group, has_quorum) in [(&mesh, has_mesh), (&site, has_site)] {
             group.change(|state| state.semantics = spalla_shared::semantics::VERSION);
+            let deploy = spalla_engine::declare::validation::deploy(&group.state().read(), vec![alarm.clone()], Actor::system()).unwrap();
+            group.propose(deploy).await.unwrap().reply.unwrap();
             *group.failing.lock() = (!has_quorum).then_some(ProposeError::Unknown);
         }
         site.change(|state| state.mesh_mirror.get_or_insert_default().mirrored_index = 1);
