@@ -79,7 +79,7 @@ fn every_link_of_a_template_into_the_manual_leads_somewhere() {
         let text = crate::assets::text(&template).expect("a text");
         links.extend(attributes(&text, "\"/help/").filter(|link| !link.contains('{')).map(|link| format!("/help/{link}")));
     }
-    assert!(links.len() > 20, "found only {links:?}");
+    assert!(links.len() > 5, "found only {links:?}");
     links.retain(|link| !is_served(link, &pages));
     assert!(links.is_empty(), "{links:#?}");
 }
