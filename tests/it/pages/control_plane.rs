@@ -107,6 +107,7 @@ async fn every_figure_is_that_of_the_gateway(olga: &Browser, mesh: &Mesh) {
     for (event, card) in [("admitted", "7701"), ("admitted", "7702"), ("refused", "7709")] {
         reader.publish_event(event, &json!({ "id": card, "card": card, "direction": "in" })).await.expect("acknowledged");
     }
+    node.api.declare("{ kind: person, id: anna@example.com, name: Anna, roles: [ host ] }").await;
     let invite = ["visit", "invite", "Ida Brandt", "--site", "hq", "--host", "anna@example.com"];
     let invited = node.cli_async(&invite).await;
     assert!(invited.status.success(), "{invited:?}");
