@@ -22,8 +22,9 @@ fn find(app: &App) -> Vec<Problem> {
     let (site, time) = (&app.config.site, app.group.time_of_day());
     let of_clock = judge_clock(&time).map(|kind| kind.at(site).on_gateway(app.config.node));
     let of_clock = of_clock.map(|problem| problem.with("seconds", time.own_offset_ms.unsigned_abs() / 1_000));
-    // One gateway reports for each log.
-    let led = app.local_groups().into_iter().filter(|group| group.current_leadership().is_self);
+    // The leader reports for each log. While that of the mesh is ahead, its problem stands for those of the buildings.
+    let groups = if find_lead(&app.group).is_some() { vec![app.group.clone()] } else { app.local_groups() };
+    let led = groups.into_iter().filter(|group| group.current_leadership().is_self);
     of_clock.into_iter().chain(led.filter_map(|group| find_lead(&group))).collect()
 }
 
