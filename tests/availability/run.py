@@ -52,14 +52,27 @@ LAYOUTS = {
     "three-in-one-building": (["hq", "hq", "hq"], ANY_GATEWAY),
 }
 
+# A door that is unlocked gets its next command after half of its pulse, so a long pulse would look like an outage.
 RESOURCES = """
+kind: profile
+name: quick-lock
+version: 1
+capabilities:
+  - id: lock
+    type: lock
+    fail_mode: secure
+    events:
+      exit-requested: {}
+    commands:
+      unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 400 } }, ack: done }
+---
 { kind: person, id: ida, name: Ida, cards: [ '4711' ] }
 ---
-{ kind: device, id: hq/entrance, profile: room-lock, egress: mechanical }
+{ kind: device, id: hq/entrance, profile: quick-lock, egress: mechanical }
 ---
-{ kind: device, id: hq/exit, profile: room-lock, egress: mechanical }
+{ kind: device, id: hq/exit, profile: quick-lock, egress: mechanical }
 ---
-{ kind: device, id: hq/back-door, profile: room-lock, egress: mechanical }
+{ kind: device, id: hq/back-door, profile: quick-lock, egress: mechanical }
 ---
 { kind: device, id: hq/reader, profile: card-reader, opens: hq/entrance }
 ---
@@ -103,7 +116,7 @@ class Building:
             until(f"gateway {machine.node} can open doors", machine.opens_doors)
         until("all voters vote, and one gateway has the address", self.is_settled)
         # Keepalived has to notice that, too.
-        time.sleep(4)
+        time.sleep(2)
         since = time.monotonic()
         until("all actions work", lambda: all(self.openings(action, since) for action in ACTIONS))
 

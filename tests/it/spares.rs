@@ -71,6 +71,12 @@ async fn two_voters_are_repaired_in_one_step_and_an_only_voter_can_be_replaced()
     mesh.nodes[second].wait_exit().await;
     write_note(&mesh.nodes[0], "alone again").await;
     wait_for_doors(&mesh.nodes[0], true).await;
+
+    let turn = async || mesh.nodes[0].api.post("/mesh/restart-turn", &json!({})).await;
+    assert_eq!(turn().await.status, 200);
+    let lock_down = ["door-mode", "lockdown", "hq", "--reason", "threat"];
+    until("the lockdown begins", async || mesh.nodes[0].cli_async(&lock_down).await.status.success().then_some(())).await;
+    assert!(turn().await.message().contains("hq has a lockdown"), "an upgrade must wait for the end of an emergency");
 }
 
 async fn wait_for_doors(node: &Node, is_ready: bool) {

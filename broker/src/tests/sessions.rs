@@ -257,3 +257,12 @@ async fn port_is_free_when_shutdown_returns_without_clients() {
         std::net::TcpListener::bind(address).expect("the port is free");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_clients_at_a_lost_address_are_disconnected() {
+    let fixture = start_broker().await;
+    let (_client, mut events) = fixture.client("door", Version::V5).await;
+    assert_eq!(fixture.broker.disconnect_at([127, 0, 0, 2].into(), "another address"), 0);
+    assert_eq!(fixture.broker.disconnect_at([127, 0, 0, 1].into(), "the address has moved"), 1);
+    disconnect_reason(&mut events).await;
+}
