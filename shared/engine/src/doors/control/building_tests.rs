@@ -339,6 +339,11 @@ fn a_week_of_passages_fits_into_the_queue_and_arrives_once_and_in_order() {
     for _ in 0..PASSAGES {
         campus.advance(random.random_range(0..8_640));
         campus.send(HQ, "reader", PRESENTED_EVENT, &format!(r#"{{"card":"{}"}}"#, random.random_range(50_000..51_000)));
+        // A door that does not answer would put the passage in doubt, which is one more item.
+        let site = &mut campus.sites[HQ];
+        let effect = site.effect();
+        site.apply(Command::EffectAttempt { effect, node: NodeId(1) }).reply.unwrap();
+        site.answer_ok(effect, r#"{"status":"done"}"#).reply.unwrap();
         campus.advance(random.random_range(0..2_000));
         campus.send(HQ, "door-1", PASSED_EVENT, "{}");
     }
