@@ -28,7 +28,7 @@ use crate::events;
 use crate::events::DoorHandling;
 use crate::flows::interpreter::{Interpreter, NewInstance, operator_action};
 use crate::flows::{policy, reading_changes, schedule, versions};
-use crate::legacy::v2;
+use crate::legacy::{v2, v3};
 use crate::mesh::receive;
 use crate::mesh::{client_audit, connection_alarms, connectivity, roster, site_group, skipped_entry, uplink};
 use crate::people::credentials;
@@ -151,13 +151,10 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AuditClients { node, entries, key } => client_audit::handle(context, *node, entries, key),
         Command::EnableSemantics { version } => {
             let before = context.state.rules();
-            let reply = semantics::enable(context, *version).inspect(|_| v2::upgrade::adopt(context, before));
-            if context.state.rules().has_one_passage() && !before.has_one_passage() {
-                context.state.admissions.badge_openings.clear();
-                door_control::refresh(context);
-            }
-            crate::legacy::v3::lost_authority::report(context, before);
-            reply
+            let reply = semantics::enable(context, *version)?;
+            v2::upgrade::adopt(context, before);
+            v3::upgrade::adopt(context, before);
+            Ok(reply)
         }
         Command::Identity(command) => identity::handle(context, command),
         Command::Secret(command) => secret::handle(context, command),

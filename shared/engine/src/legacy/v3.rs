@@ -1,7 +1,8 @@
 //! What happened under semantics version 3.
 
 mod guesses;
-pub(crate) mod lost_authority;
+mod lost_authority;
 pub(crate) mod passages;
+pub(crate) mod upgrade;
 
 pub(crate) use guesses::guess;
