@@ -1,5 +1,5 @@
-//! Reads `corrections.txt` of a baseline: where the current build differs from the release on purpose. `tests/baseline/README.md` describes
-//! the format.
+//! Reads `corrections/N.txt`: where the current build differs on purpose from the release of baseline N. `tests/baseline/README.md`
+//! describes the format.
 
 use super::comparison::differences;
 use super::output::Output;
@@ -12,9 +12,11 @@ pub struct Corrections(BTreeMap<String, Vec<String>>);
 
 impl Corrections {
     pub fn read(baseline: &Path, script: &Script) -> Self {
-        let corrections = Self::parse(&std::fs::read_to_string(baseline.join("interfaces/corrections.txt")).unwrap_or_default());
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("it/baseline/responses/corrections");
+        let file = folder.join(baseline.file_name().expect("the number of a baseline")).with_extension("txt");
+        let corrections = Self::parse(&std::fs::read_to_string(&file).unwrap_or_default());
         for name in corrections.0.keys() {
-            assert!(script.steps.iter().any(|step| step.name == *name), "corrections.txt: `{name}` is not in requests.txt");
+            assert!(script.steps.iter().any(|step| step.name == *name), "{}: `{name}` is not in requests.txt", file.display());
         }
         corrections
     }
@@ -43,7 +45,7 @@ impl Corrections {
         let is_explained_by = |difference: &String, start: &String| difference.trim_start().starts_with(start.as_str());
         let absent = expected.iter().filter(|start| !found.iter().any(|difference| is_explained_by(difference, start)));
         let unexpected = found.iter().filter(|difference| !expected.iter().any(|start| is_explained_by(difference, start)));
-        unexpected.cloned().chain(absent.map(|start| format!("corrections.txt expects: {start}"))).collect()
+        unexpected.cloned().chain(absent.map(|start| format!("the corrections expect: {start}"))).collect()
     }
 }
 
@@ -54,6 +56,6 @@ fn a_correction_excuses_only_its_own_difference_and_must_occur() {
     let compare = |step, text| corrections.unexplained(step, Tolerance::default(), &output("a\nb\n"), &output(text));
     assert_eq!(compare("spalla list", "a\nc\nb\n"), [""; 0]);
     assert_eq!(compare("spalla list", "a\nc\nd\n"), ["[1] was `b`, and is `c`"]);
-    assert_eq!(compare("spalla list", "a\nb\n"), ["corrections.txt expects: had 2 items or lines, and has 3"]);
+    assert_eq!(compare("spalla list", "a\nb\n"), ["the corrections expect: had 2 items or lines, and has 3"]);
     assert_eq!(compare("spalla other", "a\nc\nb\n"), [" had 2 items or lines, and has 3"]);
 }
