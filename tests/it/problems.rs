@@ -39,7 +39,8 @@ async fn a_single_gateway_calls_its_heartbeat_and_shows_a_failing_mail_server_ev
     })
     .await;
     // The gateway has no login for this server.
-    let (mail, mut mesh) = (SmtpServer::start(Some("desk:secret")).await, Mesh::init(PROGRAM, &["hq"]));
+    let mail = SmtpServer::start(Some("desk:secret")).await;
+    let mut mesh = Mesh::init(PROGRAM, &["hq"]);
     mesh.configure(0, |config| config.notify.mail = server_in_file(&mail));
     mesh.configure(0, |config| config.notify.heartbeat = Some(format!("http://{monitor}/ping")));
     mesh.start_all();
@@ -77,7 +78,8 @@ async fn a_dead_gateway_reaches_a_mailbox_with_or_without_a_quorum() {
 }
 
 async fn kill_hq(sites: &[&str], expected: &str) {
-    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::init(PROGRAM, sites));
+    let mail = SmtpServer::start(None).await;
+    let mut mesh = Mesh::init(PROGRAM, sites);
     for index in 0..sites.len() {
         mesh.configure(index, |config| config.notify.mail = server_in_file(&mail));
     }
@@ -101,7 +103,8 @@ async fn kill_hq(sites: &[&str], expected: &str) {
 
 /// Neither group has a leader, so no log can take a work item.
 async fn kill_the_voter_of_a_pair() {
-    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::start(PROGRAM, &["hq"]).await);
+    let mail = SmtpServer::start(None).await;
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let spare = mesh.add_gateway(0, "hq", &["--site", "hq"]).await;
     mesh.configure(spare, |config| config.notify.mail = server_in_file(&mail));
     mesh.nodes[spare].start();

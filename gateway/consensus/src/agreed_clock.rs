@@ -271,7 +271,8 @@ mod tests {
 
         fn read(&mut self, own: i64, others: &[i64]) -> (i64, Option<Doubt>) {
             self.uptime_s += 1;
-            let (at, real) = (self.started + Duration::from_secs(self.uptime_s), LOG.plus((self.uptime_s - 1) * 1_000));
+            let at = self.started + Duration::from_secs(self.uptime_s);
+            let real = LOG.plus((self.uptime_s - 1) * 1_000);
             let reading = |ahead_s: &i64| Reading { time: Timestamp(real.0 + ahead_s * 1_000), at };
             self.clock.references = Some(References { others: others.iter().map(reading).collect(), logged: self.logged });
             self.clock.record_own(reading(&own));

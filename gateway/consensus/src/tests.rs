@@ -75,7 +75,8 @@ async fn followers_replace_a_silent_leader_without_waiting_for_openrafts_clock()
 async fn groups_on_one_gateway_are_independent_and_learners_follow() {
     let cluster = Cluster::start(3, Tuning::default()).await;
     let id = GroupId::new("site:hq");
-    let (voter, learner) = (cluster.running[&NodeId(1)].group(&id).unwrap(), cluster.running[&NodeId(3)].group(&id).unwrap());
+    let voter = cluster.running[&NodeId(1)].group(&id).unwrap();
+    let learner = cluster.running[&NodeId(3)].group(&id).unwrap();
     within(voter.leadership().wait_for(|now| now.is_self)).await.unwrap();
     cluster.add_learner(&id, 1, 3).await;
     let receipt = within(voter.propose(command(101))).await.unwrap();

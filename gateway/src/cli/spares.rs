@@ -91,7 +91,8 @@ pub async fn promote(client: &Client, args: PromoteArgs, json: bool) -> Result<E
         return Ok(ExitCode::SUCCESS);
     }
     let removed: Vec<String> = promotion.removed.iter().map(NodeId::to_string).collect();
-    let (node, removed) = (promotion.node, removed.join(", "));
+    let node = promotion.node;
+    let removed = removed.join(", ");
     if is_done {
         outln!("Gateway {node} has taken over. These gateways are removed, and can return only as new ones: {removed}");
         print_losses(&promotion);

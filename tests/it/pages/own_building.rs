@@ -22,7 +22,8 @@ const RESOURCES: &str = "
 
 #[tokio::test]
 async fn a_building_without_the_mesh_watches_its_sensors_and_warns_its_people() {
-    let (mail, mut mesh) = (SmtpServer::start(None).await, Mesh::init(PROGRAM, &["hq", "clinic"]));
+    let mail = SmtpServer::start(None).await;
+    let mut mesh = Mesh::init(PROGRAM, &["hq", "clinic"]);
     let server = ServerInFile { server: format!("smtp://127.0.0.1:{}", mail.port), from: "door@example.com".into(), login: None };
     mesh.configure(1, |config| config.notify.mail = Some(server));
     mesh.start_all();

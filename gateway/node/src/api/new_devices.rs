@@ -61,7 +61,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_declaration_waits_only_for_a_building_that_lacks_one_of_its_devices() {
-        let (mesh, hq) = (LocalGroup::new(1, &["hq/door"]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 1, &[]));
+        let mesh = LocalGroup::new(1, &["hq/door"]);
+        let hq = LocalGroup::with_id(GroupId::of_site(&"hq".into()), 1, &[]);
         let devices = mesh.change(|state| state.devices.clone());
         let mesh: GroupRef = mesh;
         let site: GroupRef = hq.clone();

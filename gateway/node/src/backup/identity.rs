@@ -174,7 +174,8 @@ fn replace_files(files: &[(PathBuf, String)]) -> Result<(), String> {
 fn describe_settings(config: &Config) -> BTreeMap<String, String> {
     let set = |is_set: bool| is_set.then(|| "set".to_owned());
     let port = |address: std::net::SocketAddr| format!("port {}", address.port());
-    let (tls, cloud) = (config.devices.tls.as_ref().map(|tls| &tls.files), config.cloud.as_ref());
+    let tls = config.devices.tls.as_ref().map(|tls| &tls.files);
+    let cloud = config.cloud.as_ref();
     let settings = [
         ("devices.sia", config.devices.sia.map(port)),
         ("devices.zkteco", config.devices.zkteco.map(port)),
@@ -228,7 +229,8 @@ mod tests {
         let trusted = std::fs::read_to_string(old_authority.join(DEVICES_CA_FILE)).unwrap();
         let same = GatewayIdentity::of(&old);
         old.api.passkey_domain = Some("example.com".into());
-        let (with_passkeys, of_a_release) = (GatewayIdentity::of(&old), GatewayIdentity::default());
+        let with_passkeys = GatewayIdentity::of(&old);
+        let of_a_release = GatewayIdentity::default();
         let cases = [
             (&same, "10.0.0.2", true, None),
             (&of_a_release, "10.0.0.2", true, None),

@@ -217,7 +217,9 @@ impl Run {
             let exchange = self.connections.send_unpaced(connection, connector, &request, &[], Instant::now() + PAGE_TIMEOUT).await;
             let exchange = exchange.map_err(|error| Stop::Problem(error.problem().detail.as_deref().unwrap_or_default().into()))?;
             let (status, pause) = (exchange.answer.status, exchange.retry_after_ms.map(Duration::from_millis));
-            let (mut feed, position, filter) = (feed.clone(), context.clone(), connection.filters.get(&self.name.1).cloned());
+            let mut feed = feed.clone();
+            let position = context.clone();
+            let filter = connection.filters.get(&self.name.1).cloned();
             if self.group.state().read().rules().roles_need_their_source() {
                 feed.separate_departments().map_err(Stop::Problem)?;
             }

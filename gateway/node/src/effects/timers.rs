@@ -26,7 +26,8 @@ pub async fn drive_timers(group: GroupRef) {
             continue;
         }
         applied.borrow_and_update();
-        let (now, time) = (group.now(), group.time_of_day());
+        let now = group.now();
+        let time = group.time_of_day();
         let (report, ready, due) = {
             let state = group.state().read();
             (time_of_day::plan_report(&state, now, time.now, time.doubt.is_some()), state.has_yielded_instances(), state.next_due())

@@ -81,7 +81,8 @@ impl WorkItemMail {
     /// For problems that no log can take. The operators get the mail that the work item would have, with a link to the list.
     pub async fn mail_problems(&self, problems: &[&Problem]) {
         let Some(mailer) = self.mail.mailer(&self.secrets) else { return };
-        let (link, mut letters) = (format!("{}/buildings", self.public_url), Vec::new());
+        let link = format!("{}/buildings", self.public_url);
+        let mut letters = Vec::new();
         for problem in problems {
             let id = WorkItemId::new(format!("{:032x}", rand::random::<u128>()));
             let kind = WorkItemKind::task(problem.text.as_str().into());
@@ -93,7 +94,8 @@ impl WorkItemMail {
 
     fn letters(&self, group: &GroupRef, item: &WorkItem, site: Option<&SiteId>) -> Vec<(String, Address, Letter)> {
         let problem = group.state().read().problem_of_work_item(&item.id).cloned();
-        let (index, work_item) = (group.applied_index(), Some(item.id.clone()));
+        let index = group.applied_index();
+        let work_item = Some(item.id.clone());
         let occasion = Occasion { group: group.id().clone(), index, work_item, visit: None, pass: None, step: None };
         self.write_letters(item, site, problem.as_ref(), &format!("{}/my-work/{}", self.public_url, item.id), Some(&occasion))
     }

@@ -79,7 +79,9 @@ fn find_interface(routes: &str, ip: Ipv4Addr) -> Option<String> {
     let read_route = |line: &str| {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let number = |column: usize| u32::from_str_radix(columns.get(column)?, 16).ok();
-        let (network, router, mask) = (number(1)?, number(2)?, number(7)?);
+        let network = number(1)?;
+        let router = number(2)?;
+        let mask = number(7)?;
         let is_direct = router == 0 && mask != 0;
         (is_direct && (wanted & mask) == network).then(|| (mask.count_ones(), columns[0].to_owned()))
     };

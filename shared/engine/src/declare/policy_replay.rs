@@ -135,7 +135,8 @@ impl<'a> Replay<'a> {
 
     fn end_lockdown(&mut self, at: Timestamp, instance: &InstanceId, with: Value, find: Find) {
         let text = |name: &str| with.get(name).and_then(Value::as_str);
-        let (site, area) = (text("site").unwrap_or_default(), text("area").map(AreaName::from));
+        let site = text("site").unwrap_or_default();
+        let area = text("area").map(AreaName::from);
         let is_in_area =
             |door: &DeviceId| area.as_ref().is_none_or(|area| self.state.areas.get(area).is_some_and(|area| area.doors.contains(door)));
         let doors = summary::doors(self.state, &site.into()).map(|door| door.id).filter(is_in_area).collect();

@@ -61,7 +61,8 @@ pub(crate) fn set_timer_within(
     due: Option<Timestamp>,
     window_ms: u64,
 ) {
-    let (now, clock) = (context.now, context.state.civil_clock);
+    let now = context.now;
+    let clock = context.state.civil_clock;
     let after = clock.time_of_day(Timestamp(now.millis().saturating_sub_unsigned(window_ms)));
     let next = match schedule {
         // Keeps the rhythm of the first start. Missed starts are skipped.

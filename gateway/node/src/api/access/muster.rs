@@ -197,7 +197,8 @@ fn door(mesh: &spalla_engine::State, device: &DeviceId) -> MusterDoor {
 
 async fn mark(app: App, principal: Principal, MarkInRollCall { site, body }: MarkInRollCall) -> Result<Data<RollCallChanged>, ApiError> {
     let group = app.local_group(&GroupId::of_site(&SiteId::new(&*site)))?;
-    let (now, wall_now) = (group.now(), group.time_of_day().now);
+    let now = group.now();
+    let wall_now = group.time_of_day().now;
     let marks = body.marks.into_iter().map(|mark| new_mark(mark, wall_now, now)).collect::<Result<_, _>>()?;
     commit(&app, &site, MusterCommand::Mark { marks, by: principal.actor }).await
 }

@@ -122,7 +122,8 @@ impl Events {
         let time = if age::is_sent_at_once(known.profile.as_deref(), reception) { reception.first_at } else { time };
         let spec = known.profile.as_ref().and_then(|profile| profile.capabilities.iter().find_map(|c| c.state.get(property)));
         let stale_after_ms = spec.and_then(|spec| spec.stale_after_ms).unwrap_or(STALE_AFTER_DEFAULT_MS);
-        let (age_ms, received_at) = (now.since(time.unwrap_or(now)), own_time_of(reception));
+        let age_ms = now.since(time.unwrap_or(now));
+        let received_at = own_time_of(reception);
         let observed_at = Timestamp(received_at.millis().saturating_sub_unsigned(age_ms));
         let previous = match self.telemetry.record(device, property, value.clone(), observed_at, received_at, stale_after_ms) {
             Ok(previous) => previous,

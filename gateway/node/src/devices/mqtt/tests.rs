@@ -87,7 +87,8 @@ async fn a_new_gateway_defers_logins_until_it_has_applied_its_own_join() {
 async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
     for name in ["presented", "passed", "admitted", "refused", "exit-requested", "checkin", "document-read", "opened", "forced", "humming"]
     {
-        let (mesh, site) = (LocalGroup::new(3, &[READER]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]));
+        let mesh = LocalGroup::new(3, &[READER]);
+        let site = LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]);
         mesh.change(|state| {
             state.semantics = DOORS;
             let events = &mut Arc::make_mut(state.profiles.get_mut("test").unwrap()).capabilities[0].events;
@@ -120,7 +121,8 @@ async fn a_new_gateway_keeps_no_event_from_a_building_that_it_has_not_loaded() {
 #[tokio::test]
 async fn an_alarm_reaches_each_group_whatever_the_other_one_does() {
     for (has_mesh, has_site) in [(true, true), (false, true), (true, false)] {
-        let (mesh, site) = (LocalGroup::new(3, &[READER]), LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]));
+        let mesh = LocalGroup::new(3, &[READER]);
+        let site = LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]);
         let alarm = spalla_library::find("spalla/alarm").unwrap().resource().unwrap();
         for (group, has_quorum) in [(&mesh, has_mesh), (&site, has_site)] {
             group.change(|state| state.semantics = spalla_shared::semantics::VERSION);
@@ -421,7 +423,8 @@ async fn an_old_or_replayed_alarm_is_not_new_unless_the_panel_is_in_alarm() {
     };
     let alarm = |age_ms: i64| message("event/forced", &format!(r#"{{"time":{}}}"#, wall_now().millis() - age_ms));
     let recent = alarm(1_000);
-    let (first, replayed) = (publish(recent.clone()).await.unwrap(), publish(recent).await.unwrap());
+    let first = publish(recent.clone()).await.unwrap();
+    let replayed = publish(recent).await.unwrap();
     assert!(!first.1 && first.0.id == replayed.0.id, "the log drops the second one");
     assert!(publish(alarm(360_000)).await.unwrap().1);
 

@@ -75,7 +75,8 @@ impl Members {
         }
         if let Some(dependent) = self.dependent_site().await {
             let missing: Vec<String> = dependent.unreachable.iter().map(NodeId::to_string).collect();
-            let (site, missing) = (dependent.site, missing.join(", "));
+            let site = dependent.site;
+            let missing = missing.join(", ");
             return Err(refusal(
                 node,
                 &format!("without it, {site} would have no quorum, because these gateways are unreachable: {missing}"),

@@ -212,7 +212,8 @@ fn next_state(state: &State, door: &DeviceId, before: Unlocking, has_first_perso
     }
     let held_until = before.held_until.filter(|until| now < *until);
     let Some(unlock) = schedule_of(state, door) else { return Unlocking { scheduled_until: None, held_until, due: held_until } };
-    let (site, clock) = (door.site(), state.civil_clock);
+    let site = door.site();
+    let clock = state.civil_clock;
     let time_of_day = clock.time_of_day(now);
     let change = schedules::next_change(state, &unlock.schedule, &site, time_of_day).map(|change| clock.log_time(change));
     let change = change.filter(|change| now < *change).unwrap_or(now.plus(RECHECK_MS));

@@ -284,7 +284,8 @@ impl Building {
 
     /// Fails unless the area, the roll call, the list of flows and the visit agree in both groups.
     fn is_listed(&mut self) -> bool {
-        let (site, person) = (SiteId::new("hq"), &self.person);
+        let site = SiteId::new("hq");
+        let person = &self.person;
         let mut answers = Vec::new();
         for group in [&mut self.groups.site, &mut self.groups.mesh] {
             let state = &mut group.state;

@@ -155,7 +155,8 @@ impl World {
     }
 
     fn token(&self, name: &str, by: &str) -> Command {
-        let (created_at, expires_at) = (self.mesh.at, self.mesh.at.plus(86_400_000));
+        let created_at = self.mesh.at;
+        let expires_at = self.mesh.at.plus(86_400_000);
         let allows = permission::default_role("operator").allows;
         let token = ApiToken { name: name.into(), allows, sites: Vec::new(), created_at, expires_at, by: by.into(), kind: None };
         Command::Identity(IdentityCommand::AddApiToken { hash: name.into(), token })

@@ -19,7 +19,8 @@ const LEAD_MAX_MS: u64 = 60_000;
 pub const SOURCE: Source = Source { kinds: &[WRONG, IN_DOUBT, DISPUTED, LOG_AHEAD], find: Find::AtEachGateway(find) };
 
 fn find(app: &App) -> Vec<Problem> {
-    let (site, time) = (&app.config.site, app.group.time_of_day());
+    let site = &app.config.site;
+    let time = app.group.time_of_day();
     let of_clock = judge_clock(&time).map(|kind| kind.at(site).on_gateway(app.config.node));
     let of_clock = of_clock.map(|problem| problem.with("seconds", time.own_offset_ms.unsigned_abs() / 1_000));
     // The leader reports for each log. While that of the mesh is ahead, its problem stands for those of the buildings.
