@@ -63,6 +63,7 @@ impl Drop for LinkThread {
 
 impl Mesh {
     /// Writes the folders of one gateway per site, all on loopback, without starting them. `program` is the gateway binary.
+    /// `hq#2` adds a second gateway to the site `hq`.
     pub fn init(program: &str, sites: &[&str]) -> Self {
         Self::init_with_timing(program, sites, Timing::default())
     }
@@ -72,9 +73,12 @@ impl Mesh {
         let folder = tempfile::Builder::new().prefix("spalla-it-").tempdir().expect("a folder");
         let count = u16::try_from(sites.len()).expect("a few sites");
         let first = ports::free_block(count * 3).expect("free ports");
+        // `init` takes each site once, so a further gateway gets a site of its own, which is renamed below.
+        let spec =
+            |site: &&str| SiteSpec { name: site.replace('#', "-").as_str().into(), host: "127.0.0.1".into(), device_hosts: Vec::new() };
         let initialized = init(&InitOptions {
             folder: folder.path().join("mesh"),
-            sites: sites.iter().map(|site| SiteSpec { name: (*site).into(), host: "127.0.0.1".into(), device_hosts: Vec::new() }).collect(),
+            sites: sites.iter().map(spec).collect(),
             organisation: "example".into(),
             mesh: "campus".into(),
             ports: BasePorts { devices: first, mesh: first + count, api: first + 2 * count, ..BasePorts::default() },
@@ -87,21 +91,21 @@ impl Mesh {
         let nodes = initialized
             .sites
             .into_iter()
-            .map(|site| {
+            .zip(sites)
+            .map(|(site, name)| {
+                rename_further_gateways(&site.config, sites);
                 let token = std::fs::read_to_string(&site.token_file).expect("a token").trim().to_owned();
                 let api = Api::new(site.api_url, token);
                 let devices_port = site.devices_port.expect("plain MQTT on loopback");
-                Node::new(Path::new(program), site.node.0, site.site.as_str(), site.config, devices_port, api)
+                Node::new(Path::new(program), site.node.0, building_of(name), site.config, devices_port, api)
             })
             .collect();
         Self { nodes, program: program.into(), setup_code, folder, links: BTreeMap::new(), link_thread: LinkThread::default() }
     }
 
-    /// Like [`Self::init`], with a separate link for each direction between two gateways, so that tests can cut them. `hq#2` adds a
-    /// second gateway to the site `hq`.
+    /// Like [`Self::init`], with a separate link for each direction between two gateways, so that tests can cut them.
     pub async fn init_linked(program: &str, sites: &[&str]) -> Self {
-        let names: Vec<String> = sites.iter().map(|site| site.replace('#', "-")).collect();
-        let mut mesh = Self::init(program, &names.iter().map(String::as_str).collect::<Vec<_>>());
+        let mut mesh = Self::init(program, sites);
         let listens: Vec<SocketAddr> = mesh.nodes.iter().map(|node| mesh_address(&node.config)).collect();
         for from in 0..sites.len() {
             let mut text = std::fs::read_to_string(&mesh.nodes[from].config).expect("a config");
@@ -110,12 +114,7 @@ impl Mesh {
                 text = text.replace(&format!("\"{address}\""), &format!("\"{}\"", link.address));
                 mesh.links.insert((from, to), link);
             }
-            for (site, name) in sites.iter().zip(&names) {
-                let own = site.split('#').next().unwrap_or(site);
-                text = text.replace(&format!("\"{name}\""), &format!("\"{own}\""));
-            }
             std::fs::write(&mesh.nodes[from].config, text).expect("a config");
-            mesh.nodes[from].site = sites[from].split('#').next().unwrap_or_default().to_owned();
         }
         mesh
     }
@@ -285,6 +284,19 @@ impl Mesh {
         let password = node.api.expect(|| AddDevice { body: body.clone() }).await.data.password.expect("a password");
         Login { id, password, port: node.devices_port }
     }
+}
+
+/// `hq` for `hq#2`.
+fn building_of(site: &str) -> &str {
+    site.split_once('#').map_or(site, |(building, _)| building)
+}
+
+fn rename_further_gateways(config: &Path, sites: &[&str]) {
+    let mut text = std::fs::read_to_string(config).expect("a config");
+    for site in sites {
+        text = text.replace(&format!("\"{}\"", site.replace('#', "-")), &format!("\"{}\"", building_of(site)));
+    }
+    std::fs::write(config, text).expect("a config");
 }
 
 /// Parses the output of a successful command as JSON.

@@ -2,7 +2,7 @@
 
 use super::faulty_link::LinkCondition;
 use std::fmt;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const CLOCK_JUMP_S_MAX: i64 = 3 * 60 * 60;
 
@@ -17,8 +17,8 @@ pub enum Fault {
     Replace { index: usize, dead: bool },
     /// SIGSTOP: the process keeps its connections and responds to nothing.
     Pause(usize),
-    /// All links to and from one gateway.
-    LinksOf(usize, LinkCondition),
+    /// All links between these gateways and the others.
+    LinksOf(Vec<usize>, LinkCondition),
     /// One direction of one link.
     OneLink { from: usize, to: usize, condition: LinkCondition },
     /// All links.
@@ -50,6 +50,14 @@ pub struct Step {
     pub pause: Duration,
 }
 
+/// When a fault was injected, when it had taken effect, and when it was removed.
+#[derive(Clone, Copy)]
+pub struct FaultTimes {
+    pub began: Instant,
+    pub in_effect: Instant,
+    pub ended: Instant,
+}
+
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -58,7 +66,7 @@ impl fmt::Display for Fault {
             Self::Replace { index, dead: true } => write!(f, "replace {index} after killing it"),
             Self::Replace { index, dead: false } => write!(f, "replace {index} while it runs"),
             Self::Pause(index) => write!(f, "pause {index}"),
-            Self::LinksOf(index, condition) => write!(f, "{condition:?} on all links of {index}"),
+            Self::LinksOf(indices, condition) => write!(f, "{condition:?} between {indices:?} and the others"),
             Self::OneLink { from, to, condition } => write!(f, "{condition:?} from {from} to {to}"),
             Self::AllLinks(condition) => write!(f, "{condition:?} on all links"),
             Self::PowerCut { indices, .. } => write!(f, "power cut at {indices:?}"),
@@ -103,6 +111,29 @@ impl FaultPlan {
         }
     }
 
+    /// The failure of one thing: a gateway, its disk, clock or cable, or the line of a building. It outlasts a takeover in most steps.
+    /// `sites` has the building of each gateway.
+    pub fn single_step(&mut self, sites: &[String]) -> Step {
+        let index = self.random.usize(..self.gateways);
+        let building = (0..self.gateways).filter(|other| sites[*other] == sites[index]).collect();
+        let condition = if self.random.bool() { LinkCondition::Cut } else { LinkCondition::HalfOpen };
+        let fault = match self.random.u8(..9) {
+            0 => Fault::Kill(vec![index]),
+            1 => Fault::Restart(index),
+            2 => Fault::Pause(index),
+            3 => Fault::PowerCut { indices: vec![index], kept_bytes: self.kept_bytes(), truncated: self.random.bool() },
+            4 => Fault::Disk { index, full: self.random.bool() },
+            5 => Fault::LinksOf(vec![index], condition),
+            6 => Fault::LinksOf(building, condition),
+            _ => Fault::Clock { indices: vec![index], ahead_s: self.clock_jump_s() },
+        };
+        Step {
+            faults: vec![fault],
+            duration: Duration::from_millis(self.random.u64(2_000..30_000)),
+            pause: Duration::from_millis(self.random.u64(5_000..10_000)),
+        }
+    }
+
     fn fault(&mut self) -> Fault {
         let index = self.random.usize(..self.gateways);
         let other = (index + 1 + self.random.usize(..self.gateways - 1)) % self.gateways;
@@ -118,7 +149,7 @@ impl FaultPlan {
             4 => Fault::Kill((0..self.gateways).collect()),
             5 => Fault::Restart(index),
             6 => Fault::Pause(index),
-            7 | 8 => Fault::LinksOf(index, if self.random.bool() { LinkCondition::Cut } else { LinkCondition::HalfOpen }),
+            7 | 8 => Fault::LinksOf(vec![index], if self.random.bool() { LinkCondition::Cut } else { LinkCondition::HalfOpen }),
             9 => Fault::OneLink {
                 from: index,
                 to: other,

@@ -13,6 +13,7 @@
 mod entrances;
 pub mod fault;
 pub mod faulty_link;
+pub mod floating_address;
 pub mod linearizability;
 pub mod load;
 pub mod machine;
@@ -24,7 +25,7 @@ use crate::device::Login;
 use crate::mesh::{Mesh, config_folder};
 use crate::wait::{STEP_TIMEOUT, until, until_within};
 use entrances::EntranceWorkload;
-use fault::{Fault, FaultPlan, Step};
+use fault::{Fault, FaultPlan, FaultTimes, Step};
 use faulty_link::{FaultyLink, LinkCondition};
 use linearizability::RegisterWorkload;
 use load::Load;
@@ -58,7 +59,7 @@ pub enum Until {
 /// Runs the test with `program` as the gateway binary. `log` receives each step when it starts.
 pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> Verdict {
     let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
-    let mut world = World::start(program, None, &cloud).await;
+    let mut world = World::start(program, &SITES, None, &cloud).await;
     // Keeps the folders if the test panics.
     world.mesh.folder.disable_cleanup(true);
     log(&format!("the gateways' folders are in {}", world.mesh.folder.path().display()));
@@ -99,7 +100,7 @@ pub async fn run(program: &str, seed: u64, until: Until, log: impl Fn(&str)) -> 
     verdict
 }
 
-/// Three gateways, with the links and machines that faults act on.
+/// The gateways, with the links and machines that faults act on.
 pub(crate) struct World {
     pub mesh: Mesh,
     /// By (from, to), as indices into `mesh.nodes`. All links to a gateway that replaced another one are the same link.
@@ -116,12 +117,12 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// With `older`, each gateway runs that program until its [`Self::upgrade`].
-    pub async fn start(program: &str, older: Option<&Path>, cloud: &TestCloud) -> Self {
-        let mut mesh = Mesh::init(program, &SITES);
+    /// `sites` is as for [`Mesh::init`]. With `older`, each gateway runs that program until its [`Self::upgrade`].
+    pub async fn start(program: &str, sites: &[&str], older: Option<&Path>, cloud: &TestCloud) -> Self {
+        let mut mesh = Mesh::init(program, sites);
         let initial: Vec<toml::Table> = mesh.nodes.iter().map(|node| crate::baseline::older_settings(&node.config)).collect();
         let links = faulty_link::connect_through_links(&mesh).await.into_iter().map(|(ends, link)| (ends, Arc::new(link))).collect();
-        for index in 0..SITES.len() {
+        for index in 0..sites.len() {
             mesh.configure(index, |config| {
                 let settings = CloudSettings::new(format!("mqtt://{}", cloud.address));
                 config.cloud = Some(CloudSettings { reconnect_max_s: NonZeroU16::MIN, ..settings });
@@ -135,7 +136,7 @@ impl World {
         }
         let folder = mesh.folder.path();
         let library = Machine::build_library(folder);
-        let machines: Vec<_> = SITES.iter().map(|site| Machine::new(folder, &format!("machine-of-{site}"), &library)).collect();
+        let machines: Vec<_> = sites.iter().map(|site| Machine::new(folder, &format!("machine-of-{site}"), &library)).collect();
         for (node, machine) in mesh.nodes.iter_mut().zip(&machines) {
             node.start_with_env(&machine.env());
         }
@@ -172,15 +173,19 @@ impl World {
         self.mesh.wait_ready_within(patience).await;
     }
 
-    pub async fn run_step(&mut self, step: &Step) {
+    pub async fn run_step(&mut self, step: &Step) -> FaultTimes {
+        let began = Instant::now();
         for fault in &step.faults {
             self.start_fault(fault).await;
         }
+        let in_effect = Instant::now();
         tokio::time::sleep(step.duration).await;
         for fault in step.faults.iter().rev() {
             self.end_fault(fault);
         }
+        let ended = Instant::now();
         tokio::time::sleep(step.pause).await;
+        FaultTimes { began, in_effect, ended }
     }
 
     async fn start_fault(&mut self, fault: &Fault) {
@@ -252,7 +257,7 @@ impl World {
     fn set_links(&self, fault: &Fault, condition: Option<LinkCondition>) {
         for ((from, to), link) in &self.links {
             let faulty = match fault {
-                Fault::LinksOf(index, faulty) if from == index || to == index => *faulty,
+                Fault::LinksOf(indices, faulty) if indices.contains(from) != indices.contains(to) => *faulty,
                 Fault::OneLink { from: one, to: another, condition } if (from, to) == (one, another) => *condition,
                 Fault::AllLinks(faulty) => *faulty,
                 _ => continue,

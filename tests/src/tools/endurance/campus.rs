@@ -2,6 +2,7 @@
 
 use super::equipment::{Equipment, STORE, State, contractor};
 use super::model::{Check, Employment, Fact, Mode, OPENING_DELAY_MAX, Presentation, Violation};
+use super::outages::Outage;
 use crate::mesh::profile;
 use crate::tools::company::devices::Simulated;
 use crate::tools::company::setup::{declare_all, wait_for_ready_flows};
@@ -62,6 +63,7 @@ impl Campus {
     /// Declares and connects the turnstiles and their readers, in a form that every baseline accepts.
     pub async fn connect(mesh: &Mesh, people: usize, doors: usize) -> Self {
         let (api, equipment) = (&mesh.nodes[0].api, Equipment::default());
+        equipment.state().outages.sites = mesh.nodes.iter().map(|node| node.site.clone()).collect();
         let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
         let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(|site| company.doors_at(site)).collect();
         declare_all(api, company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] == "device"), DEPLOY_LEN).await;
@@ -192,6 +194,9 @@ impl Campus {
             tokio::time::sleep(DOOR_POLL_INTERVAL).await;
         }
         self.count(if has_opened() { "doors_opened" } else { "doors_stayed_shut" });
+        if shown.at.elapsed() >= OPENING_DELAY_MAX {
+            self.state().outages.kept_out.push((door.to_owned(), shown.at));
+        }
         Some(has_opened())
     }
 
@@ -213,6 +218,9 @@ impl Campus {
         for ban in self.state().model.bans.entry(name.into()).or_default() {
             ban.until.get_or_insert_with(Instant::now);
         }
+        if is_locked {
+            self.state().outages.periods.push(Outage { site: name.into(), cause: "lockdown", from: Instant::now(), until: None });
+        }
         let start = json!({ "flow": flow, "input": { "site": name, "reason": "drill" }, "key": format!("mode-{}", self.new_id()) });
         self.retry(&format!("{flow} at {name}"), async || {
             self.post(site, "/instances", &start).await?;
@@ -223,6 +231,10 @@ impl Campus {
         .await?;
         if is_locked {
             self.state().model.ban(name, Instant::now());
+        } else {
+            for outage in self.state().outages.periods.iter_mut().filter(|outage| outage.site == name) {
+                outage.until.get_or_insert_with(Instant::now);
+            }
         }
         Some(())
     }

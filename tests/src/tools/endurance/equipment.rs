@@ -1,6 +1,7 @@
 //! What the gateways talk to: turnstiles and readers with MQTT, a Modbus relay, and an HRMS. All of them reconnect or keep listening.
 
 use super::model::{Employment, Mode, Model};
+use super::outages::Outages;
 use crate::device::{Device, Login};
 use crate::stub_system;
 use crate::tools::company::devices::Simulated;
@@ -27,8 +28,11 @@ const PULSE_COIL: u16 = 512;
 #[derive(Default)]
 pub struct State {
     pub model: Model,
+    pub outages: Outages,
     /// By turnstile.
     pub modes: BTreeMap<String, Mode>,
+    /// A turnstile for each command that has unlocked it.
+    pub unlocked: Vec<String>,
     pub is_relay_held: bool,
     pulse_until: Option<Instant>,
     /// The contractors in the HRMS, by number.
@@ -65,6 +69,9 @@ impl Equipment {
                     "resume" => Mode::Normal,
                     _ => Mode::Released,
                 };
+                if mode == Mode::Released {
+                    equipment.state().unlocked.push(login.id.clone());
+                }
                 equipment.state().modes.insert(login.id.clone(), mode);
             }
         })

@@ -12,12 +12,16 @@ mod campus;
 mod equipment;
 mod inspection;
 mod model;
+mod outages;
 mod passes;
+mod unlock_schedule;
 
+use super::company::SITES;
 use super::program::{Program, find_file};
 use super::report::Report;
-use crate::chaos::World;
+use crate::Node;
 use crate::chaos::fault::{Fault, FaultPlan};
+use crate::chaos::{World, floating_address};
 use crate::mesh::profile;
 use activity::{Activity, Plan};
 use campus::{Campus, require};
@@ -33,6 +37,7 @@ use tokio::process::Command;
 
 /// Of each check.
 const PRINTED_VIOLATIONS_MAX: usize = 20;
+const SITES_WITH_SPARES: [&str; 6] = ["hq", "plant", "depot", "hq#2", "plant#2", "depot#2"];
 const REPLACEMENTS_MAX: u32 = 8;
 /// A replacement is left out if a gateway still fetches history after this time, in which no fault happens.
 const BACKFILL_WAIT_MAX: Duration = Duration::from_secs(60);
@@ -62,6 +67,9 @@ pub struct Args {
     /// Seconds that the mesh gets for each step before the first fault, around an upgrade, and after the last fault.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     settle_s: u64,
+    /// Gives each building a second gateway and one address, and injects one fault at a time.
+    #[arg(long, conflicts_with = "from")]
+    spares: bool,
     #[command(flatten)]
     program: Program,
     /// An older program. The run begins with a rolling upgrade from it, which takes a quarter of `--minutes` more.
@@ -84,7 +92,11 @@ struct Run {
 impl Run {
     async fn check(&self, report: &mut Report) {
         let cloud = TestCloud::start("example", "campus").await.expect("a cloud");
-        let mut world = World::start(&self.program.display().to_string(), self.args.from.as_deref().map(Path::new), &cloud).await;
+        let sites: &[&str] = if self.args.spares { &SITES_WITH_SPARES } else { &SITES };
+        let mut world = World::start(&self.program.display().to_string(), sites, self.args.from.as_deref().map(Path::new), &cloud).await;
+        if self.args.spares {
+            give_buildings_one_address(&mut world).await;
+        }
         world.mesh.folder.disable_cleanup(true);
         self.log(&format!("seed {}; the gateways' folders are in {}", self.seed, world.mesh.folder.path().display()));
         let (people, patience) = (self.args.people as usize, Duration::from_secs(self.args.settle_s));
@@ -100,6 +112,7 @@ impl Run {
             self.work(&mut world, &inspection, &plan).await;
         }
         let done = campus.done.take();
+        let outages = std::mem::take(&mut campus.state().outages);
         if is_set_up {
             // Both are checked again at the end, which can be half an hour away.
             let panics: Vec<String> = world.mesh.nodes.iter().flat_map(|node| node.panics()).chain(world.violations.clone()).collect();
@@ -107,6 +120,10 @@ impl Run {
             self.log(&format!("comparing people, roll calls and records with the model; done: {}", json!(done)));
             inspection.gateways().await;
             self.log("comparing the modes of the doors, and opening each");
+            if self.args.spares {
+                campus.deadline.set(Instant::now() + patience);
+                unlock_schedule::check(&campus).await;
+            }
             inspection.modes().await;
             inspection.admissions().await;
             self.log("comparing the states and audit trails");
@@ -119,6 +136,7 @@ impl Run {
         }
         let mut violations = campus.violations.take();
         violations.extend(campus.state().model.check_openings());
+        violations.extend(outages.check(self.started));
         let panics = world.mesh.nodes.iter().flat_map(|node| node.panics());
         violations.extend(panics.chain(world.violations.iter().cloned()).map(|text| (Check::Process, text)));
         let mut by_check: BTreeMap<Check, Vec<&String>> = BTreeMap::new();
@@ -126,7 +144,7 @@ impl Run {
             by_check.entry(*check).or_default().push(text);
         }
         by_check.values_mut().for_each(|texts| texts.truncate(PRINTED_VIOLATIONS_MAX));
-        report.print(json!({ "seed": self.seed, "planned": plan, "done": done, "violations": violations.len(), "first": by_check }));
+        report.print(json!({ "seed": self.seed, "planned": plan, "done": done, "kept_out": outages.count_by_cause(), "violations": violations.len(), "first": by_check }));
         cloud.stop().await;
         world.mesh.folder.disable_cleanup(!violations.is_empty());
         report.require(violations.is_empty(), "the gateways differ from the model");
@@ -186,12 +204,21 @@ impl Run {
         let (campus, began, duration) = (inspection.campus, Instant::now(), Duration::from_secs(self.args.minutes * 60));
         campus.deadline.set(began + duration + inspection.patience);
         campus.sends_times.set(true);
+        campus.state().outages.kept_out.clear();
+        let sites = campus.state().outages.sites.clone();
+        if self.args.spares {
+            unlock_schedule::declare(campus, duration + 2 * inspection.patience).await;
+        }
         let faults = async {
             let (mut steps, mut backups) = (FaultPlan::new(self.seed, world.mesh.nodes.len()), 0_u32);
             let (mut backup_time, mut reported_at) = (Duration::ZERO, began);
             let mut replaced_at: Option<Instant> = None;
             while began.elapsed() < duration {
-                let step = steps.step();
+                if self.args.spares {
+                    // A fault is single only if the gateways have recovered from the one before.
+                    world.mesh.wait_ready_within(inspection.patience).await;
+                }
+                let step = if self.args.spares { steps.single_step(&sites) } else { steps.step() };
                 if step.faults.iter().any(|fault| matches!(fault, Fault::Replace { .. })) {
                     if replaced_at.is_some_and(|at| at.elapsed() < duration / REPLACEMENTS_MAX) {
                         continue;
@@ -216,7 +243,8 @@ impl Run {
                     }
                     backup_time += started.elapsed();
                 };
-                tokio::join!(world.run_step(&step), backup);
+                let (times, ()) = tokio::join!(world.run_step(&step), backup);
+                step.faults.iter().for_each(|fault| campus.state().outages.add_fault(fault, times));
                 campus.state().model.deaths.clone_from(&world.deaths);
                 campus.count("fault_steps");
                 if reported_at.elapsed() >= duration / self.args.days {
@@ -250,5 +278,13 @@ impl Run {
 
     fn log(&self, line: &str) {
         eprintln!("{} {:>8.1} s  {line}", spalla_broker::clock::wall_now(), self.started.elapsed().as_secs_f32());
+    }
+}
+
+/// Devices take the port of their building from its first gateway.
+async fn give_buildings_one_address(world: &mut World) {
+    for (index, site) in SITES.into_iter().enumerate() {
+        let gateways: Vec<&Node> = world.mesh.nodes.iter().filter(|node| node.site == site).collect();
+        world.mesh.nodes[index].devices_port = floating_address::open(&gateways).await;
     }
 }

@@ -15,6 +15,8 @@ pub enum Check {
     WithoutRight,
     Twice,
     Late,
+    /// A door has kept a valid card out, and no fault explains it.
+    Shut,
     Leaver,
     Mode,
     RollCall,
