@@ -2,14 +2,22 @@
 //!
 //! All gateways have the same base priority, and each check that passes adds to it. Keepalived takes the address only from a lower priority,
 //! so a gateway that returns leaves it where it is. No failed check withdraws it: if no gateway can open doors, one that runs keeps the
-//! devices, the pages and whatever releases doors without the site group.
+//! devices, the pages and whatever releases doors without the site group. A gateway that stops does not wait for its checks to fail: it
+//! creates a file for a moment, and keepalived gives the address up at once.
 
 use crate::config::Config;
 use anyhow::{Context, Result, ensure};
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 
 /// The IPv4 routes of this network namespace.
 const ROUTES: &str = "/proc/net/route";
+
+/// Keepalived does not hold the address while this file exists. Unlike the data folder, that of the configuration exists before the first
+/// start, and is never replaced.
+pub fn handover_file(config: &Config) -> PathBuf {
+    config.file.with_file_name("address-handover")
+}
 
 /// The default `interface` is that of the network which contains the address.
 pub fn write_config(config: &Config, interface: Option<String>) -> Result<String> {
@@ -23,6 +31,9 @@ pub fn write_config(config: &Config, interface: Option<String>) -> Result<String
     // Root runs the result, so nothing may add a line to it.
     let is_name = interface.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
     ensure!(is_name && !interface.is_empty(), "`{interface}` is not the name of a network interface");
+    let handover = std::path::absolute(handover_file(config))?.display().to_string();
+    let needs_escape = |letter: char| letter.is_control() || "\"\\$".contains(letter);
+    ensure!(!handover.contains(needs_escape), "keepalived cannot read the path {handover:?}; move the configuration to another folder");
     let listen = config.api.listen;
     let local = if listen.ip().is_unspecified() { SocketAddr::from((Ipv4Addr::LOCALHOST, listen.port())) } else { listen };
     let scheme = if config.api.tls.is_some() { "https" } else { "http" };
@@ -55,6 +66,10 @@ vrrp_script spalla_opens_doors {{
     weight 50
     init_fail
 }}
+track_file spalla_stops {{
+    file "{handover}"
+    weight 0
+}}
 vrrp_instance spalla {{
     state BACKUP
     interface {interface}
@@ -67,6 +82,9 @@ vrrp_instance spalla {{
     track_script {{
         spalla_runs
         spalla_opens_doors
+    }}
+    track_file {{
+        spalla_stops
     }}
 }}
 "#

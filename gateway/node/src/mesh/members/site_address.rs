@@ -1,10 +1,11 @@
 //! The one address at which devices reach a building with several gateways. It is a setting of each of them. Keepalived moves it
-//! (`crate::mesh::keepalived`); a gateway only notices whether its machine has it.
+//! (`crate::mesh::keepalived`); a gateway notices whether its machine has it, and passes it on when it stops.
 
 use super::reconcile::gateways_at;
 use super::{Members, MembershipError, REQUEST_TIMEOUT};
 use crate::config::{Config, SiteAddress};
 use crate::mesh::certificate_renewal::names_host;
+use crate::mesh::keepalived::handover_file;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_api::mesh::spares::ReportedAddress;
@@ -18,6 +19,9 @@ use std::time::Duration;
 
 /// Shorter than the time that another gateway needs to take the address.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// Time for keepalived to give the address up.
+const HANDOVER_TIMEOUT: Duration = Duration::from_millis(500);
+const HANDOVER_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct SetSiteAddress(pub Ipv4Addr);
@@ -63,9 +67,26 @@ impl Members {
         Some(ReportedAddress { ip: ip.to_string(), is_held: is_local(ip) })
     }
 
+    /// Has keepalived pass the address to another gateway now. Its checks would take up to two seconds to do that.
+    pub async fn pass_site_address(&self) {
+        let configured = *self.site_address.lock();
+        let Some(ip) = configured.filter(|ip| is_local(*ip)) else { return };
+        let file = handover_file(&self.config);
+        if let Err(error) = std::fs::write(&file, "1\n") {
+            tracing::warn!(%error, file = %file.display(), "cannot pass the address of the site on; it moves when the checks fail");
+        }
+        let deadline = tokio::time::Instant::now() + HANDOVER_TIMEOUT;
+        while is_local(ip) && tokio::time::Instant::now() < deadline {
+            tokio::time::sleep(HANDOVER_CHECK_INTERVAL).await;
+        }
+        drop(std::fs::remove_file(&file));
+    }
+
     /// Closes the sessions at the address when it leaves this machine. Their devices would otherwise count as connected here until their
     /// keep-alive ends, and commands would be sent to them in vain. Runs until it is dropped.
     pub async fn follow_site_address(self, broker: Arc<Broker>) {
+        // The previous process may have been killed during its handover.
+        drop(std::fs::remove_file(handover_file(&self.config)));
         let mut held = None;
         loop {
             let configured = *self.site_address.lock();
