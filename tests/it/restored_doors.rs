@@ -273,7 +273,7 @@ async fn obey_until(door: &mut Device, name: &str) {
     }
 }
 
-async fn present_until_open(Entrance { reader, door }: &mut Entrance, data: &Value) {
+pub async fn present_until_open(Entrance { reader, door }: &mut Entrance, data: &Value) {
     let present = until("the door opens", async || {
         reader.publish_event("presented", data).await.ok();
         tokio::time::sleep(std::time::Duration::from_secs(3)).await;

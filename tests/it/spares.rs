@@ -2,7 +2,9 @@
 
 use crate::PROGRAM;
 use crate::membership::{apply_note_flow, mesh_status, wait_removed, wait_voters, write_note};
+use crate::restored_doors::present_until_open;
 use serde_json::json;
+use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;
 use spalla_tests::{Mesh, Node, until};
 
@@ -46,6 +48,39 @@ async fn a_spare_is_never_needed_and_takes_over_only_when_it_is_promoted() {
     mesh.nodes[0].start();
     assert!(!mesh.nodes[0].wait_exit().await.success());
     assert!(mesh.nodes[0].log().contains("join as a new gateway"), "{}", mesh.nodes[0].log());
+}
+
+#[tokio::test]
+async fn a_promotion_keeps_the_doors_of_its_own_building_connected() {
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    apply_note_flow(&mesh).await;
+    let clinic = mesh.add_gateway(0, "clinic", &[]).await;
+    mesh.nodes[clinic].start();
+    mesh.nodes[clinic].wait_ready().await;
+    let logins = declare_entrances(&mesh, &[clinic]).await.remove(0);
+    let mut entrance = Entrance::connect(&mesh.nodes[clinic].api, &logins).await;
+    mesh.wait_converged().await;
+
+    mesh.nodes[0].kill();
+    let node = &mesh.nodes[clinic];
+    let promote = ["mesh", "promote", "--confirm", "campus", "--reason", "burnt"];
+    until("the clinic is promoted", async || node.cli_async(&promote).await.status.success().then_some(())).await;
+    assert_eq!(node.log().matches("gateway started").count(), 1, "{}", node.log());
+    write_note(node, "after the promotion").await;
+    node.api.declare(&card_holder("anna", 1001)).await;
+    present_until_open(&mut entrance, &json!({ "card": "1001" })).await;
+
+    // The history and the stored snapshot agree with what the gateway did in memory.
+    mesh.nodes[clinic].kill();
+    mesh.nodes[clinic].start();
+    mesh.nodes[clinic].wait_ready().await;
+    let api = &mesh.nodes[clinic].api;
+    until("the audit trail is complete", async || {
+        let digest = api.try_get("/state/digest").await?;
+        let trail = api.try_get("/audit/verify").await?;
+        (trail.data()["result"] == "verified" && trail.data()["head"] == digest.data()["audit_head"]).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]

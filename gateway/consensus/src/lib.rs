@@ -9,8 +9,8 @@
 //! ```
 //!
 //! `mesh` starts this gateway's replicas (`wiped_disk_check` decides whether it may start without data), and `replica_host` runs them and
-//! handles the requests of other gateways. `membership`, `incarnation`, `group_snapshot` and `offline_recovery` carry out operations on groups;
-//! the gateway decides when.
+//! handles the requests of other gateways. `membership`, `incarnation`, `group_snapshot`, `promotion` and `offline_recovery` carry out
+//! operations on groups; the gateway decides when.
 
 mod agreed_clock;
 mod applier;
@@ -35,6 +35,7 @@ mod peers;
 mod pipeline;
 mod placement;
 mod planning;
+mod promotion;
 mod propose;
 mod replica;
 mod replica_host;

@@ -76,13 +76,8 @@ pub async fn recover_group(
         offline.state_machine.view.read_with_position(|state| (state.log_time(), state.count_recoveries()));
     let (term, missing_sites) = (offline.newest_term() + 1, offline.missing_sites(survivor.data));
     let at = at.max(clock);
-    let members = BTreeMap::from([(survivor.node.0, BasicNode::new(survivor.address))]);
-    let membership = Membership::new(vec![BTreeSet::from([survivor.node.0])], members).map_err(|error| fail(error.to_string()))?;
-    let proposals =
-        commands.iter().map(|command| EntryPayload::Normal(Proposal { at, command: RawBytes(command.to_bytes().into()), span: None }));
     let first = index_of(&position) + INDEX_GAP + extra_gap;
-    let entry = |(payload, index)| RaftEntry { log_id: LogId::new_term_index(term, index), payload };
-    let entries: Vec<RaftEntry> = proposals.chain([EntryPayload::Membership(membership)]).zip(first..).map(entry).collect();
+    let entries = recovery_entries(survivor.node, survivor.address, &commands, at, LogId::new_term_index(term, first)).map_err(fail)?;
     let last = LogId::new_term_index(term, first + commands.len() as u64);
     offline.replay(entries).await?;
     if offline.state_machine.view.state.read().count_recoveries() <= recoveries {
@@ -95,6 +90,23 @@ pub async fn recover_group(
     offline.store.purge_to(last).await?;
     offline.log.close();
     Ok(RecoveryPoint { index: last.index, term, clock: at, missing_sites })
+}
+
+/// The first entries of a recovered group, from `first` on: `commands`, then a membership with only `node`.
+pub(crate) fn recovery_entries(
+    node: NodeId,
+    address: &str,
+    commands: &[Command],
+    at: Timestamp,
+    first: LogId,
+) -> Result<Vec<RaftEntry>, String> {
+    let members = BTreeMap::from([(node.0, BasicNode::new(address))]);
+    let membership = Membership::new(vec![BTreeSet::from([node.0])], members).map_err(|error| error.to_string())?;
+    let proposals =
+        commands.iter().map(|command| EntryPayload::Normal(Proposal { at, command: RawBytes(command.to_bytes().into()), span: None }));
+    let term = first.committed_leader_id().term;
+    let entry = |(payload, index)| RaftEntry { log_id: LogId::new_term_index(term, index), payload };
+    Ok(proposals.chain([EntryPayload::Membership(membership)]).zip(first.index..).map(entry).collect())
 }
 
 struct OfflineGroup {

@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// The restart verifies the whole audit trail, which takes minutes in a large mesh.
-const PROMOTION_TIME_MAX: Duration = Duration::from_secs(15 * 60);
+/// Time for the group of the building to start again from its replica.
+const PROMOTION_TIME_MAX: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(clap::Args)]
@@ -98,7 +98,7 @@ pub async fn promote(client: &Client, args: PromoteArgs, json: bool) -> Result<E
         print_losses(&promotion);
         outln!("Repeat the blocks, lockdowns and dismissals since then, and check `spalla instance list` for calls that wait for you.");
     } else {
-        outln!("Nothing was changed. A promotion restarts gateway {node}, and removes these gateways for good: {removed}");
+        outln!("Nothing was changed. A promotion of gateway {node} removes these gateways for good: {removed}");
         print_losses(&promotion);
         outln!("A gateway that is only cut off goes on opening doors. Switch them off, then run:");
         outln!("  spalla mesh promote --confirm {} --reason TEXT", cell(&promotion.mesh));

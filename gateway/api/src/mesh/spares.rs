@@ -45,7 +45,7 @@ endpoints! {
         access: Needs(Verb::Mesh, Scope::Mesh),
     }
 
-    /// Makes this gateway the only member of the mesh, after the loss of the voters. It restarts after the response.
+    /// Makes this gateway the only member of the mesh, after the loss of the voters.
     PromoteGateway {
         route: POST "/api/v1/mesh/promotion",
         body: PromotionRequest,

@@ -24,18 +24,30 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Who requested the operation, and why. Recorded in the audit trail.
-#[derive(serde::Serialize, serde::Deserialize)]
 pub struct RecoveryRequest {
     pub reason: String,
     pub by: Actor,
 }
 
 impl RecoveryRequest {
-    pub(super) fn check(&self) -> Result<(), BackupError> {
+    pub fn check(&self) -> Result<(), BackupError> {
         if self.reason.trim().is_empty() {
             return Err(BackupError::Refused("--reason is empty; enter a short reason, which is recorded in the audit trail".into()));
         }
         Ok(())
+    }
+
+    /// The commands that make the gateway of `config` the only member of its mesh.
+    pub fn commands(&self, config: &Config) -> Result<Vec<Command>, BackupError> {
+        let recover = MemberCommand::Recover {
+            node: config.node,
+            site: config.site.clone(),
+            address: survivor(config)?.address.into(),
+            reason: self.reason.as_str().into(),
+            by: self.by.clone(),
+        };
+        // The doubt comes first, because the recovery ends effects, and their flows go on at once.
+        Ok(vec![Command::Calls(CallsCommand::Restored), Command::Member(recover)])
     }
 }
 
@@ -211,18 +223,9 @@ async fn recover_mesh(
     let survivor = survivor(config)?;
     let history = open_history(config)?;
     let sink: Arc<dyn RecordSink> = Arc::new(history.clone());
-    let command = Command::Member(MemberCommand::Recover {
-        node: config.node,
-        site: config.site.clone(),
-        address: survivor.address.into(),
-        reason: request.reason.into(),
-        by: request.by.clone(),
-    });
     let erased = erasures.len();
     let repeated = erasures.iter().map(|erasure| Command::Erase { erasure: erasure.clone(), by: request.by.clone() });
-    // First, because the recovery ends effects, and their flows go on at once.
-    let doubt = Command::Calls(CallsCommand::Restored);
-    let commands = [doubt, command].into_iter().chain(repeated).chain(further).collect();
+    let commands = request.commands(config)?.into_iter().chain(repeated).chain(further).collect();
     let group = GroupId::mesh();
     let at = offline_recovery::recover_group(&survivor, &group, commands, wall_now(), extra_gap, sink).await?;
     // Before the gateway answers its first request.

@@ -67,13 +67,7 @@ impl GroupTasks {
         let context = ExecutorContext::new(options, deps, links, group.clone(), Some(other_group), self.mesh.clone());
         tasks.spawn(name("dispatcher"), Dispatcher::new(context, ConcurrencyLimits::default()).run());
         tasks.spawn(name("timers"), drive_timers(group.clone()));
-        // With `url`, a proxy makes a gateway on loopback reachable.
-        let is_reachable = self.config.api.url.is_some() || !self.config.api.listen.ip().is_loopback();
-        let api = is_reachable.then(|| self.config.public_url().into());
-        tasks.spawn_finite(
-            name("registration"),
-            register_node(group.clone(), mesh_group.clone(), self.config.site.clone(), boot, env!("CARGO_PKG_VERSION").into(), api),
-        );
+        tasks.spawn_finite(name("registration"), register_node(group.clone(), mesh_group.clone(), self.config.clone(), boot));
         // Fetches missing history from other gateways.
         let retention = self.config.history.clone();
         tasks.spawn(name("backfill"), Backfill::new(group.id().clone(), self.history.clone(), self.mesh.clone(), retention).run());

@@ -47,7 +47,6 @@ use spalla_systems::http::{HttpClient, LocalCalls};
 use spalla_systems::notification_webhook::Webhook;
 use spalla_systems::secrets::SecretFolder;
 use spalla_systems::workbook::Workbooks;
-use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -100,27 +99,13 @@ pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Re
         |name: &str| Builder::new_multi_thread().worker_threads(2).thread_name(name).thread_stack_size(STACK_SIZE).enable_all().build();
     // A large page or list occupies its thread for many milliseconds, which a card must not wait for.
     let (runtime, requests) = (start("gateway")?, start("requests")?);
-    if crate::backup::is_promotion_due(&config.data) {
-        runtime.block_on(Box::pin(crate::backup::finish_promotion(&config))).context("the promotion of this gateway failed")?;
-        return start_again();
-    }
     crate::mesh::removal_mark::refuse_start(&config.data)?;
-    let data = config.data.clone();
     let outcome = runtime.block_on(serve(Arc::new(config), open_files, confirmed, interface, requests.handle()));
     let deadline = Instant::now() + Duration::from_secs(2);
     for runtime in [requests, runtime] {
         runtime.shutdown_timeout(deadline.saturating_duration_since(Instant::now()));
     }
-    if outcome.is_ok() && crate::backup::is_promotion_due(&data) {
-        return start_again();
-    }
     outcome
-}
-
-/// Replaces this process by a new one with the same id, which finds all files closed. Returns only if that fails.
-fn start_again() -> Result<ExitCode> {
-    let error = std::process::Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).exec();
-    Err(error).context("cannot restart for the promotion; start the gateway again")
 }
 
 /// `requests`: the runtime for the API and the pages.
@@ -405,7 +390,6 @@ async fn serve(
         // Tasks also end because of the other failures, which say more.
         biased;
         reason = stop_signal() => { reason?; None }
-        () = members.restart_requested() => None,
         reason = wait_for_failure(&mut mesh_failure) => Some(reason),
         reason = wait_for_failure(&mut history_failure) => Some(reason),
         reason = spalla_broker::essential::panicked() => Some(reason),
@@ -442,7 +426,12 @@ impl Running {
         self.members.yield_leadership().await;
         // All listeners at once, so that a slow client of one does not delay the others.
         let uplinks = self.uplinks.into_iter().map(|uplink| tokio::time::timeout(Duration::from_secs(1), uplink.stop()));
-        tokio::join!(self.server.stop(), futures::future::join_all(uplinks), self.broker.shutdown());
+        let move_devices = async {
+            // In this order, because no packet can end a session once its address has left this machine.
+            self.broker.shutdown().await;
+            self.members.pass_site_address().await;
+        };
+        tokio::join!(self.server.stop(), futures::future::join_all(uplinks), move_devices);
         // Records that the devices are disconnected; if that fails now, the next start does it.
         let _ = tokio::time::timeout(DISCONNECT_TIMEOUT, self.hub.connections_synced()).await;
         drop(self.group_shutdown_tx);

@@ -2,7 +2,7 @@
 
 use crate::api::{App, Routes};
 use crate::auth::Principal;
-use crate::backup::{BackupError, RecoveryRequest, note_promotion};
+use crate::backup::RecoveryRequest;
 use spalla_api::content::Raw;
 use spalla_api::mesh::spares::{
     AddressedGateways, CheckDoorReadiness, DemoteMember, Demotion, PreviewPromotion, PromoteGateway, Promotion, SetSiteAddress,
@@ -38,11 +38,9 @@ async fn promote(app: App, principal: Principal, PromoteGateway { body }: Promot
     if body.confirm != app.config.mesh {
         return Err(ApiError::invalid(format!("the confirmation does not match the name of this mesh, `{}`", app.config.mesh)));
     }
-    let promotion = app.members.plan_promotion().await?;
-    note_promotion(&app.config.data, &RecoveryRequest { reason: body.reason, by: principal.actor }).map_err(|error| match error {
-        BackupError::Refused(message) => ApiError::invalid(message),
-        other => ApiError::internal(other.to_string()),
-    })?;
-    app.members.request_restart();
+    let request = RecoveryRequest { reason: body.reason, by: principal.actor };
+    let recovery = request.check().and_then(|()| request.commands(&app.config)).map_err(|error| ApiError::invalid(error.to_string()))?;
+    // In a task of its own, so that a caller who disconnects does not leave it half done.
+    let promotion = tokio::spawn(app.members.clone().promote(recovery)).await.map_err(|error| ApiError::internal(error.to_string()))??;
     Ok(app.read(promotion))
 }

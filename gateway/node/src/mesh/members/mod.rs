@@ -90,7 +90,6 @@ pub struct Members {
     voters_lock: Arc<tokio::sync::Mutex<()>>,
     contact: Arc<parking_lot::Mutex<contact::Contact>>,
     restart_turn: Arc<parking_lot::Mutex<restart::RestartTurn>>,
-    restart_request: Arc<tokio::sync::Notify>,
     /// As in the configuration file, which `spalla mesh address` changes while the gateway runs.
     site_address: Arc<parking_lot::Mutex<Option<std::net::Ipv4Addr>>>,
     /// Set while this gateway is being drained before its removal: the time at which the drain started.
@@ -172,7 +171,6 @@ impl Members {
             voters_lock: Arc::default(),
             contact: Arc::default(),
             restart_turn: Arc::default(),
-            restart_request: Arc::default(),
             draining_since: Arc::default(),
         }
     }

@@ -1,20 +1,28 @@
 //! Registers the start of a gateway in the log: the site it serves, its new boot number, and the semantics version that its build
 //! supports. The last gateway of a mesh to be upgraded thereby enables a new version for all.
 
+use crate::config::Config;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::CallsCommand;
 use spalla_engine::core::semantics;
 use spalla_engine::{Command, State};
-use spalla_shared::id::SiteId;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Pause between attempts, so that a group without quorum is not flooded with proposals.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
+/// Records the start number `boot` of this gateway, with the base URL of its API if that accepts remote connections.
+pub(super) fn node_up(config: &Config, boot: u64) -> Command {
+    // With `url`, a proxy makes a gateway on loopback reachable.
+    let is_reachable = config.api.url.is_some() || !config.api.listen.ip().is_loopback();
+    let api = is_reachable.then(|| config.public_url().into());
+    Command::NodeUp { node: config.node, site: config.site.clone(), boot, version: env!("CARGO_PKG_VERSION").into(), api }
+}
+
 /// Proposes `NodeUp` until the local state contains this boot, which device effects wait for, then reports the supported semantics
-/// version. `api`: base URL of the API, if it accepts remote connections.
-pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: u64, version: Arc<str>, api: Option<Arc<str>>) {
+/// version.
+pub async fn register_node(group: GroupRef, mesh: GroupRef, config: Arc<Config>, boot: u64) {
     let (node, supported) = (group.node(), crate::declare::supported_semantics::supported());
     let mut applied = group.applied();
     loop {
@@ -22,7 +30,7 @@ pub async fn register_node(group: GroupRef, mesh: GroupRef, site: SiteId, boot: 
         let command = {
             let state = group.state().read();
             if state.started_gateway(&node).is_none_or(|entry| entry.boot < boot) {
-                Command::NodeUp { node, site: site.clone(), boot, version: version.clone(), api: api.clone() }
+                node_up(&config, boot)
             } else if state.reported_semantics(node) != Some(supported) {
                 Command::ReportSemantics { node, semantics: supported }
             } else {

@@ -1,11 +1,14 @@
-//! Checks whether this gateway may take over from voters that are lost. A cut line looks like a death, so an operator confirms it. The
-//! gateway then restarts, and recovers the mesh from its own data on the way (`crate::backup`).
+//! Lets this gateway take over from voters that are lost. A cut line looks like a death, so an operator confirms it. Only the mesh group is
+//! recovered, so a building whose group has a leader keeps deciding; `super::incarnation` then starts the groups of the others.
 
-use super::{Members, MembershipError};
+use super::node_registration::node_up;
+use super::{CHANGE_TIMEOUT, Members, MembershipError};
+use crate::declare::supported_semantics::supported;
 use futures::future::join_all;
 use spalla_api::ErrorCode;
 use spalla_api::mesh::spares::{KeptChanges, Promotion};
 use spalla_consensus::GroupRef;
+use spalla_engine::Command;
 use spalla_shared::id::{GroupId, NodeId};
 use std::time::Duration;
 
@@ -41,12 +44,19 @@ impl Members {
         Ok(Promotion { node: self.node(), mesh: self.config.mesh.clone(), removed: others, kept, missing_sites })
     }
 
-    /// Ends [`Self::restart_requested`].
-    pub fn request_restart(&self) {
-        self.restart_request.notify_one();
-    }
-
-    pub async fn restart_requested(&self) {
-        self.restart_request.notified().await;
+    /// `recovery`: the commands that remove all other gateways.
+    pub async fn promote(self, mut recovery: Vec<Command>) -> Result<Promotion, MembershipError> {
+        let _lock = self.removal_lock.lock().await;
+        let promotion = self.plan_promotion().await?;
+        let mesh = self.mesh()?;
+        // A recovery forgets the start of every gateway, and this one keeps running.
+        recovery.push(node_up(&self.config, mesh.boot()));
+        recovery.push(Command::ReportSemantics { node: self.node(), semantics: supported() });
+        mesh.promote(&recovery).await?;
+        tracing::warn!("this gateway was promoted, and is now the only member of the mesh");
+        // A second request that waits for the lock must find a leader.
+        let mut leadership = self.group.leadership();
+        drop(tokio::time::timeout(CHANGE_TIMEOUT, leadership.wait_for(|now| now.is_self)).await);
+        Ok(promotion)
     }
 }
