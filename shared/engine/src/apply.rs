@@ -230,11 +230,9 @@ fn start_instance(
 fn fire_due_timers(interpreter: &mut Interpreter) {
     let now = interpreter.context.now;
     for _ in 0..TIMERS_PER_ENTRY_MAX {
-        let timers = &mut interpreter.context.state.timers;
-        if timers.first().is_none_or(|timer| timer.due > now) {
-            break;
-        }
-        let Some(timer) = timers.pop_first() else { break };
+        let state = &mut *interpreter.context.state;
+        let Some(timer) = state.next_timer().filter(|timer| timer.due_in_log(state.civil_clock) <= now).cloned() else { break };
+        state.timers.remove(&timer);
         interpreter.context.state.current_work = CurrentWork { instance: None, timer: Some(timer.clone()) };
         fire_timer(interpreter, timer);
         // Complete the consequences of each timer first: they may cancel the next one.

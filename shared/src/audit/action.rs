@@ -80,6 +80,7 @@ actions! {
         AccessEnded "access.ended",
         AccessGrant "access.grant",
         AccessGranted "access.granted",
+        AccessPassed "access.passed",
         AccessRefused "access.refused",
         AccessRevoked "access.revoked",
     }

@@ -51,7 +51,7 @@ macro_rules! record_data {
 
 record_data! {
     /// Of `access.granted` and `access.denied`, which Spalla has decided, and of `access.admitted` and `access.refused`, which a
-    /// controller reports.
+    /// controller reports. `access.passed` follows a grant.
     AccessData {
         reader "reader": Text,
         door "door": Text,
@@ -73,6 +73,8 @@ record_data! {
         reason "reason": Text,
         warning "warning": Text,
         is_holder_in_doubt "holderInDoubt": bool,
+        /// `in-doubt` in a grant that is not yet a passage; see [`super::is_passage`].
+        passage "passage": Text,
         /// The group whose record this one repeats.
         decided_by "decidedBy": Text,
     }

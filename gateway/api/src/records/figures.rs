@@ -1,7 +1,7 @@
 //! What the figures of reports mean. Gateways and the control plane count the same audit records with these definitions.
 
 use super::names::id_in;
-use spalla_shared::audit::{AuditAction, AuditCategory};
+use spalla_shared::audit::{AuditAction, AuditCategory, PASSAGE_FIELD, is_passage};
 use spalla_shared::event::OwnEvent;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -19,6 +19,7 @@ pub enum Figure {
 pub const COUNTED: &[(&str, Figure)] = &[
     (AuditAction::VisitStep(StepKind::Arrived).as_str(), Figure::Visitors),
     (AuditAction::AccessGranted.as_str(), Figure::Passages),
+    (AuditAction::AccessPassed.as_str(), Figure::Passages),
     (AuditAction::AccessAdmitted.as_str(), Figure::Passages),
     (AuditAction::AccessDenied.as_str(), Figure::Refusals),
     (AuditAction::AccessRefused.as_str(), Figure::Refusals),
@@ -67,7 +68,9 @@ impl<'a> Recorded<'a> {
         if self.is_event() && !self.subject.starts_with("/sites/") {
             return None;
         }
-        COUNTED.iter().find(|(kind, _)| *kind == self.kind()).map(|(_, figure)| *figure)
+        let (_, figure) = COUNTED.iter().find(|(kind, _)| *kind == self.kind())?;
+        let is_unused_grant = *figure == Figure::Passages && !is_passage(self.action, self.text(PASSAGE_FIELD));
+        (!is_unused_grant).then_some(*figure)
     }
 
     /// The building in which it happened.

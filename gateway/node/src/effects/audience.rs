@@ -90,7 +90,8 @@ impl Audience {
         if is_everybody {
             let staff = mesh.active_people().filter(|person| !is_only_kiosk(mesh, &person.id));
             people.extend(staff.map(|person| person.id.clone()));
-            people.extend(known.visits.iter().filter(|(_, visit)| is_due(visit, now)).map(|(person, _)| person.clone()));
+            people
+                .extend(known.visits.iter().filter(|(_, visit)| is_due(visit, mesh.time_of_day_at(now))).map(|(person, _)| person.clone()));
         }
         for person in &people {
             let recipient = recipient(mesh, person, known.visits.get(person).map(AsRef::as_ref));

@@ -27,7 +27,7 @@ pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, k
         let (hash, card) = (hasher.hash(kind, &code), BadgeKind::Card.id(&code));
         let is_taken = std::iter::once(&context.group).chain(&context.other_group).any(|group| {
             let state = group.state().read();
-            is_code_in_use(&state, &hash) || is_code_in_use(&state, &card) || lookup::find(&state, &card, state.log_time()).is_some()
+            is_code_in_use(&state, &hash) || is_code_in_use(&state, &card) || lookup::find(&state, &card, state.time_of_day()).is_some()
         });
         if !is_taken {
             return Ok(vec![(CODE_HASH, Value::String(hash)), (CODE_SEED, Value::from(seed))]);

@@ -209,7 +209,7 @@ struct Recipient {
 impl<'a> Message<'a> {
     fn new(context: &'a ExecutorContext, id: &'a InstanceId, visit: &'a Visit, about: &'a str) -> Self {
         let series = series(context, id, visit, about);
-        let (options, now) = (&context.options, context.group.now());
+        let (options, now) = (&context.options, context.group.time_of_day().now);
         let code = options.badge_key.as_ref().and_then(|key| key.code_of_pass(visit));
         let site = visit.site.as_ref().filter(|_| about == "pass" && visit.state.is_present());
         let emergency = site.and_then(|site| emergency_at(context.mesh(), std::slice::from_ref(&context.group), site)).map(str::to_owned);

@@ -102,7 +102,7 @@ fn has_ended_card(session: &Session, target: &AccessRecord, found: &AccessRecord
     added.any(|card| {
         let data = Value::object([("card", Value::from(card.as_str()))]);
         doors.iter().filter_map(|door| lookup::number_id(&state, door, &data)).any(|id| {
-            lookup::find(&state, &id, now).is_some_and(|claim| claim.standing != Standing::Active)
+            lookup::find(&state, &id, state.time_of_day_at(now)).is_some_and(|claim| claim.standing != Standing::Active)
                 || blocks::find(&state, None, Some(&*id)).is_some()
         })
     })

@@ -132,7 +132,10 @@ impl Reconciler {
     async fn look(&mut self) {
         let Self { session, backlog, seen, jobs_max, .. } = self;
         let groups = session.groups();
-        let (now, applied) = (groups.site.now(), [groups.site.applied_index(), groups.mesh.applied_index()]);
+        let log_time = groups.site.now();
+        let now = groups.site.state().read().time_of_day_at(log_time);
+        let applied = [groups.site.applied_index(), groups.mesh.applied_index()];
+        let has_gone_back = now < seen.at;
         let due_at = seen.rules_change_at.min(seen.grants_change_at).min(seen.at.plus(PASS_INTERVAL_MS));
         if applied == seen.applied && now < due_at && seen.written.is_empty() {
             return;
@@ -150,7 +153,7 @@ impl Reconciler {
         }
         let mut holders = std::mem::replace(&mut seen.grantees, survey.grantees());
         holders.extend(seen.grantees.iter().cloned().chain(std::mem::take(&mut seen.written)));
-        if seen.general.replace(general) != Some(general) || seen.rules_change_at <= now {
+        if seen.general.replace(general) != Some(general) || seen.rules_change_at <= now || has_gone_back {
             holders.extend(survey.leavers());
             let mut all = survey.everybody();
             all.extend(backlog.holders().cloned());

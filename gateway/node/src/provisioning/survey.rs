@@ -7,6 +7,7 @@ use spalla_engine::provisioning::standing::Standing;
 use spalla_engine::provisioning::system::System;
 use spalla_engine::provisioning::wanted::Planner;
 use spalla_engine::state::ledger::Holder;
+use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 
 /// Holders that are read before other tasks get their turn.
@@ -22,6 +23,7 @@ pub struct Groups {
 pub struct Survey<'a> {
     groups: &'a Groups,
     planner: Planner,
+    now: Timestamp,
     /// This gateway's replica of the mesh group is older than one that a write was based on, so it may have passes that were revoked.
     is_mesh_behind: bool,
     is_past_offline_lease: bool,
@@ -36,6 +38,7 @@ impl<'a> Survey<'a> {
         Some(Self {
             groups,
             planner: Planner::new(&state, connection, now)?,
+            now,
             is_mesh_behind: mesh.stale && state.ledger_of(connection).is_some_and(|ledger| mesh.applied < ledger.mesh_index),
             is_past_offline_lease: mesh.stale && !has_lease,
         })
@@ -78,7 +81,14 @@ impl<'a> Survey<'a> {
         all.extend(passes::of(&state, &holder, doors));
         let known = state.ledger_of(&self.planner.system.connection.name).and_then(|ledger| ledger.of(&holder));
         let known = known.map(|(id, record)| (id, record.clone()));
-        Standing { has_grant: !all.is_empty(), wanted: self.planner.wanted(&state, &holder, all), holder, known, at: self.planner.now }
+        Standing {
+            has_grant: !all.is_empty(),
+            wanted: self.planner.wanted(&state, &holder, all),
+            holder,
+            known,
+            at: self.now,
+            time_of_day: self.planner.now,
+        }
     }
 
     pub async fn for_each(&mut self, holders: BTreeSet<Holder>, mut visit: impl FnMut(Standing)) {

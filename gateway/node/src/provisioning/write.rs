@@ -134,7 +134,7 @@ impl Attempt<'_> {
     /// Without another id, a record that allows too much is removed. Any other stays as it is until no late write is expected.
     async fn postpone_move(&self, slot: &Slot) -> Result<(), Interrupted> {
         let plan = self.plan(slot)?;
-        if plan.known().is_some_and(|known| known.exceeds(plan.content.as_ref(), plan.standing.at)) {
+        if plan.known().is_some_and(|known| known.exceeds(plan.content.as_ref(), plan.standing.time_of_day)) {
             return self.settle(slot, Plan { target: None, content: None, ..plan }).await;
         }
         if plan.known().is_some_and(|known| known.status == Status::Writing) {
@@ -185,8 +185,9 @@ impl Plan {
 /// A record that was renamed still opens doors, and any write would hide that. So none is sent until the record is back, its validity has
 /// ended, or a person confirms that this record is deleted.
 async fn refuse_if_lost(session: &Session, store: &dyn RecordStore, id: u64, revision: u64, read_at: Timestamp) -> Result<(), Interrupted> {
+    let time_of_day = session.groups().site.state().read().time_of_day_at(read_at);
     let known = session.ledger(|ledger| ledger.records.get(&id).cloned());
-    let Some(known) = known.filter(|known| is_expected(known, read_at)) else { return Ok(()) };
+    let Some(known) = known.filter(|known| is_expected(known, time_of_day)) else { return Ok(()) };
     let reason = match store.confirm_deletion(id, deadline()).await {
         Err(RecordError::Refused(reason)) => reason,
         other => return other.map_err(Interrupted::from),

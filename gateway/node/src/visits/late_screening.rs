@@ -79,7 +79,7 @@ fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
             && let Some(wanted) = BlockedVisitor::of(mesh, block).map(Wanted::Blocked)
         {
             compared.insert(block.id.clone());
-            causes.push(Cause { entry: namesakes::entry(block), by: block.by.clone(), at: block.at, wanted });
+            causes.push(Cause { entry: namesakes::entry(block), by: block.by.clone(), at: mesh.time_of_day_at(block.at), wanted });
         }
     }
     if compared.len() > mesh.watch_entries().len() + mesh.all_blocks().len() {

@@ -101,7 +101,7 @@ impl PrintJobs {
             let Some(printer) = mesh.printers_at(&self.site).max_by_key(|printer| printer.automatic) else { return Vec::new() };
             printer.automatic.then(|| printer.name.clone())
         };
-        let now = self.site_group.now();
+        let now = self.site_group.time_of_day().now;
         let mut jobs: Vec<_> = {
             let state = self.site_group.state().read();
             let admitted = state.open_journeys().filter(|(_, visit, _)| matches!(visit.state, VisitState::Inside | VisitState::Away));
@@ -178,7 +178,7 @@ impl PrintJobs {
 
     /// Waits until each system that makes its own code has delivered it. Returns its doors, and the picture.
     async fn other_codes(&self, visit: &Visit) -> Vec<(String, Vec<u8>)> {
-        let (groups, now) = (Groups { site: self.site_group.clone(), mesh: self.printers.mesh.clone() }, self.site_group.now());
+        let (groups, now) = (Groups { site: self.site_group.clone(), mesh: self.printers.mesh.clone() }, self.site_group.time_of_day().now);
         let wanted = pass_view(&groups.mesh.state().read(), visit, now).map(|pass| pass.other_code).unwrap_or_default();
         loop {
             let codes = system_codes(&SystemCodes::default(), &self.connections, &groups, visit).await;

@@ -38,7 +38,7 @@ pub fn can_print(register: &Register, visit: &Visit) -> bool {
 
 impl Printers {
     pub async fn test(&self, printer: &Printer) -> Result<Printed, PrintError> {
-        let (now, site) = (self.mesh.now(), SiteId::new(&*printer.site));
+        let (now, site) = (self.mesh.time_of_day().now, SiteId::new(&*printer.site));
         let visitor = Visitor {
             name: "Zoë Αλεξίου Ковальчук".into(), company: Some(printer.shown_title().into()), ..Visitor::default()
         };
@@ -50,7 +50,7 @@ impl Printers {
 
     /// Without code and photo; and the words before the doors on a label with the code of another system.
     pub(super) fn badge(&self, visit: &Visit) -> (Badge, String) {
-        let now = self.mesh.now();
+        let now = self.mesh.time_of_day().now;
         let mesh = self.mesh.state().read();
         let (view, reception) = (guest_view(&mesh, visit, &self.organisation, now), Reception::of_visit(&mesh, visit));
         let settings = mesh.declared_organisation().cloned();

@@ -26,7 +26,7 @@ use std::sync::Arc;
 pub struct ApplyContext<'a> {
     pub state: &'a mut State,
     pub index: u64,
-    /// Time of the entry, clamped so that it never runs backwards.
+    /// The log time of the entry, for deadlines and ages. It never goes back, so it can be ahead of [`Self::time_of_day`].
     pub now: Timestamp,
     pub effects: Vec<Effect>,
     pub records: Vec<Record>,
@@ -69,7 +69,7 @@ impl<'a> ApplyContext<'a> {
         }
     }
 
-    /// For schedules, holidays and dates. Unlike `now`, it can go back.
+    /// For schedules, validity, visits and records. Unlike `now`, it can go back.
     pub fn time_of_day(&self) -> Timestamp {
         self.state.civil_clock.time_of_day(self.now)
     }
@@ -134,7 +134,7 @@ impl<'a> ApplyContext<'a> {
             RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::Task(_) => self.changed(Topic::Instances),
         }
         let ordinal = u32::try_from(self.records.len()).unwrap_or(u32::MAX);
-        self.records.push(Record { index: self.index, ordinal, at: self.now, body });
+        self.records.push(Record { index: self.index, ordinal, at: self.time_of_day(), body });
     }
 
     /// An event of this entry, with a new id. `relay::raise` passes it on.
@@ -148,14 +148,16 @@ impl<'a> ApplyContext<'a> {
         if class == OutboxClass::Alarm {
             self.changed(Topic::Alarms);
         }
+        let event = Event { time: self.state.date_of_event(event.time), ..event };
         self.state.outbox.push(class, event, self.now, &self.state.group)
     }
 
     /// Appends a record to the audit chain, and queues it for the cloud.
     pub fn audit(&mut self, actor: Actor, action: AuditAction, subject: impl AsRef<str>, data: Value) {
         Topic::of_action(action).iter().for_each(|topic| self.changed(*topic));
-        let record = self.state.audit.append(self.now, actor, action.as_str(), subject.as_ref(), data);
-        let event = crate::state::audit::to_event(&record, self.now, &self.state.group);
+        let at = self.time_of_day();
+        let record = self.state.audit.append(at, actor, action.as_str(), subject.as_ref(), data);
+        let event = crate::state::audit::to_event(&record, at, &self.state.group);
         self.send_to_cloud(OutboxClass::Audit, event);
         self.record(RecordBody::Audit(record));
     }

@@ -12,7 +12,7 @@ pub(super) fn effects(state: &State, uses: impl Fn(&Effect) -> bool, what: &str)
 
 /// Whoever is inside with such a pass could not get out any more.
 pub(super) fn grants(state: &State, uses: impl Fn(&Grant) -> bool) -> Vec<String> {
-    let is_valid = |until| state.clock < until;
+    let is_valid = |until| state.time_of_day() < until;
     let used = state.grants.values().filter(|grant| is_valid(grant.until) && uses(grant));
     used.map(|grant| {
         let by = grant.owner.instance().map_or_else(|| format!("grant {}", grant.id), |instance| format!("instance {instance}"));

@@ -73,7 +73,7 @@ impl Deployment {
         }
         check_formats(state, &self.resources).map_err(|(kind, (name, reason))| Rejection::new("invalid", reason).about((kind, name)))?;
         let checked = Checked { semantics: self.semantics_in(state), declared_index: state.declared_index };
-        let resources = self.resources.iter().map(|resource| completed(resource, state.clock)).collect::<Result<_, _>>()?;
+        let resources = self.resources.iter().map(|resource| completed(resource, state.time_of_day())).collect::<Result<_, _>>()?;
         Ok(Command::Deploy { resources, checked, by })
     }
 }
@@ -89,7 +89,7 @@ pub fn outdated_sites(state: &State, now: Timestamp) -> Vec<Resource> {
 pub fn describe_schedules(resources: &[Resource]) -> Vec<String> {
     let mut state = State::new(GroupId::mesh());
     for resource in resources {
-        if let Ok(Resource::Site(site)) = completed(resource, state.clock) {
+        if let Ok(Resource::Site(site)) = completed(resource, state.time_of_day()) {
             state.sites.insert(site.name.clone(), Arc::new(site));
         }
     }

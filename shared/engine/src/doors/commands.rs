@@ -107,7 +107,7 @@ pub fn issue(context: &mut ApplyContext, owner: Owner, device: &DeviceId, comman
         return CallOutcome::Done(Err(Problem::spalla("historical", 409, detail)));
     }
     if spec.opening_ms().is_some() && enforcement::is_held_open(context.state, device) {
-        let fields = [("status", "done"), ("detail", "the door is held open"), ("at", &*context.now.to_rfc3339())]
+        let fields = [("status", "done"), ("detail", "the door is held open"), ("at", &*context.time_of_day().to_rfc3339())]
             .map(|(key, text)| (key, Value::from(text)));
         return CallOutcome::Done(Ok(Value::object(fields)));
     }

@@ -131,7 +131,7 @@ fn read_number(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -
         (None, None) if data.get(CODE_HASH).is_some() || crate::people::badges::lookup::text(data, "code").is_some() => None,
         (None, None) => return None,
     };
-    let claim = badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, now));
+    let claim = badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, state.time_of_day_at(now)));
     let key = badge.as_deref().or_else(|| data.get(CODE_HASH)?.as_str());
     let issued = issued(state, data, key, now).filter(|_| claim.as_ref().is_none_or(|claim| claim.standing.is_free()));
     Some(match (issued, claim) {
@@ -148,7 +148,7 @@ fn issued(state: &State, data: &Value, key: Option<&str>, now: Timestamp) -> Opt
     let named =
         || Some((CredentialId::new(data.get("credentialId")?.as_str()?), crate::people::badges::lookup::text(data, "holder")?.into()));
     let own = || {
-        crate::people::badges::lookup::credential(state, key?, now)
+        crate::people::badges::lookup::credential(state, key?, state.time_of_day_at(now))
             .map(|credential| (credential.id.clone(), crate::people::badges::lookup::person_of(credential).into()))
     };
     data.get(BY_NUMBER).and_then(|_| named()).or_else(own)
@@ -164,7 +164,7 @@ fn first_alone(first: FirstHalf) -> Identified {
 
 fn second_half(state: &State, first: FirstHalf, hash: &str, now: Timestamp) -> Identified {
     // The card can have ended, or changed hands, since it was presented.
-    let claim = first.badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, now));
+    let claim = first.badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, state.time_of_day_at(now)));
     let is_unchanged = match (&first.credential, &claim) {
         (Some(_), claim) => claim.as_ref().is_none_or(|claim| claim.standing.is_free()),
         (None, claim) => *claim == Some(Claim { holder: Some(first.holder.clone()), standing: Standing::Active }),
@@ -182,7 +182,7 @@ fn pin_alone(state: &State, data: &Value, hash: &str, now: Timestamp) -> Identif
         let issued = issued(state, data, Some(hash), now);
         return issued.map_or_else(|| denied("wrong-pin", None), |(id, _)| Identified::Credential { id, card: None });
     };
-    match crate::people::badges::lookup::find(state, &badge, now) {
+    match crate::people::badges::lookup::find(state, &badge, state.time_of_day_at(now)) {
         Some(Claim { holder: Some(person), standing: Standing::Active }) => Identified::Person { person, badge },
         claim => denial_of(claim, Some(badge)),
     }
@@ -191,7 +191,7 @@ fn pin_alone(state: &State, data: &Value, hash: &str, now: Timestamp) -> Identif
 /// The hash of the person's PIN, if it is active.
 fn pin_of<'a>(state: &'a State, person: &str, now: Timestamp) -> Option<&'a str> {
     let id = BadgeKind::Pin.id(person);
-    crate::people::badges::lookup::find(state, &id, now).filter(|claim| claim.standing == Standing::Active)?;
+    crate::people::badges::lookup::find(state, &id, state.time_of_day_at(now)).filter(|claim| claim.standing == Standing::Active)?;
     state.badges.declared.get(&id)?.pin_hash.as_deref()
 }
 
@@ -215,7 +215,10 @@ fn record_failure(context: &mut ApplyContext, reader: &DeviceId, door: &DeviceId
     keypad.failures = if now.since(keypad.failed_at) < PAUSE_MS { keypad.failures + 1 } else { 1 };
     keypad.failed_at = now;
     if keypad.failures == FAILURES_MAX {
-        let data = Value::object([("door", Value::from(door.as_str())), ("until", Value::from(now.plus(PAUSE_MS).to_rfc3339()))]);
+        let data = Value::object([
+            ("door", Value::from(door.as_str())),
+            ("until", Value::from(context.time_of_day().plus(PAUSE_MS).to_rfc3339())),
+        ]);
         context.audit(Actor::device(reader), AuditAction::KeypadPaused, reader.as_str(), data);
     }
 }

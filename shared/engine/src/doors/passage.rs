@@ -1,4 +1,4 @@
-//! One passage: whether a person has gone through a door. Areas, the roll call and visits learn that only here.
+//! One passage: whether a person has gone through a door. Areas, the roll call, visits and reports learn that only here.
 //!
 //! ```text
 //! granted -> opened -> closed -> settled       (`contact`, which the door alarms also follow)
@@ -27,9 +27,10 @@ use crate::state::changes::Topic;
 use crate::state::credential::Credential;
 use crate::state::presence::Evidence;
 use crate::state::relay::RelayPayload;
+use spalla_shared::audit::{AccessData, AuditAction, Who};
 use spalla_shared::device::PASSED;
 use spalla_shared::event::{DEVICE_EVENTS, Event, OwnEvent};
-use spalla_shared::id::{CredentialId, DeviceId, GroupId, PersonId};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, GroupId, PersonId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -44,6 +45,9 @@ const GRANTS_WITHOUT_MOVEMENT_MAX: u8 = 3;
 const OPEN_DOOR_TRUSTED_MS: u64 = 5 * 60 * 1000;
 /// The extension with the [`Evidence`] in the events that a site relays.
 const EVIDENCE_EXTENSION: &str = "passage";
+/// The extension of an event that ends the doubt about a grant. It has the time of day of the presentation, so that the records of both
+/// groups state the same one.
+const GRANT_EXTENSION: &str = "presentedat";
 
 struct NewPassage<'a> {
     /// The reader, or the device that has reported the passage.
@@ -70,6 +74,27 @@ fn record(context: &mut ApplyContext, passage: &NewPassage) {
     if let Some((credential, enters)) = credential.zip(is_entry) {
         context.reactions.passed(context, credential, &door, enters, time.reported);
     }
+}
+
+/// Records that a grant in doubt was used, if `event` shows that. Reports count this record instead of the grant.
+fn audit_use(context: &mut ApplyContext, passage: &NewPassage, event: &Event, is_repeated: bool) {
+    let Some(presented_at) = event.extensions.get(GRANT_EXTENSION).and_then(Value::as_str).and_then(Timestamp::parse_rfc3339) else {
+        return;
+    };
+    let door = door_of(context.state, passage.device);
+    let data = AccessData {
+        door: Some(door.as_str().into()),
+        holder: Who::Known(passage.person.clone()),
+        presented_at: Some(presented_at),
+        direction: passage.is_entry.map(|enters| presence::direction_name(enters).into()),
+        decided_by: is_repeated.then(|| GroupId::of_site(&door.site()).as_str().into()),
+        ..AccessData::default()
+    };
+    context.audit(Actor::device(passage.device), AuditAction::AccessPassed, door.as_str(), data.to_value());
+}
+
+fn attach_grant(state: &State, event: &mut Event, presented_at: Timestamp) {
+    event.extensions.insert(GRANT_EXTENSION.into(), Value::from(state.date_of_event(presented_at).to_rfc3339()));
 }
 
 fn door_of(state: &State, device: &DeviceId) -> DeviceId {
@@ -155,19 +180,21 @@ pub(crate) fn record_failed_opening(context: &mut ApplyContext, door: &DeviceId,
 fn record_sequel(context: &mut ApplyContext, grant: &DoorGrant, evidence: Evidence, at: Timestamp) {
     let Presentation { reader, door, credential, is_entry, .. } = &grant.presentation;
     let time = PassageTime::new(at, 0, context.now);
-    record(
-        context,
-        &NewPassage { device: reader, person: &grant.person, credential: Some(credential), is_entry: *is_entry, evidence, time },
-    );
-    if context.state.group.site().is_none() {
-        return;
-    }
+    let passage = NewPassage { device: reader, person: &grant.person, credential: Some(credential), is_entry: *is_entry, evidence, time };
+    record(context, &passage);
     let direction = is_entry.map_or(Value::Null, |enters| Value::from(presence::direction_name(enters)));
     let data = Value::object([("holder", Value::String(grant.person.to_text())), ("direction", direction)]);
     let source = format!("/sites/{}/devices/{}", reader.site(), reader.name());
     let mut event = context.new_event(OwnEvent::DoorPassage, source, Some(door.as_str().into()), data);
     event.time = time.reported;
     attach_evidence(&mut event, evidence);
+    if evidence != Evidence::InDoubt {
+        attach_grant(context.state, &mut event, grant.presentation.at);
+    }
+    audit_use(context, &passage, &event, false);
+    if context.state.group.site().is_none() {
+        return;
+    }
     // Flows cannot queue a device event, and a mesh group with an older semantics version can decode it.
     relay::enqueue(context, &GroupId::mesh(), RelayPayload::DeviceEvent { event, historical: false });
 }
@@ -194,18 +221,31 @@ pub(crate) fn receive(context: &mut ApplyContext, event: &Event, offset_ms: i64)
     };
     let is_entry = text("direction").map(|direction| direction == presence::direction_name(true));
     let time = PassageTime::new(event.time, offset_ms, context.now);
-    record(context, &NewPassage { device: &reader, person: &holder.into(), credential: None, is_entry, evidence, time });
+    let person = PersonId::from(holder);
+    let passage = NewPassage { device: &reader, person: &person, credential: None, is_entry, evidence, time };
+    record(context, &passage);
+    audit_use(context, &passage, event, true);
 }
 
 /// Handles a `passed` or `admitted` event. `received`: the credential that it names, if another group has sent that along.
-pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, received: Option<&Credential>, time: PassageTime) {
+pub(crate) fn record_report(
+    context: &mut ApplyContext,
+    event: &Event,
+    received: Option<&Credential>,
+    time: PassageTime,
+    is_repeated: bool,
+) {
     context.changed(Topic::Areas);
     let Some(device) = event.source_device() else { return };
     let Some(person) = presence::person(context, &event.data, received) else { return };
     let credential = event.data.get("credentialId").and_then(Value::as_str).map(CredentialId::new);
     let is_entry = presence::is_entry(context.state, event);
     let evidence = Evidence::Reported;
-    record(context, &NewPassage { device: &device, person: &person, credential: credential.as_ref(), is_entry, evidence, time });
+    let passage = NewPassage { device: &device, person: &person, credential: credential.as_ref(), is_entry, evidence, time };
+    record(context, &passage);
+    if context.state.rules().has_one_passage() {
+        audit_use(context, &passage, event, is_repeated);
+    }
 }
 
 /// A `passed` event with the person and the direction of its grant, where the device leaves them out. `None`: there is nothing to add.
@@ -218,7 +258,9 @@ pub(crate) fn name_person(context: &mut ApplyContext, event: &Event) -> Option<E
     }
     let named = presence::person(context, &event.data, None);
     let mut fields = event.data.as_object().cloned().unwrap_or_default();
+    let mut presented_at = event.time;
     if let Some(DoorGrant { person, presentation, .. }) = take_grant(context, event, named.as_ref()) {
+        presented_at = presentation.at;
         if !has_direction(event) {
             fields.insert("direction".into(), Value::from(presentation.is_entry.map_or("unknown", presence::direction_name)));
         }
@@ -235,12 +277,17 @@ pub(crate) fn name_person(context: &mut ApplyContext, event: &Event) -> Option<E
         if context.state.blocks.of(BlockTarget::Medium(badge.into())).next().is_some() {
             return None;
         }
-        let claim = lookup::find(context.state, badge, context.now).filter(|claim| claim.standing == Standing::Active)?;
+        let claim = lookup::find(context.state, badge, context.time_of_day()).filter(|claim| claim.standing == Standing::Active)?;
         fields.insert("holder".into(), Value::String(claim.holder?.to_text()));
-    } else {
+    } else if event.data.get("credentialId").is_none() {
+        // Spalla has not opened the door for this person.
         return None;
     }
-    Some(Event { data: Value::Object(Arc::new(fields)), ..event.clone() })
+    let mut completed = Event { data: Value::Object(Arc::new(fields)), ..event.clone() };
+    if !completed.extensions.contains_key(GRANT_EXTENSION) {
+        attach_grant(context.state, &mut completed, presented_at);
+    }
+    Some(completed)
 }
 
 /// The grant that a `passed` event answers. `named`: the person in the event.

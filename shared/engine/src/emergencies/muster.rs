@@ -285,7 +285,7 @@ fn audit_mark(context: &mut ApplyContext, by: Actor, person: &PersonId, mark: &M
     let data = [
         ("person", Value::String(person.to_text())),
         ("state", Value::from(mark.state.map_or("undone", MarkState::as_str))),
-        ("at", Value::from(mark.at.to_rfc3339())),
+        ("at", Value::from(context.state.date_of_event(mark.at).to_rfc3339())),
         ("counts", Value::Bool(counts)),
     ];
     let data = data.into_iter().chain(visits.get(person).map(|visit| ("instance", Value::from(visit.as_str()))));

@@ -51,13 +51,13 @@ impl Known {
             holder.cloned().unwrap_or_else(|| PersonId::from(format!("visit:{id}")))
         };
         // Older visits neither put anybody on the list nor give a name to a mark.
-        let is_recent = |visit: &Visit| !visit.state.has_ended() || state.clock.since(visit.changed_at) < RECENT_MS;
+        let is_recent = |visit: &Visit| !visit.state.has_ended() || state.time_of_day().since(visit.changed_at) < RECENT_MS;
         let of_site = state.visits.shared().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
         let mut visits: Vec<(PersonId, &Arc<Visit>)> =
             of_site.map(|(id, visit)| (person(id.as_str(), visit), visit)).filter(|(person, _)| is_wanted(person)).collect();
         // If somebody visits again, the visit counts for which they are here, else the one that is due, else the last one.
-        visits.sort_by_key(|(_, visit)| (visit.state.is_present(), is_due(visit, state.clock), visit.changed_at));
-        visits.into_iter().map(|(person, visit)| (person, visit.clone())).collect()
+        visits.sort_by_key(|(_, visit)| (visit.state.is_present(), is_due(visit, state.time_of_day()), visit.changed_at));
+        visits.into_iter().map(|(person, visit)| (person, in_log_time(state, visit))).collect()
     }
 
     /// Adds what the site group knows to what the mesh group knows. Passages then have the time of the site's log. `offset`: from that log to
@@ -101,6 +101,15 @@ impl Known {
         let visitors = self.visits.iter().filter(move |(person, visit)| is_only_visitor(person, visit)).map(|(person, _)| person);
         inside.chain(visitors)
     }
+}
+
+/// A visit has times of day, but the passages and marks with which its movements are compared have the time of the log.
+fn in_log_time(state: &State, visit: &Arc<Visit>) -> Arc<Visit> {
+    let mut visit = visit.clone();
+    if state.civil_clock.lead_ms > 0 {
+        Arc::make_mut(&mut visit).map_movements(|at| state.civil_clock.log_time(at));
+    }
+    visit
 }
 
 /// If the order of the two is in doubt, the person counts as inside, and as having entered at the later time.

@@ -80,7 +80,8 @@ fn remove_expired(state: &mut State, now: Timestamp) -> bool {
     state.dedupe_entries.retain(|_, seen| now < seen.expires_at);
     state.remove_expired_early_events(now);
     // An ended pass opens exits, and its flow may still revoke it.
-    credentials::remove_ended_credentials(state, now, |state, pass| {
+    let time_of_day = state.time_of_day_at(now);
+    credentials::remove_ended_credentials(state, time_of_day, |state, pass| {
         let is_inside = state.presence.get(&pass.holder).is_some_and(|seen| seen.inside);
         let has_open_visit = state.visit_of_pass(&pass.id).is_some_and(|(_, visit)| !visit.state.has_ended());
         is_inside || has_open_visit || pass.owner.instance().is_some_and(|instance| state.instances.contains_key(instance))

@@ -45,7 +45,7 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
     record_decision_of_system(context, event);
     if matches!(&*event.kind, PASSED_EVENT | ADMITTED_EVENT) {
         let time = presence::PassageTime::new(event.time, site_offset_ms.unwrap_or(0), context.now);
-        passage::record_report(context, event, credential, time);
+        passage::record_report(context, event, credential, time, site_offset_ms.is_some());
     }
     let action = match &*event.kind {
         ADMITTED_EVENT => AuditAction::AccessAdmitted,

@@ -56,7 +56,7 @@ fn checked_number(context: &ApplyContext, with: Arguments) -> Result<Option<Issu
         (None, true) if !is_card => Ok(Some(IssuedNumber::Requested)),
         (_, true) => Err(invalid_argument("shortCode", "is for the kinds `qr` and `pin`, without a `number`")),
         (Some(_), false) if !is_card => Err(invalid_argument("number", "is the number of a card: add `kind: card`")),
-        (Some(id), false) => match badges::card_refusal(context.state, &id, &holder, context.now) {
+        (Some(id), false) => match badges::card_refusal(context.state, &id, &holder, context.time_of_day()) {
             Some(reason) => Err(Problem::spalla("conflict", 409, reason)),
             None => Ok(Some(IssuedNumber::Card(id))),
         },
@@ -86,11 +86,11 @@ pub(super) fn create_credential(
         return Err(invalid_argument("kind", "must be `qr`, `card` or `pin`"));
     }
     let rules = flow_time_zone(context, caller).rules;
-    let valid_from = with.local_instant("validFrom", &rules)?.unwrap_or(context.now);
+    let valid_from = with.local_instant("validFrom", &rules)?.unwrap_or(context.time_of_day());
     let valid_until = with
         .local_instant("validUntil", &rules)?
         .ok_or_else(|| invalid_argument("validUntil", "is missing: every credential needs an end"))?;
-    if valid_until <= valid_from.max(context.now) {
+    if valid_until <= valid_from.max(context.time_of_day()) {
         return Err(invalid_argument("validUntil", "must be after `validFrom` and in the future"));
     }
     let subject = Subject { holder: Some(holder.clone().into()), validity: Some((valid_from, valid_until)), ..Subject::default() };
@@ -127,7 +127,7 @@ fn sweep(context: &mut ApplyContext) {
     let count = context.state.credentials.len();
     let is_due = !context.state.rules().expires_personal_data() && v2::credentials::is_sweep_due(count);
     if is_due || count >= CREDENTIALS_MAX {
-        remove_ended_credentials(context.state, context.now, |_, _| false);
+        remove_ended_credentials(context.state, context.time_of_day(), |_, _| false);
     }
 }
 
@@ -189,7 +189,7 @@ pub(super) fn create_grant(context: &mut ApplyContext, owner: Owner, caller: &Ca
     let rules = local_time::of_doors(context.state, &doors).unwrap_or_else(|| flow_time_zone(context, caller)).rules;
     let from = with.local_instant("from", &rules)?.unwrap_or(credential.valid_from);
     let until = with.local_instant("until", &rules)?.unwrap_or(credential.valid_until);
-    if until <= from.max(context.now) {
+    if until <= from.max(context.time_of_day()) {
         return Err(invalid_argument("until", "must be after `from` and in the future"));
     }
     let holder = context.state.credentials.get(&credential_id).map(|credential| credential.holder.clone());

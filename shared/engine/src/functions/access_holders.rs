@@ -28,8 +28,9 @@ pub fn list(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: A
     let (name, after, state) = (with.text("area")?, with.text_or_none("after")?, &*context.state);
     let area = find_area(state, &name)?;
     let doors: BTreeSet<&DeviceId> = area.doors.iter().collect();
-    let has_not_ended =
-        |rule: &AccessRule, door: &DeviceId| local_time::of_site(state, &door.site()).rules.to_wall(context.now) < rule.validity().end;
+    let has_not_ended = |rule: &AccessRule, door: &DeviceId| {
+        local_time::of_site(state, &door.site()).rules.to_wall(context.time_of_day()) < rule.validity().end
+    };
     let (mut admitting, mut shared_groups) = (BTreeSet::new(), BTreeSet::new());
     for rule in state.access_rules.rules.values() {
         if !rule.deny && rules::doors_of(state, rule).any(|door| doors.contains(door) && has_not_ended(rule, door)) {

@@ -52,7 +52,7 @@ pub fn end(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arg
     let by = Actor::flow(&caller.instance);
     issued.iter().for_each(|credential| credentials::revoke_credential(context, credential, &by));
     for (id, badge) in &badges {
-        let has_ended = badge.is_lost() || (badge.state_at(context.now) == BadgeState::Expired && ending != BadgeState::Lost);
+        let has_ended = badge.is_lost() || (badge.state_at(context.time_of_day()) == BadgeState::Expired && ending != BadgeState::Lost);
         if !has_ended && changes::declare(context.state, &Badge { state: Some(ending), ..badge.clone() }) {
             context.audit(
                 by.clone(),

@@ -46,7 +46,7 @@ pub fn command(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
         return Err(invalid_argument("args", &format!("is larger than {ARGS_SIZE_MAX} bytes")));
     }
     if target.as_deref().is_some_and(|door| repeats_button(context, caller, door, &command)) {
-        let fields = [("status", "accepted"), ("detail", "the button opens the door"), ("at", &*context.now.to_rfc3339())]
+        let fields = [("status", "accepted"), ("detail", "the button opens the door"), ("at", &*context.time_of_day().to_rfc3339())]
             .map(|(key, text)| (key, Value::from(text)));
         return Ok(CallOutcome::Done(Ok(Value::object(fields))));
     }
@@ -200,7 +200,7 @@ fn check_policies(
 fn expiry(context: &ApplyContext, with: Arguments) -> Result<Option<Timestamp>, Problem> {
     match with.duration_ms("expires") {
         Ok(millis) => Ok(millis.map(|millis| context.now.plus(millis))),
-        Err(_) => with.instant("expires"),
+        Err(_) => Ok(with.instant("expires")?.map(|at| context.state.civil_clock.log_time(at))),
     }
 }
 

@@ -41,7 +41,7 @@ pub fn wait(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
         "id-check-by-person" => Ok(Awaited::IdCheckByPerson),
         "agreement" => {
             let text = with.get("text").and_then(Value::as_str).ok_or_else(|| invalid_argument("text", "is missing: the text to sign"))?;
-            Ok(Awaited::Agreement { hash: register::agreement_hash(text).into(), since: context.now })
+            Ok(Awaited::Agreement { hash: register::agreement_hash(text).into(), since: context.time_of_day() })
         }
         "change" => Ok(Awaited::Change(with.count("revision", revision, 0..=u32::MAX)?)),
         "correction" => next(StepKind::Corrected),
@@ -71,8 +71,10 @@ pub fn record(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
     let kind = kind.ok_or_else(|| invalid_argument("step", &format!("must be one of {}", kinds.map(StepKind::as_str).join(", "))))?;
     let by = with.text_or_none("by")?.map_or_else(|| Actor::flow(&caller.instance), Actor::new);
     let comment = with.get("comment").and_then(Value::as_str).map(str::trim).filter(|comment| !comment.is_empty());
-    let mut step =
-        Step { subject: with.text_or_none("choice")?, ..Step::new(kind, context.now, by.clone()).with_text(comment.map(Into::into)) };
+    let mut step = Step {
+        subject: with.text_or_none("choice")?,
+        ..Step::new(kind, context.time_of_day(), by.clone()).with_text(comment.map(Into::into))
+    };
     let Some(mut journey) = visit.journey.take().filter(|_| !visit.state.has_ended()) else { return output(context, &id) };
     let is_asked_again = journey.is_admitted && (journey.has_step(StepKind::FlowRestarted) || journey.has_step(StepKind::PassLost));
     match kind {
@@ -89,7 +91,7 @@ pub fn record(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
             journey.cleared.extend(with.texts("entries")?);
             journey.cleared.drain(..journey.cleared.len().saturating_sub(CLEARED_MAX));
         }
-        IdChecked => journey.id_check = Some(IdCheck { is_valid: true, by, at: context.now, document: None }),
+        IdChecked => journey.id_check = Some(IdCheck { is_valid: true, by, at: context.time_of_day(), document: None }),
         Admitted => {
             journey.is_admitted = true;
             if visit.state == VisitState::Waiting {
@@ -99,10 +101,10 @@ pub fn record(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: 
         // The other steps end the visit.
         _ => {
             if visit.state.is_present() {
-                visit.go_out(&mut journey, context.now);
+                visit.go_out(&mut journey, context.time_of_day());
             }
             if kind == IdRejected {
-                journey.id_check = Some(IdCheck { is_valid: false, by, at: context.now, document: None });
+                journey.id_check = Some(IdCheck { is_valid: false, by, at: context.time_of_day(), document: None });
             }
             visit.state = if matches!(kind, Answered | Unanswered) { VisitState::Gone } else { VisitState::Refused };
             // What security has written is for security only.

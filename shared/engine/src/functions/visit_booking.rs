@@ -36,7 +36,7 @@ pub fn open(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
             let visit = entry::new_visit(context, &caller.instance, &booking, &booking.terms)?;
             register::reserve(context, 1)?;
             let by = context.state.instances.get(&caller.instance).map_or_else(Actor::system, |instance| instance.started_by.clone());
-            (caller.instance.clone(), visit, vec![Step::new(StepKind::Registered, context.now, by)])
+            (caller.instance.clone(), visit, vec![Step::new(StepKind::Registered, context.time_of_day(), by)])
         }
     };
     if let Some(journey) = visit.journey.as_deref_mut() {
@@ -49,7 +49,7 @@ pub fn open(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
 pub fn invite(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let flow = with.text_or_none("flow")?.unwrap_or_else(|| DEFAULT_FLOW.into());
     let mut booking = booking(context, with.inside("visit"), short_text(with, "site")?, flow)?;
-    if booking.terms.until <= context.now {
+    if booking.terms.until <= context.time_of_day() {
         return Err(invalid_argument("until", "is in the past"));
     }
     if !register::is_building(context.state) {

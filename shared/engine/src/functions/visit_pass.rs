@@ -37,7 +37,7 @@ pub fn pass(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
     let early_ms = u64::from(with.count("earlyMinutes", 0, 0..=EARLY_MINUTES_MAX)?) * 60_000;
     let places = [with.texts("entrance")?, with.texts("room")?, with.texts("carPark")?];
     let (Some(from), Some(until)) =
-        (visit.pass_start(early_ms), visit.until.filter(|until| context.now < *until && !visit.state.has_ended()))
+        (visit.pass_start(early_ms), visit.until.filter(|until| context.time_of_day() < *until && !visit.state.has_ended()))
     else {
         return output(context, &id);
     };
@@ -50,12 +50,13 @@ pub fn pass(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
     let mut needs_approval = refusal.is_some()
         && !register::is_pass_stopped(context.state, &visit)
         && policy::lacks_approval(context, caller, PolicyAction::Credential, subject.clone());
-    let mut steps = Vec::from_iter(refusal.map(|problem| denied(problem, context.now)));
+    let mut steps = Vec::from_iter(refusal.map(|problem| denied(problem, context.time_of_day())));
     let Some(credential) = credential else {
         register::commit(context, &id, visit, steps);
         return result(context, &id, needs_approval);
     };
-    let is_valid = context.state.credentials.get(&credential).is_some_and(|known| known.valid_from.max(context.now) < known.valid_until);
+    let is_valid =
+        context.state.credentials.get(&credential).is_some_and(|known| known.valid_from.max(context.time_of_day()) < known.valid_until);
     let of_credential = ("credential", Value::from(credential.as_str()));
     access::revoke_grant(context, owner.clone(), caller, Arguments(&Value::object([of_credential.clone()])))?;
     let [entrances, rooms, barriers] = places.map(|places| {
@@ -67,7 +68,7 @@ pub fn pass(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
                 Err(problem) => {
                     needs_approval |=
                         policy::lacks_approval(context, caller, PolicyAction::Grant, Subject { area, doors, ..subject.clone() });
-                    steps.push(denied(problem, context.now));
+                    steps.push(denied(problem, context.time_of_day()));
                 }
             }
         }
@@ -80,7 +81,11 @@ pub fn pass(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
     if let Some(journey) = visit.journey.as_deref_mut().filter(|journey| journey.pass.as_ref() != Some(&pass)) {
         let is_suspended = journey.pass.is_some() && pass.doors().next().is_none();
         if journey.is_admitted && !is_suspended || !pass.barriers.is_empty() {
-            steps.push(Step::new(StepKind::PassIssued, context.now, by).about(if journey.is_admitted { "building" } else { "car-park" }));
+            steps.push(Step::new(StepKind::PassIssued, context.time_of_day(), by).about(if journey.is_admitted {
+                "building"
+            } else {
+                "car-park"
+            }));
         }
         journey.pass = Some(pass);
     }
@@ -161,7 +166,7 @@ pub fn park(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
         let free = || preferred.iter().chain(other).filter(|space| !taken.contains(space));
         free().find(|space| journey.space.as_ref() == Some(space)).or_else(|| free().next()).cloned()
     });
-    let step = |kind| Step::new(kind, context.now, Actor::flow(&caller.instance));
+    let step = |kind| Step::new(kind, context.time_of_day(), Actor::flow(&caller.instance));
     let is_full = journey.car.is_some() && !(plain.is_empty() && charging.is_empty());
     let steps = match &space {
         Some(space) if journey.space.as_ref() != Some(space) => vec![step(StepKind::SpaceReserved).about(space.clone())],

@@ -96,7 +96,11 @@ impl HolderView {
         let holder = presenter(state, event).filter(|_| event.data.get("credentialId").is_none())?;
         let door = state.devices.get(&event.source_device()?)?.device.opens.as_ref()?;
         let person = state.people.get(&holder)?.clone();
-        Some(Self { person, decision: rules::decide(state, &holder, door, now), configured_index: state.configured_index })
+        Some(Self {
+            person,
+            decision: rules::decide(state, &holder, door, state.time_of_day_at(now)),
+            configured_index: state.configured_index,
+        })
     }
 
     /// For the view of the mesh group: whether the site lacks only changes of people, and none that concerns the access of this one.

@@ -38,15 +38,6 @@ impl State {
         self.clock
     }
 
-    /// The time of day of the newest entry. It can go back.
-    pub fn time_of_day(&self) -> Timestamp {
-        self.time_of_day_at(self.clock)
-    }
-
-    pub fn time_of_day_at(&self, log_time: Timestamp) -> Timestamp {
-        self.civil_clock.time_of_day(log_time)
-    }
-
     /// For each topic, the index of the newest entry that changed it.
     pub fn changed_topics(&self) -> Changes {
         self.changes

@@ -203,7 +203,7 @@ pub fn presenter(site: &State, event: &Event) -> Option<PersonId> {
         }
         (None, None) => lookup::pins(site, data.get(PIN_HASH)?.as_str()?).next()?.clone(),
     };
-    lookup::find(site, &badge, event.time)?.holder
+    lookup::find(site, &badge, site.date_of_event(event.time))?.holder
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ pub(crate) fn end_grant(context: &mut ApplyContext, id: &GrantId, by: Actor, act
 
 /// Handles the timer of a grant's end. The credential stays valid.
 pub fn handle_grant_end(context: &mut ApplyContext, id: &GrantId) {
-    if context.state.grants.get(id).is_some_and(|grant| grant.until <= context.now) {
+    if context.state.grants.get(id).is_some_and(|grant| grant.until <= context.time_of_day()) {
         end_grant(context, id, Actor::system(), AuditAction::AccessEnded);
     }
 }

@@ -76,7 +76,7 @@ impl Draft {
         draft.recognise_leaver(state, findings);
         // A deleted person or a second entry has the deactivation without its day, so only a document with that key can move it.
         let knows_day = draft.before.as_ref().is_some_and(|before| before.last_day().is_some()) || declared.valid_until.is_some();
-        if declared.active == Some(true) && knows_day && !last_day::is_over(state, &draft.person) {
+        if declared.active == Some(true) && knows_day && !draft.is_last_day_over(state) {
             draft.sources.departures.retain(|departure| departure.source != Source::LastDay);
         }
         match declared.active {
@@ -88,6 +88,15 @@ impl Draft {
         // The document also has the order of the roles.
         draft.person = Person { active, ..wanted };
         draft
+    }
+
+    /// A day that has ended the access stays over, also if the time of day has gone back since.
+    fn is_last_day_over(&self, state: &State) -> bool {
+        let is_same_day = self.before.as_ref().is_some_and(|before| before.last_day() == self.person.last_day());
+        let ended_at =
+            self.sources.departures.iter().find(|departure| departure.source == Source::LastDay).and_then(|departure| departure.at);
+        let has_ended_access = is_same_day && ended_at.is_some_and(|at| last_day::was_over_at(state, &self.person, at));
+        has_ended_access || last_day::is_over(state, &self.person)
     }
 
     pub fn person(&self) -> &Person {
@@ -358,7 +367,7 @@ fn deactivate_others(context: &mut ApplyContext, id: &PersonId, others: Vec<Pers
 
 /// Leavers lose the card with this id if somebody else holds it now.
 pub(crate) fn take_from_leavers(context: &mut ApplyContext, card: &str, by: &Actor) {
-    if lookup::holders(context.state, card, context.state.clock).is_empty() {
+    if lookup::holders(context.state, card, context.time_of_day()).is_empty() {
         return;
     }
     for leaver in passed_cards::former_holders(context.state, card) {
@@ -368,7 +377,7 @@ pub(crate) fn take_from_leavers(context: &mut ApplyContext, card: &str, by: &Act
 
 /// Sets the timer, or deactivates the person if it is due.
 pub(super) fn await_last_day(context: &mut ApplyContext, id: &PersonId, timer: Timer) {
-    if timer.due > context.now {
+    if timer.due > context.time_of_day() {
         context.state.timers.insert(timer);
     } else {
         let mut draft = Draft::new(context.state, id, Source::LastDay);

@@ -11,12 +11,16 @@ pub(crate) fn last_second(day: &str) -> Option<WallTime> {
 }
 
 pub(super) fn is_over(state: &State, person: &Person) -> bool {
-    end(state, person).is_some_and(|end| end <= state.clock)
+    was_over_at(state, person, state.time_of_day())
+}
+
+pub(super) fn was_over_at(state: &State, person: &Person, at: Timestamp) -> bool {
+    end(state, person).is_some_and(|end| end <= at)
 }
 
 /// Whether the last day has ended since `at`.
 pub(crate) fn has_ended_since(state: &State, person: &Person, at: Timestamp) -> bool {
-    end(state, person).is_some_and(|end| at < end && end <= state.clock)
+    end(state, person).is_some_and(|end| at < end && end <= state.time_of_day())
 }
 
 /// People with the same day share a timer, which names no one. So it stays if the day changes.

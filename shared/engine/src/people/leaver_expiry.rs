@@ -24,7 +24,7 @@ pub enum Obstacle {
 
 /// Whether the person is to be deleted. As any deletion, it can still be refused because something refers to them.
 pub fn is_expired(state: &State, id: &PersonId, now: Timestamp) -> bool {
-    due_at(state, id).is_some_and(|due| due <= now) && obstacle(state, id).is_none()
+    due_at(state, id).is_some_and(|due| due <= state.time_of_day_at(now)) && obstacle(state, id).is_none()
 }
 
 /// The end of the retention period. `None`: there is no period, or no deactivation with a date.

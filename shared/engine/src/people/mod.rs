@@ -5,6 +5,7 @@ pub mod credentials;
 pub mod doubts;
 pub mod draft;
 pub mod edits;
+pub(crate) mod ended;
 pub mod guesses;
 pub mod identity;
 pub(crate) mod inquiry;

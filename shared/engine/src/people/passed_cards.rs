@@ -18,7 +18,7 @@ pub(super) fn listed_by(state: &State, before: Option<&Person>, person: &Person)
             return is_held_by_another(state, &id, &person.id);
         }
         // An old list does not give it back, even if the later holder has left too.
-        !person.is_active() && lookup::find(state, &id, state.clock).is_some_and(|claim| claim.holder.as_ref() != Some(&person.id))
+        !person.is_active() && lookup::find(state, &id, state.time_of_day()).is_some_and(|claim| claim.holder.as_ref() != Some(&person.id))
     };
     person.cards.iter().filter(is_passed).cloned().collect()
 }
@@ -36,5 +36,5 @@ pub(crate) fn former_holders(state: &State, id: &str) -> Vec<PersonId> {
 }
 
 fn is_held_by_another(state: &State, id: &str, person: &str) -> bool {
-    lookup::holders(state, id, state.clock).iter().any(|holder| **holder != *person)
+    lookup::holders(state, id, state.time_of_day()).iter().any(|holder| **holder != *person)
 }

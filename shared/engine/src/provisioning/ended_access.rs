@@ -33,7 +33,7 @@ pub(crate) fn check(context: &mut ApplyContext, event: &Event) -> Option<&'stati
         is_in_lockdown.then_some(("during-lockdown", OwnEvent::AdmittedDuringLockdown))?
     };
     if context.state.group.site().is_some() {
-        let fields = [("door", Value::from(door.as_str())), ("at", Value::from(event.time.to_rfc3339()))];
+        let fields = [("door", Value::from(door.as_str())), ("at", Value::from(context.state.date_of_event(event.time).to_rfc3339()))];
         let data = Value::object(fields.into_iter().chain(entrant(context, &door, event)));
         let alarm = new_event(context, kind, &door, &door, data);
         let alarm = Event { time: event.time.min(context.now), ..alarm };
@@ -54,7 +54,7 @@ fn entrant(context: &ApplyContext, door: &DeviceId, event: &Event) -> Option<(&'
     let named = presence::person(context, &event.data, None).filter(|person| state.people.contains_key(person));
     let person = named.or_else(|| {
         let card = lookup::number_id(state, door, &event.data)?;
-        let claim = lookup::find(state, &card, event.time)?;
+        let claim = lookup::find(state, &card, state.date_of_event(event.time))?;
         Some(state.people.get(claim.holder.as_ref()?)?.id.clone())
     });
     person
@@ -66,20 +66,23 @@ fn entrant(context: &ApplyContext, door: &DeviceId, event: &Event) -> Option<(&'
 fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
     let (state, is_earlier) = (&*context.state, |at: Timestamp| at < event.time);
     let (person, card) = (presence::person(context, &event.data, None), lookup::number_id(state, door, &event.data));
+    let date = state.date_of_event(event.time);
     let pass = event.data.get("credentialId").and_then(Value::as_str);
     let is_revoked = pass.map(CredentialId::new).is_some_and(|id| {
         let visit = state.visit_of_pass(&id).map(|(_, visit)| visit).filter(|visit| visit.state.has_ended());
         let revoked_at = state.credentials.get(&id).and_then(|credential| credential.revoked_at);
-        revoked_at.or_else(|| visit.map(|visit| visit.left_at.unwrap_or(visit.changed_at))).is_some_and(is_earlier)
+        revoked_at
+            .or_else(|| visit.map(|visit| state.civil_clock.log_time(visit.left_at.unwrap_or(visit.changed_at))))
+            .is_some_and(is_earlier)
     });
-    let claim = card.as_deref().and_then(|card| lookup::find(state, card, event.time));
+    let claim = card.as_deref().and_then(|card| lookup::find(state, card, date));
     let holder = person.as_deref().and_then(|person| state.people.get(person));
     let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
     let is_out = claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
         || holder.is_some_and(|holder| !holder.is_active())
-        || card.is_none() && pass.is_none() && holder.is_some_and(|holder| has_only_ended_cards(state, &holder.id, event.time));
+        || card.is_none() && pass.is_none() && holder.is_some_and(|holder| has_only_ended_cards(state, &holder.id, date));
     is_revoked
-        || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, event.time))
+        || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, date))
         || blocks::find(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
 }
 

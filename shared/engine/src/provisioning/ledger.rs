@@ -185,7 +185,7 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
     };
     let record = Arc::make_mut(ledger.records.entry(id).or_insert_with(|| Arc::new(absent())));
     note_unanswered(record);
-    record.is_withdrawing = record.exceeds(content, context.now);
+    record.is_withdrawing = record.exceeds(content, context.time_of_day());
     if record.sent.as_ref() != content {
         (record.sent, record.in_doubt_until) = (content.cloned(), record.unanswered_until.max(record.in_doubt_until));
     }
@@ -200,7 +200,7 @@ fn mark_for_repair(context: &mut ApplyContext, record: &mut Arc<OwnRecord>) {
         Status::Writing | Status::Unverified | Status::Confirmed | Status::Repairing => return,
     };
     let record = Arc::make_mut(record);
-    record.is_withdrawing = record.exceeds(record.sent.as_ref(), context.now);
+    record.is_withdrawing = record.exceeds(record.sent.as_ref(), context.time_of_day());
     set_status(context, record, status);
 }
 

@@ -14,7 +14,9 @@ pub struct Standing {
     pub has_grant: bool,
     /// With its id in the system.
     pub known: Option<(u64, Arc<OwnRecord>)>,
+    /// In the log of the site.
     pub at: Timestamp,
+    pub time_of_day: Timestamp,
 }
 
 /// The most serious first.
@@ -65,7 +67,7 @@ impl Standing {
             (_, None) if self.is_withdrawal() => Urgency::Removal,
             (_, None) => self.known.as_ref().map(|_| Urgency::Later)?,
             _ if self.is_withdrawal() => Urgency::Reduction,
-            (_, Some(content)) if self.at < content.from => Urgency::Later,
+            (_, Some(content)) if self.time_of_day < content.from => Urgency::Later,
             _ if matches!(self.holder, Holder::Pass(_)) => Urgency::Pass,
             _ => Urgency::Current,
         })
@@ -74,10 +76,10 @@ impl Standing {
     /// That of the last write, if it still is what is wanted.
     pub fn status(&self) -> Option<&Status> {
         let (_, record) = self.known.as_ref()?;
-        self.wanted.is_met_by(record.sent.as_ref(), self.at).then_some(&record.status)
+        self.wanted.is_met_by(record.sent.as_ref(), self.time_of_day).then_some(&record.status)
     }
 
     fn is_withdrawal(&self) -> bool {
-        self.known.as_ref().is_some_and(|(_, record)| record.exceeds(self.wanted.content(), self.at))
+        self.known.as_ref().is_some_and(|(_, record)| record.exceeds(self.wanted.content(), self.time_of_day))
     }
 }

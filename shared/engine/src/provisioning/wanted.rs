@@ -67,6 +67,7 @@ pub enum Obstacle {
 /// Derives the records of one system at one instant. People with the same rules share the search for their times.
 pub struct Planner {
     pub system: System,
+    /// The time of day, by which the other system decides too.
     pub now: Timestamp,
     shared: BTreeMap<Likeness, Access>,
     /// Policies at the doors tell people apart by more than their rules, roles and certificates.
@@ -94,7 +95,7 @@ impl Planner {
             system.doors.iter().flat_map(|door| policies::at_door(state, PolicyMode::Enforce, door)).any(|policy| {
                 !policy.applies_to.holders.is_empty() || policy.applies_to.when.is_some() || policy.require.condition.is_some()
             });
-        Some(Self { system, now, shared: BTreeMap::new(), is_personal })
+        Some(Self { system, now: state.time_of_day_at(now), shared: BTreeMap::new(), is_personal })
     }
 
     /// `passes`: those of the holder in the site group and the mesh group.
@@ -240,7 +241,7 @@ impl Access {
 pub fn has_ended_refused_card(state: &State, connection: &str, record: &OwnRecord, now: Timestamp) -> bool {
     let Holder::Person(person) = &record.holder else { return false };
     let has_ended = |id: &str| {
-        lookup::find(state, id, now).is_some_and(|claim| claim.standing != Standing::Active)
+        lookup::find(state, id, state.time_of_day_at(now)).is_some_and(|claim| claim.standing != Standing::Active)
             || blocks::find(state, None, Some(id)).is_some()
     };
     let warned_until = |card: &str| {

@@ -26,7 +26,7 @@ impl CivilClock {
     /// The earliest log time at which the time of day has reached `time_of_day`.
     pub fn log_time(self, time_of_day: Timestamp) -> Timestamp {
         let passed_ms = time_of_day.since(self.start()).saturating_mul(SLOW_CLOCK_RATE_TENTHS.into()).div_ceil(10);
-        if self.lead_ms == 0 { time_of_day } else { self.since.plus(passed_ms).max(time_of_day) }
+        if self.lead_ms == 0 || time_of_day < self.start() { time_of_day } else { self.since.plus(passed_ms).max(time_of_day) }
     }
 
     fn start(self) -> Timestamp {

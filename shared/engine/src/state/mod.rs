@@ -586,7 +586,36 @@ impl State {
 
     /// When the next timer is due. The leader then proposes `TimersDue`.
     pub fn next_due(&self) -> Option<Timestamp> {
-        self.timers.first().map(|timer| timer.due)
+        self.next_timer().map(|timer| timer.due_in_log(self.civil_clock))
+    }
+
+    /// That is the first one, unless the log is ahead of the time of day.
+    pub(crate) fn next_timer(&self) -> Option<&Timer> {
+        let mut next: Option<(Timestamp, &Timer)> = None;
+        for timer in &self.timers {
+            if next.is_some_and(|(earliest, _)| earliest <= timer.due) {
+                break;
+            }
+            let due = timer.due_in_log(self.civil_clock);
+            if next.is_none_or(|(earliest, _)| due < earliest) {
+                next = Some((due, timer));
+            }
+        }
+        next.map(|(_, timer)| timer)
+    }
+
+    /// The time of day of the newest entry. It can go back.
+    pub fn time_of_day(&self) -> Timestamp {
+        self.time_of_day_at(self.clock)
+    }
+
+    pub fn time_of_day_at(&self, log_time: Timestamp) -> Timestamp {
+        self.civil_clock.time_of_day(log_time)
+    }
+
+    /// The time of day of an event. A current event has the time of the log, and one that a device has stored has its date already.
+    pub fn date_of_event(&self, time: Timestamp) -> Timestamp {
+        if time <= self.time_of_day() { time } else { self.time_of_day_at(time) }
     }
 
     /// SHA-256 of the encoded state, lower-case hex: equal on replicas that have applied the same log.

@@ -1,5 +1,6 @@
 //! What happens at a certain time.
 
+use super::civil_clock::CivilClock;
 use super::watched_reading::WatchedCondition;
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
@@ -75,4 +76,13 @@ pub enum TimerKind {
     TokenReview,
     /// The last day of somebody may be over.
     LastDayReview,
+}
+
+impl Timer {
+    /// The log time at which it fires. What ends a validity is due at a time of day; all other timers measure durations.
+    pub fn due_in_log(&self, clock: CivilClock) -> Timestamp {
+        use TimerKind::{GrantExpiry, LastDayReview, VisitDue, VisitRemoval};
+        let is_date = matches!(self.kind, GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | LastDayReview);
+        if is_date { clock.log_time(self.due) } else { self.due }
+    }
 }

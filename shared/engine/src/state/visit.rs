@@ -107,6 +107,15 @@ pub struct Booking {
 }
 
 impl Visit {
+    /// Changes the times at which the visitor came and left.
+    pub(crate) fn map_movements(&mut self, change: impl Fn(Timestamp) -> Timestamp) {
+        self.arrived_at = self.arrived_at.map(&change);
+        self.left_at = self.left_at.map(&change);
+        if let Some(journey) = self.journey.as_deref_mut() {
+            journey.moved_at = journey.moved_at.map(&change);
+        }
+    }
+
     /// `id`: of this visit. Without a journey, each visit has a visitor of its own.
     pub fn visitor_id(&self, id: &InstanceId) -> PersonId {
         self.journey.as_ref().map_or_else(|| format!("visitor-{id}").into(), |journey| journey.visitor_id.clone())

@@ -31,8 +31,8 @@ pub(crate) fn act(context: &mut ApplyContext, ids: &[InstanceId], action: &Visit
         let visit = context.state.visits.get(id).filter(|visit| visit.journey.is_some());
         let mut visit = visit.cloned().ok_or_else(|| Rejection::new("not-found", format!("there is no visit `{id}`")))?;
         check_room(context.state, &visit, ids.len())?;
-        let request = VisitRequest { action: action.clone(), by: by.clone(), at: context.now, is_quiet: number + 1 < ids.len() };
-        let steps = perform(context.state, context.now, &mut visit, &request)?;
+        let request = VisitRequest { action: action.clone(), by: by.clone(), at: context.time_of_day(), is_quiet: number + 1 < ids.len() };
+        let steps = perform(context.state, context.time_of_day(), &mut visit, &request)?;
         if !steps.is_empty() {
             changes.push((id, visit, request, steps));
         }
@@ -87,7 +87,7 @@ pub(super) fn submit(context: &mut ApplyContext, id: &InstanceId, mut visit: Vis
         let correction = steps.iter().find(|step| step.kind == StepKind::Corrected);
         let withdrawal = correction.and_then(|step| withdraw_misdirected_pass(context, id, &mut visit, &step.by));
         steps.extend(withdrawal);
-        let is_due = visit.arrived_at.is_some() || register::flow_start(id, &visit).is_none_or(|start| start <= context.now);
+        let is_due = visit.arrived_at.is_some() || register::flow_start(id, &visit).is_none_or(|start| start <= context.time_of_day());
         if is_due && !visit.state.has_ended() && visit.journey.as_ref().is_some_and(|journey| journey.instance.is_none()) {
             context.visits_without_flow.push_back(id.clone());
         }
@@ -121,7 +121,7 @@ fn withdraw_misdirected_pass(context: &mut ApplyContext, id: &InstanceId, visit:
         journey.former_passes.extend(visit.credential.take());
         journey.pass = Some(Pass::default());
     }
-    Some(Step::new(StepKind::PassWithdrawn, context.now, by.clone()))
+    Some(Step::new(StepKind::PassWithdrawn, context.time_of_day(), by.clone()))
 }
 
 /// Changes `visit`, and returns the steps. None: it was like that before.

@@ -10,7 +10,7 @@ use spalla_shared::id::{Actor, InstanceId};
 
 /// Handles the timer of a visit, in the group of its building.
 pub(crate) fn handle_due(context: &mut ApplyContext, id: &InstanceId) {
-    let now = context.now;
+    let now = context.time_of_day();
     let Some(mut visit) = context.state.visits.get(id).cloned() else { return };
     let is_over = Hours::of(context.state, &visit).period(now).is_none();
     let Some(mut journey) = visit.journey.take() else { return };
@@ -46,7 +46,21 @@ pub(crate) fn record_flow(context: &mut ApplyContext, id: &InstanceId, started: 
             journey.instance = Some(instance);
             Vec::new()
         }
-        Err(reason) => vec![Step::new(StepKind::NoFlow, context.now, Actor::system()).with_text(Some(reason))],
+        Err(reason) => vec![Step::new(StepKind::NoFlow, context.time_of_day(), Actor::system()).with_text(Some(reason))],
     };
     register::commit(context, id, visit, steps);
+}
+
+/// After the time of day has gone back, the last movement of a visitor can be in the future. Passages until then would count as outdated.
+pub(crate) fn move_back(context: &mut ApplyContext) {
+    let now = context.time_of_day();
+    if !register::is_building(context.state) {
+        return;
+    }
+    let ahead = context.state.open_journeys().filter(|(_, _, journey)| journey.moved_at > Some(now));
+    let ahead: Vec<_> = ahead.map(|(id, visit, _)| (id.clone(), visit.clone())).collect();
+    for (id, mut visit) in ahead {
+        visit.map_movements(|at| at.min(now));
+        register::commit(context, &id, visit, Vec::new());
+    }
 }

@@ -27,8 +27,8 @@ pub(crate) fn receive_request(context: &mut ApplyContext, id: &InstanceId, reque
     journey.requested = journey.confirmed;
     let steps = request.map_or_else(Vec::new, |request| {
         let checked = check_last_entry(&visit, request, copy);
-        checked.and_then(|()| actions::perform(context.state, context.now, &mut visit, request)).unwrap_or_else(|rejection| {
-            vec![Step::new(StepKind::RequestRefused, context.now, request.by.clone()).with_text(Some(rejection.message))]
+        checked.and_then(|()| actions::perform(context.state, context.time_of_day(), &mut visit, request)).unwrap_or_else(|rejection| {
+            vec![Step::new(StepKind::RequestRefused, context.time_of_day(), request.by.clone()).with_text(Some(rejection.message))]
         })
     });
     submit(context, id, visit, None, steps);
@@ -60,12 +60,12 @@ pub(super) fn adopt(context: &mut ApplyContext, id: &InstanceId, copy: &Visit) {
     let mut steps = Vec::new();
     // After a loss of data, the flow and the pass of the copy are gone.
     if journey.instance.take().is_some() && !visit.state.has_ended() {
-        steps.push(Step::new(StepKind::FlowRestarted, context.now, Actor::system()));
+        steps.push(Step::new(StepKind::FlowRestarted, context.time_of_day(), Actor::system()));
         steps.extend(forget_pass(context, &mut visit));
     }
     if is_superseded {
         visit.state = VisitState::Cancelled;
-        steps.push(Step::new(StepKind::Superseded, context.now, Actor::system()));
+        steps.push(Step::new(StepKind::Superseded, context.time_of_day(), Actor::system()));
     }
     // The mesh group has accepted the visit, so it is stored even past the limit.
     let _ = register::reserve(context, 1);
@@ -78,7 +78,7 @@ pub(super) fn forget_pass(context: &ApplyContext, visit: &mut Visit) -> Option<S
     let journey = visit.journey.as_deref_mut().filter(|_| !visit.state.has_ended())?;
     journey.pass = None;
     journey.former_passes.push(visit.credential.take_if(|_| !is_stopped)?);
-    Some(Step::new(StepKind::PassLost, context.now, Actor::system()))
+    Some(Step::new(StepKind::PassLost, context.time_of_day(), Actor::system()))
 }
 
 /// Whether the visitor came, and was registered, while the invitation could not reach the building.

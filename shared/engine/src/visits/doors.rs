@@ -44,19 +44,21 @@ pub(crate) fn record_decision(
 ) {
     let Some((id, visit)) = owned_visit(context.state, credential) else { return };
     let kind = if denial.is_some() { StepKind::DoorDenied } else { StepKind::DoorGranted };
-    let step = Step::new(kind, at, Actor::device(door)).about(door.as_str()).with_text(denial);
+    let step = Step::new(kind, context.state.date_of_event(at), Actor::device(door)).about(door.as_str()).with_text(denial);
     register::commit(context, &id, visit, vec![step]);
 }
 
-/// The holder of a pass has gone through a door at `at`. The car park is not in the building, and who leaves a room is still inside.
-pub(crate) fn record_passage(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool, at: Timestamp) {
+/// The holder of a pass has gone through a door at `passed_at`. The car park is not in the building, and who leaves a room is still inside.
+pub(crate) fn record_passage(context: &mut ApplyContext, credential: &CredentialId, door: &DeviceId, enters: bool, passed_at: Timestamp) {
+    let at = context.state.date_of_event(passed_at);
     let Some((id, mut visit)) = owned_visit(context.state, credential) else { return };
     let is_back = visit.is_back();
-    let is_over = Hours::of(context.state, &visit).period(context.now).is_none();
+    let is_over = Hours::of(context.state, &visit).period(context.time_of_day()).is_none();
     let Some(mut journey) = visit.journey.take().filter(|journey| journey.moved_at.is_none_or(|moved_at| moved_at <= at)) else { return };
     let Some(pass) = &journey.pass else { return };
     // Another system may report its newest events first. An entry of somebody who is inside does not change `moved_at`.
-    let later = context.state.presence.get(&journey.visitor_id).filter(|seen| seen.at > at && context.now.since(at) > LATE_MS);
+    let later =
+        context.state.presence.get(&journey.visitor_id).filter(|seen| seen.at > passed_at && context.now.since(passed_at) > LATE_MS);
     if !enters && later.is_some_and(|seen| seen.inside && (pass.entrances.contains(&seen.device) || pass.rooms.contains(&seen.device))) {
         return;
     }
@@ -98,7 +100,7 @@ pub fn needs_event(state: &State, event: &Event) -> bool {
 pub(crate) fn record_document(context: &mut ApplyContext, event: &Event) {
     let Some(scanner) = event.source_device().filter(|_| needs_event(context.state, event)) else { return };
     let by = Actor::device(&scanner);
-    let Some(id) = visit_of_document(context.state, context.now, &event.data) else {
+    let Some(id) = visit_of_document(context.state, context.time_of_day(), &event.data) else {
         return context.audit(by, AuditAction::VisitDocumentUnmatched, scanner.as_str(), Value::empty_object());
     };
     let is_valid = event.data.get("valid").and_then(Value::as_bool) == Some(true);

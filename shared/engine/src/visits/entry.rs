@@ -73,7 +73,7 @@ pub(crate) fn invite(
     visits.first().map_or(Ok(()), |(_, visit)| check_room(context.state, visit, count))?;
     register::reserve(context, count)?;
     for (number, (own_id, visit)) in visits.into_iter().enumerate() {
-        let step = Step { is_quiet: number + 1 < count, ..Step::new(StepKind::Invited, context.now, by.clone()) };
+        let step = Step { is_quiet: number + 1 < count, ..Step::new(StepKind::Invited, context.time_of_day(), by.clone()) };
         submit(context, own_id, visit, None, vec![step]);
     }
     Ok(Accepted::Visit { id: id.clone() })
@@ -86,12 +86,12 @@ fn walk_in(context: &mut ApplyContext, id: &InstanceId, booking: &Booking, (proo
     }
     let visit = new_visit(context, id, booking, &booking.terms)?;
     check_building(context.state, &visit)?;
-    let known = recognition::visit_at_arrival(context.state, booking, context.now);
+    let known = recognition::visit_at_arrival(context.state, booking, context.time_of_day());
     let id = match known {
         Some((known, _)) => known.clone(),
         None => {
             register::reserve(context, 1)?;
-            register::commit(context, id, visit, vec![Step::new(StepKind::Registered, context.now, by.clone())]);
+            register::commit(context, id, visit, vec![Step::new(StepKind::Registered, context.time_of_day(), by.clone())]);
             id.clone()
         }
     };
@@ -126,8 +126,12 @@ pub(crate) fn new_visit(context: &ApplyContext, id: &InstanceId, booking: &Booki
         cleared: known.cleared,
         ..Journey::default()
     };
-    let mut visit =
-        Visit { site: booking.site.clone(), visitor: booking.visitor.clone(), host: booking.host.clone(), ..Visit::new(context.now) };
+    let mut visit = Visit {
+        site: booking.site.clone(),
+        visitor: booking.visitor.clone(),
+        host: booking.host.clone(),
+        ..Visit::new(context.time_of_day())
+    };
     visit.set_terms(&mut journey, terms);
     visit.journey = Some(Box::new(journey));
     match is_building(context.state) {

@@ -42,10 +42,10 @@ pub(crate) fn handle_blocks(context: &mut ApplyContext, command: &BlockCommand) 
 /// For a visit that reaches the mesh group after a block, which its building may not have known. `since`: its oldest new step.
 pub(super) fn catch_up(context: &mut ApplyContext, name: &str, since: Timestamp) {
     let state = &*context.state;
-    let is_late = context.now.since(since) > blocks::LATE_AFTER_MS;
+    let is_late = context.time_of_day().since(since) > blocks::LATE_AFTER_MS;
     let found = state.journeys_named(name).filter_map(|(.., journey)| blocks::find(state, Some(&journey.visitor_id), None));
     let missed: BTreeMap<Arc<str>, Block> =
-        found.filter(|block| is_late || block.at >= since).map(|block| (block.id.clone(), block.clone())).collect();
+        found.filter(|block| is_late || state.time_of_day_at(block.at) >= since).map(|block| (block.id.clone(), block.clone())).collect();
     for block in missed.values() {
         screen_again(context, name, block);
     }
@@ -61,7 +61,7 @@ fn screen_again(context: &mut ApplyContext, name: &str, block: &Block) {
     let open: Vec<_> = open.map(|(id, visit, _)| (id.clone(), visit.clone())).collect();
     let request = VisitRequest { action: VisitAction::ScreenAgain, by: block.by.clone(), at: block.at, is_quiet: false };
     for (id, mut visit) in open {
-        let steps = actions::perform(context.state, context.now, &mut visit, &request).unwrap_or_default();
+        let steps = actions::perform(context.state, context.time_of_day(), &mut visit, &request).unwrap_or_default();
         if !steps.is_empty() && actions::check_room(context.state, &visit, 1).is_ok() {
             actions::submit(context, &id, visit, Some(request.clone()), steps);
         }

@@ -37,7 +37,7 @@ pub(crate) fn record(context: &mut ApplyContext, request: &Request, has_failed: 
     if let Some(pass) = visit.journey.as_deref_mut().and_then(|journey| journey.pass.as_mut()) {
         pass.code_seed = code_seed;
     }
-    let steps = Vec::from_iter(has_failed.then(|| Step::new(StepKind::NoShortCode, context.now, Actor::system())));
+    let steps = Vec::from_iter(has_failed.then(|| Step::new(StepKind::NoShortCode, context.time_of_day(), Actor::system())));
     register::commit(context, &id, visit, steps);
     context.state.visits.get(&id).map(|visit| view::to_value(context.state, &id, visit))
 }

@@ -66,7 +66,7 @@ pub(crate) fn commit(context: &mut ApplyContext, id: &InstanceId, mut visit: Vis
     if owns {
         super::paused_flow::suspend_unscreened_pass(context, id, &mut visit, &steps);
     }
-    visit.changed_at = context.now;
+    visit.changed_at = context.time_of_day();
     let due = next_due(context.state, id, &visit).filter(|_| owns);
     let Some(journey) = visit.journey.as_deref_mut() else { return };
     journey.due = due;
@@ -103,7 +103,7 @@ pub(crate) fn record_revocation(context: &mut ApplyContext, pass: &CredentialId,
     let goes_on = |visit: &Visit| !visit.state.has_ended() && visit.credential.as_deref() == Some(pass.as_str()) && !is_pass_revoked(visit);
     if let Some((id, visit)) = context.state.visit_of_pass(pass).filter(|(_, visit)| goes_on(visit)) {
         let (id, visit) = (id.clone(), visit.clone());
-        commit(context, &id, visit, vec![Step::new(StepKind::PassRevoked, context.now, by)]);
+        commit(context, &id, visit, vec![Step::new(StepKind::PassRevoked, context.time_of_day(), by)]);
     }
 }
 
@@ -179,7 +179,7 @@ fn announce(context: &mut ApplyContext, id: &InstanceId, visit: &Visit, step: &S
 fn record_absence(context: &mut ApplyContext, visit: &Visit) {
     let of_pass = || Some(context.state.credentials.get(&CredentialId::new(visit.credential.as_ref()?))?.holder.clone());
     if let Some(holder) = visit.journey.as_ref().map(|journey| journey.visitor_id.clone()).or_else(of_pass) {
-        let left_at = visit.left_at.unwrap_or(context.now);
+        let left_at = visit.left_at.map_or(context.now, |at| context.state.civil_clock.log_time(at));
         presence::record_absence(context, &holder, visit.site.as_ref(), left_at);
     }
 }
@@ -242,7 +242,7 @@ pub(crate) fn end_waits(state: &mut State, instance: &InstanceId, selects: impl 
 
 /// Changes the visit that the flow of `instance` keeps by itself. `change` receives a new visit if there is none yet.
 pub(crate) fn update(context: &mut ApplyContext, instance: &InstanceId, change: impl FnOnce(&mut Visit)) -> Result<VisitState, Problem> {
-    let now = context.now;
+    let now = context.time_of_day();
     let before = context.state.visits.get(instance).cloned();
     if before.is_none() {
         reserve(context, 1).map_err(|rejection| Problem::spalla("limit", 429, &*rejection.message))?;
@@ -277,7 +277,7 @@ pub(crate) fn end_instance(context: &mut ApplyContext, instance: &InstanceId) {
     }
     let state = if visit.state == VisitState::Away { VisitState::Gone } else { VisitState::Cancelled };
     let (id, visit) = (id.clone(), Visit { state, ..visit.clone() });
-    commit(context, &id, visit, vec![Step::new(StepKind::Cancelled, context.now, Actor::flow(instance))]);
+    commit(context, &id, visit, vec![Step::new(StepKind::Cancelled, context.time_of_day(), Actor::flow(instance))]);
 }
 
 /// Handles `Command::VisitorLeft`, for a visit without a journey. While its flow runs, that records the end of the visit itself.
@@ -301,14 +301,14 @@ pub(crate) fn handle_left(context: &mut ApplyContext, instance: &InstanceId, by:
 
 /// Handles the timer that removes a visit.
 pub(crate) fn handle_removal(context: &mut ApplyContext, id: &InstanceId) {
-    let Some(visit) = context.state.visits.get(id).filter(|visit| visit.remove_at <= context.now).cloned() else { return };
+    let Some(visit) = context.state.visits.get(id).filter(|visit| visit.remove_at <= context.time_of_day()).cloned() else { return };
     if !visit.state.has_ended() && context.state.instances.contains_key(id) {
-        let remove_at = context.now.plus(KEPT_MS);
+        let remove_at = context.time_of_day().plus(KEPT_MS);
         return store_until(context, id, visit, remove_at);
     }
     // Its timer is from the time when visits were kept for a week.
     let kept_until = visit.changed_at.plus(u64::from(context.state.visits_kept_days()) * DAY_MS);
-    if context.state.rules().keeps_visits_as_configured() && !has_copy(context.state, &visit) && context.now < kept_until {
+    if context.state.rules().keeps_visits_as_configured() && !has_copy(context.state, &visit) && context.time_of_day() < kept_until {
         return store(context, id, visit);
     }
     expire(context.state, id, &visit);

@@ -16,6 +16,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &WatchListCommand) -> 
     if context.state.group.site().is_some() {
         return Err(Rejection::new("invalid", "the watch list is managed by the mesh group, not by a site group"));
     }
+    let added_at = context.time_of_day();
     let list = &mut context.state.watch_list;
     // The audit trail has no names: more people can read it than the list.
     match command {
@@ -24,7 +25,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &WatchListCommand) -> 
             return Err(Rejection::new("limit", format!("the watch list has {ENTRIES_MAX} entries, the maximum; remove some first")));
         }
         WatchListCommand::Add { id, entry } => {
-            list.insert(id.clone(), WatchEntry { added_at: context.now, ..entry.clone() });
+            list.insert(id.clone(), WatchEntry { added_at, ..entry.clone() });
             context.audit(entry.by.clone(), AuditAction::WatchListAdded, id, Value::empty_object());
         }
         WatchListCommand::Remove { id, by } => {

@@ -78,7 +78,12 @@ fn act(context: &mut ApplyContext, id: &WorkItemId, action: &WorkItemAction, by:
             if let Some(instance) = &instance {
                 policy::check_vote(context, instance, by, choice, via)?;
             }
-            choose(context, id, Vote { by: by.clone(), choice: choice.clone(), comment: comment.clone(), at: context.now, via }, quorum)
+            choose(
+                context,
+                id,
+                Vote { by: by.clone(), choice: choice.clone(), comment: comment.clone(), at: context.time_of_day(), via },
+                quorum,
+            )
         }
         (
             WorkItemAction::Complete { answers, comment } | WorkItemAction::CompleteByLink { answers, comment },
@@ -187,7 +192,7 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
         ("done", Value::Bool(true)),
         ("answers", answers.clone()),
         ("by", Value::from(by.as_str())),
-        ("at", Value::from(context.now.to_rfc3339())),
+        ("at", Value::from(context.time_of_day().to_rfc3339())),
         ("comment", comment.clone()),
     ]);
     let record =

@@ -35,7 +35,7 @@ pub fn routes() -> Routes {
 }
 
 async fn list(app: App, ListBadges { person }: ListBadges) -> Result<Read<Vec<BadgeRow>>, ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let rows = {
         let state = app.group.state().read();
         require_person(&state, &person)?;
@@ -93,7 +93,9 @@ fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
     if state.is_badge_lost(&id) {
         return Err(refusal("lost", None, format!("the {kind} `{number}` was reported lost, and opens nothing any more; use another one")));
     }
-    let Some(other) = lookup::holders(state, &id, state.log_time()).into_iter().find(|other| *other != badge.holder) else { return Ok(()) };
+    let Some(other) = lookup::holders(state, &id, state.time_of_day()).into_iter().find(|other| *other != badge.holder) else {
+        return Ok(());
+    };
     let message = format!("`{other}` has the {kind} `{number}`; take it from them first, or use another one");
     Err(refusal("taken", Some(state.person_name(&other)), message))
 }
@@ -130,7 +132,7 @@ async fn set_state(
     principal: Principal,
     SetBadgeState { person, id, body }: SetBadgeState,
 ) -> Result<Data<BadgeChange>, ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let derive = |state: &State| {
         let missing = || ApiError::not_found(format!("`{person}` has no badge `{id}`; list their badges with `spalla badge list`"));
         let (_, badge) = lookup::of_person(state, &person).into_iter().find(|(own, _)| **own == *id).ok_or_else(missing)?;
@@ -166,7 +168,7 @@ fn end_of(app: &App, text: &str) -> Result<Arc<str>, ApiError> {
     let rules = local_time::of_site(&app.group.state().read(), &app.config.site).rules;
     let end_of_day = || WallTime::parse(&format!("{text}T23:59:59")).map(|wall| rules.first_instant(wall));
     match end_of_day().or_else(|| Timestamp::parse_rfc3339(text)) {
-        Some(end) if end > app.group.now() => Ok(end.to_rfc3339().into()),
+        Some(end) if end > app.group.time_of_day().now => Ok(end.to_rfc3339().into()),
         _ => Err(refusal(
             "until",
             None,

@@ -71,7 +71,7 @@ fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
 /// The pass of a visit that has this short code. Only the gateways of its building find it.
 pub(super) fn pass_of_short_code(app: &App, text: &str) -> Option<(Credential, InstanceId, Visit)> {
     let code = Some(text.trim()).filter(|text| is_short_code(text))?;
-    let (hash, now) = (app.badge_key.get().ok()?.hash(Secret::Code, code), app.group.now());
+    let (hash, now) = (app.badge_key.get().ok()?.hash(Secret::Code, code), app.group.time_of_day().now);
     app.local_groups().iter().find_map(|group| {
         let state = group.state().read();
         let credential = lookup::credential(&state, &hash, now)?;
@@ -126,7 +126,7 @@ fn read_token(app: &App, token: &str) -> Result<Checked, ApiError> {
 }
 
 fn check_state(app: &App, mut verified: Verified) -> Checked {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let visit = visit_of(app, &verified.credential);
     let known = find(app, &verified.credential);
     let sites_elsewhere = app.sites_elsewhere(|site| {

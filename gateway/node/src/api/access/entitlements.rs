@@ -90,7 +90,7 @@ async fn doors_of_person(
 }
 
 fn time(app: &App, mesh: &State, query: &EntitlementQuery, door: &DeviceId) -> Result<Timestamp, ApiError> {
-    query.at.as_deref().map_or_else(|| Ok(app.group.now()), |text| instant(mesh, "at", text, Some(&door.site())))
+    query.at.as_deref().map_or_else(|| Ok(app.group.time_of_day().now), |text| instant(mesh, "at", text, Some(&door.site())))
 }
 
 /// Reads the parameter `name`: RFC 3339, or the local time of `site`.

@@ -45,9 +45,13 @@ impl PassageCache {
     async fn recent(&self, app: &App, now: Timestamp) -> Result<Vec<PassageCount>, HistoryError> {
         let first = now.millis() / QUARTER_MS - DAY_QUARTERS_MAX;
         let mut counted = self.0.lock().await;
+        if now.millis() / QUARTER_MS < counted.until {
+            // The time of day has gone back.
+            *counted = Counted::default();
+        }
         counted.counts.retain(|count| count.recorded >= first);
         // Otherwise records with an earlier time can still arrive.
-        let has_applied_all = now.since(app.group.state().read().log_time()) < SETTLE_MS.unsigned_abs() && !app.group.freshness().stale;
+        let has_applied_all = now.since(app.group.state().read().time_of_day()) < SETTLE_MS.unsigned_abs() && !app.group.freshness().stale;
         let is_complete = has_applied_all && app.history.gaps(GroupId::mesh()).await?.is_empty();
         let newest = app.history.passage_counts(counted.until.max(first)).await?;
         let all = counted.counts.iter().chain(&newest).cloned().collect();
@@ -84,7 +88,7 @@ impl Day {
 }
 
 async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Overview>, ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let mut days = days_with_devices(&app, &principal, &Reachability::of(&app).await, now)?;
     let mut hours = vec![HourFigures::default(); days.values().filter_map(|day| day.hour(now)).max().unwrap_or(0) + 1];
     let visits = app.visits().select(|_, visit| {

@@ -23,7 +23,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
     if query.awaits_login.is_some() {
         principal.require(&app, Verb::People, &Place::Everywhere)?;
     }
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let (rows, total, next) = {
         let state = app.group.state().read();
         let sees_logins = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();

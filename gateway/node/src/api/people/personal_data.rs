@@ -89,7 +89,7 @@ async fn export(
         device: seen.device.clone(),
         at: seen.at,
     });
-    let badges = crate::api::access::badges::rows(&state, &person, state.log_time());
+    let badges = crate::api::access::badges::rows(&state, &person, state.time_of_day());
     let person = state.person(person.as_str()).map(|person| declared_person(person, true));
     let history = PersonalHistory { instances, traces, audit };
     Ok(Data {

@@ -62,14 +62,14 @@ pub async fn ask_all(app: &App) -> Vec<Problem> {
     let survey = Survey { app: app.clone(), gateways, connections };
     found.extend(run_blocking(move || find_in_mesh(&survey)).await);
     add_raised(app, &mut found, &unheard);
-    app.problems.replace(found, app.group.now())
+    app.problems.replace(found, app.group.time_of_day().now)
 }
 
 /// Takes over the list of the leader, so that not every gateway asks every other one. `None` unless another gateway leads and has one.
 pub async fn copy_from_leader(app: &App) -> Option<Vec<Problem>> {
     let leader = app.group.freshness().current_leader().filter(|leader| *leader != app.config.node)?;
     let problems = call(app, leader, &GetLatestProblems).await.ok()??;
-    Some(app.problems.replace(problems, app.group.now()))
+    Some(app.problems.replace(problems, app.group.time_of_day().now))
 }
 
 /// Adds what the log knows: the work item and the start of each serious problem. One that only a gateway of `unheard` can know has not ended.

@@ -124,7 +124,7 @@ async fn export(app: App, principal: Principal, ExportAudit { query }: ExportAud
         }
     }
     record_export(&app, &principal, &filter).await?;
-    let exported_at = app.group.now();
+    let exported_at = app.group.time_of_day().now;
     let name = format!("audit-{}.{}", exported_at.to_rfc3339().get(..10).unwrap_or_default(), format.extension());
     let body = Body::from_stream(audit_file::stream(app.history.clone(), filter, format, audit_file::head(&head, exported_at)));
     let headers = [
@@ -188,7 +188,7 @@ async fn check(app: App, principal: Principal, CheckAudit { query }: CheckAudit)
     let (since, query) = (query.since.map(Timestamp), GroupQuery { group: query.group, site: None });
     principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
     let group = app.requested_group(&query)?;
-    let CheckStatus { as_of, percent, outcome } = app.audit_checks.ask(&app.history, group.id(), since, app.group.now());
+    let CheckStatus { as_of, percent, outcome } = app.audit_checks.ask(&app.history, group.id(), since, app.group.time_of_day().now);
     let outcome = outcome.transpose().map_err(ApiError::internal)?.map(|found| verification(&app, group.id(), found));
     Ok(Read { data: AuditCheck { as_of: as_of.millis(), percent, outcome }, freshness: group.state_freshness() })
 }

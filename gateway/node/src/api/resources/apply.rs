@@ -355,7 +355,7 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
                 .filter(|(_, settings)| viewed.contains(settings.site.as_ref()))
                 .map(|(name, _)| name.to_string())
                 .collect(),
-            sites: sites(&state, app.group.now()),
+            sites: sites(&state, app.group.time_of_day().now),
             people: state.all_people().map(|person| declared_person(person, sees_contacts)).collect(),
         }
     };

@@ -29,7 +29,7 @@ pub fn routes() -> Routes {
 }
 
 async fn list(app: App, ListPolicies { query }: ListPolicies) -> Result<Page<PolicyRow>, ApiError> {
-    let since = Timestamp(app.group.now().millis() - COUNTED_DAYS * DAY_MS);
+    let since = Timestamp(app.group.time_of_day().now.millis() - COUNTED_DAYS * DAY_MS);
     let decisions = app.history.policy_decisions(since).await.map_err(internal)?;
     let count = |name: &str, decision: &str| {
         decisions.iter().find(|(policy, known, _)| policy == name && known == decision).map_or(0, |(_, _, count)| *count)
@@ -96,7 +96,7 @@ async fn test(app: App, TestPolicies { query, body: Yaml(text) }: TestPolicies) 
     }
     let findings = policy_impact::findings(&app.group.state().read(), &resources);
     let states = app.local_groups().iter().map(|group| group.state().read().snapshot()).collect();
-    let since = Timestamp(app.group.now().millis() - i64::from(days) * DAY_MS);
+    let since = Timestamp(app.group.time_of_day().now.millis() - i64::from(days) * DAY_MS);
     let replay = app.history.replay_policies(states, policies, since).await.map_err(internal)?;
     let results = replay.results.into_iter().map(|(name, result)| (name.to_string(), test_result(result))).collect();
     Ok(app.read(PolicyTest { results, records: replay.records, stopped_at: replay.stopped_at, findings, since: since.into() }))

@@ -19,7 +19,7 @@ pub fn routes() -> Routes {
 
 async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
     let reachability = Reachability::of(&app).await;
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let progress = {
         let state = app.group.state().read();
         let sites = state.site_names();

@@ -23,6 +23,7 @@ record-instance-completed = Ein Ablauf ist zu Ende
 record-instance-faulted = Ein Ablauf hat mit einem Problem aufgehört
 record-instance-cancelled = Ein Ablauf wurde abgebrochen
 record-access-granted = { $what } hat den Zutritt für { $holder } erlaubt
+record-access-passed = { $holder } hat { $what } passiert
 record-access-denied = { $what } blieb zu: { $reason }
 record-access-admitted = { $what } hat jemanden eingelassen
 let-somebody-out = { $what } hat jemanden hinausgelassen

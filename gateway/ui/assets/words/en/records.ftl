@@ -23,6 +23,7 @@ record-instance-completed = A flow has ended
 record-instance-faulted = A flow has stopped with a problem
 record-instance-cancelled = A flow was cancelled
 record-access-granted = { $what } granted access to { $holder }
+record-access-passed = { $holder } went through { $what }
 record-access-denied = { $what } stayed closed: { $reason }
 record-access-admitted = { $what } let somebody in
 let-somebody-out = { $what } let somebody out

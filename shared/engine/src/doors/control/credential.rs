@@ -28,7 +28,7 @@ pub(crate) fn check(
     snapshot: Option<&AccessSnapshot>,
 ) -> Result<Permit, Denial> {
     let Presentation { credential, door, .. } = presentation;
-    let pass_rule = context.reactions.pass_rule(context.state, context.now, credential, door, presentation.is_exit());
+    let pass_rule = context.reactions.pass_rule(context.state, context.time_of_day(), credential, door, presentation.is_exit());
     // A gateway names a credential only if its token is genuine, and also if the times in the token are over. For a pass the times of its visit
     // count, which may have been moved since.
     if !is_verified && pass_rule.is_none() {
@@ -47,7 +47,8 @@ pub(super) fn active_grant(
     pass_rule: Option<PassRule>,
     snapshot: Option<&AccessSnapshot>,
 ) -> Result<GrantId, &'static str> {
-    let (state, now) = (&*context.state, context.now);
+    let state = &*context.state;
+    let now = context.time_of_day();
     if credential.revoked_at.is_some() {
         return Err(REVOKED);
     }

@@ -6,7 +6,7 @@ use crate::doors::{passage, presence};
 use crate::legacy::v3;
 use crate::state::admission::{Denial, Permit, Presentation};
 use crate::state::presence::Evidence;
-use spalla_shared::audit::{AccessData, AuditAction, Who};
+use spalla_shared::audit::{AccessData, AuditAction, PASSAGE_IN_DOUBT, Who};
 use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, DeviceId, GroupId};
 use spalla_shared::value::Value;
@@ -38,9 +38,10 @@ pub(crate) fn in_trail(
         holder: Who::of(presentation.holder.clone()),
         reader: Some(reader.as_str().into()),
         door: Some(door.as_str().into()),
-        presented_at: Some(presentation.at),
+        presented_at: Some(context.state.date_of_event(presentation.at)),
         badge: presentation.badge.clone(),
         number_id: presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)),
+        passage: (evidence == Some(Evidence::InDoubt)).then(|| PASSAGE_IN_DOUBT.into()),
         direction: is_entry.map(|enters| presence::direction_name(enters).into()),
         ..AccessData::default()
     };

@@ -171,7 +171,10 @@ pub(crate) fn handle_due(context: &mut ApplyContext, door: &DeviceId) {
     };
     update(context, door, |watch| (watch.forced_at, watch.held_at, watch.has_alarm) = (None, None, true));
     let contact = context.state.devices.get(door).and_then(|declared| declared.device.contact.clone()).unwrap_or_else(|| door.clone());
-    let data = Value::object([("door", Value::from(door.as_str())), ("at", Value::from(watch.reported_at.to_rfc3339()))]);
+    let data = Value::object([
+        ("door", Value::from(door.as_str())),
+        ("at", Value::from(context.state.date_of_event(watch.reported_at).to_rfc3339())),
+    ]);
     context.audit(Actor::device(&contact), action, door.as_str(), data.clone());
     let event = new_event(context, kind, &contact, door, data);
     relay::raise(context, event, Receivers::All(OutboxClass::Alarm));

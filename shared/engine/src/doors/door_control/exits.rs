@@ -36,7 +36,8 @@ pub(super) fn handle(context: &mut ApplyContext, event: &Event, historical: bool
         () => open(context, &button, &door),
     };
     openings::expect_passage(context, &door, if is_late { event.time.min(context.now) } else { context.now });
-    let data = Value::object([("at", Value::from(event.time.to_rfc3339())), ("opening", Value::String(outcome))]);
+    let data =
+        Value::object([("at", Value::from(context.state.date_of_event(event.time).to_rfc3339())), ("opening", Value::String(outcome))]);
     context.audit(Actor::device(&button), AuditAction::DoorExitRequested, door.as_str(), data);
 }
 

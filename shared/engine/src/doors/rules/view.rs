@@ -134,7 +134,7 @@ impl<'a> View<'a> {
     pub fn times(&self, rule: &AccessRule, site: &SiteId) -> Option<Times<'a>> {
         let (zone, calendar) = self.local_time(site);
         let schedule = rule.schedule.as_deref().and_then(|name| self.schedules.get(name).copied());
-        let now = crate::core::local_time::of_site(self.state, site).rules.to_wall(self.state.clock);
+        let now = crate::core::local_time::of_site(self.state, site).rules.to_wall(self.state.time_of_day());
         let Range { start, end } = rule.validity();
         let is_local = schedule.is_some() || start > now || rule.valid_until.is_some();
         (now < end).then(|| Times {

@@ -4,6 +4,7 @@ use super::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, VALUE_SIZE_MAX};
 use crate::core::local_time;
 use crate::state::State;
 use crate::state::instance::{Frame, TaskProgress, Token};
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::expression::Expression;
 use spalla_shared::flow::plan::{DurationSpec, FlowKey, Plan, Schema, TaskKind, Template};
 use spalla_shared::id::InstanceId;
@@ -165,7 +166,7 @@ impl Scope<'_> {
             ("reference", Value::String(frame.reference.clone())),
             ("definition", definition),
             ("input", frame.raw_input.clone()),
-            ("startedAt", timestamp_value(frame.started_at)),
+            ("startedAt", timestamp_value(self.state.time_of_day_at(frame.started_at))),
         ];
         fields.extend(self.raw_output.map(|output| ("output", output.clone())));
         Some(Value::object(fields))
@@ -209,8 +210,24 @@ pub fn workflow(state: &State, flow: &FlowKey, id: &InstanceId, input: &Value, s
         ("id", Value::from(id.as_str())),
         ("definition", state.flows.get(flow).map(|flow| flow.document.clone()).unwrap_or_default()),
         ("input", input.clone()),
-        ("startedAt", timestamp_value(started_at)),
+        ("startedAt", timestamp_value(state.time_of_day_at(started_at))),
     ])
+}
+
+/// An event as flows see it. They know only times of day, because they compute the validity of passes from them.
+pub(super) fn event_value(state: &State, event: &Event) -> Value {
+    if state.civil_clock.lead_ms == 0 {
+        return event.to_value();
+    }
+    let mut shown = Event { time: state.date_of_event(event.time), ..event.clone() };
+    if matches!(event.own_kind(), Some(OwnEvent::RollCallMarked | OwnEvent::RollCallFinished))
+        && let Some(at) = event.data.get("atMs").and_then(Value::as_i64)
+        && let Some(mut fields) = event.data.as_object().cloned()
+    {
+        fields.insert("atMs".into(), Value::Int(state.time_of_day_at(Timestamp(at)).millis()));
+        shown.data = Value::Object(Arc::new(fields));
+    }
+    shown.to_value()
 }
 
 /// The value of `$runtime`. Its version is the semantics version, because replicas can run different builds.

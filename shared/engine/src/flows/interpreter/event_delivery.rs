@@ -1,6 +1,7 @@
 //! Delivers events to flows: to tokens that listen, and to schedules that start flows.
 //! An event that a later `listen` may need is kept for a while as an *early event*.
 
+use super::evaluate::event_value;
 use super::{Cursor, Interpreter};
 use crate::core::relay::audience;
 use crate::entry_budget::EntryBudget;
@@ -53,7 +54,7 @@ impl Interpreter<'_, '_> {
     }
 
     fn offer_to_listeners(&mut self, event: &Event) -> BTreeSet<InstanceId> {
-        let attributes = event.to_value();
+        let attributes = event_value(self.context.state, event);
         let listeners = self.candidate_listeners(&event.kind, &attributes);
         let mut cache = StaticMatches::new();
         let mut consumed_by = BTreeSet::new();
@@ -86,7 +87,7 @@ impl Interpreter<'_, '_> {
             let is_candidate = candidate.index >= from && now < candidate.expires_at && !candidate.consumed_by.contains(id);
             // The type is checked first because it is cheap, and most early events are for other listeners.
             if is_candidate && self.listens_to(id, number, subscription, &candidate.event.kind) {
-                let attributes = candidate.event.to_value();
+                let attributes = event_value(self.context.state, &candidate.event);
                 if self.offer(id, number, subscription, &attributes, &mut StaticMatches::new()) {
                     candidate.consumed_by.insert(id.clone());
                 }
@@ -102,7 +103,8 @@ impl Interpreter<'_, '_> {
             let property = filter.literal_type().and_then(|kind| kind.strip_prefix(CHANGED));
             let Some((property, change)) = property.zip(filter.change.as_ref()) else { continue };
             for event in reading_changes::lasting_states(self.context, property, change) {
-                self.offer(id, number, subscription, &event.to_value(), &mut StaticMatches::new());
+                let attributes = event_value(self.context.state, &event);
+                self.offer(id, number, subscription, &attributes, &mut StaticMatches::new());
             }
         }
     }

@@ -50,7 +50,7 @@ impl Interpreter<'_, '_> {
         if let Some(frame) = cursor.token.top_task() {
             data.push(("task", Value::String(frame.reference.clone())));
         }
-        data.push(("faultedAt", Value::from(self.context.now.to_rfc3339())));
+        data.push(("faultedAt", Value::from(self.context.time_of_day().to_rfc3339())));
         data.push(("error", problem.to_value()));
         let event = event_of(self.context, &flow, &cursor.id, "io.serverlessworkflow.task.faulted.v1", Value::object(data));
         self.context.send_to_cloud(OutboxClass::Alarm, event);
@@ -71,7 +71,7 @@ impl Interpreter<'_, '_> {
         let mut fields = vec![
             ("workflow", Value::from(qualified_name(instance))),
             ("task", Value::String(reference.clone())),
-            (at, Value::from(self.context.now.to_rfc3339())),
+            (at, Value::from(self.context.time_of_day().to_rfc3339())),
         ];
         match trace_event {
             "completed" if !data.is_null() => fields.push(("output", data.clone())),
@@ -94,7 +94,7 @@ impl Interpreter<'_, '_> {
         faulted: bool,
     ) {
         let at = format!("{transition}At");
-        let when = (&*at, Value::from(self.context.now.to_rfc3339()));
+        let when = (&*at, Value::from(self.context.time_of_day().to_rfc3339()));
         let data: Vec<(&str, Value)> = data.into_iter().chain([when]).collect();
         let life_safety = self.context.state.plans.get(flow).is_some_and(|plan| plan.life_safety);
         let mut event = event_of(self.context, flow, id, &format!("io.serverlessworkflow.workflow.{transition}.v1"), Value::object(data));

@@ -1,5 +1,6 @@
 //! Starts flows by their schedule: when a timer is due, or when events match.
 
+use super::evaluate::event_value;
 use super::{Interpreter, NewInstance};
 use crate::entry_budget::EntryBudget;
 use crate::flows::{restore, schedule};
@@ -52,7 +53,7 @@ impl Interpreter<'_, '_> {
             .filter(|(_, plan)| !is_late || (plan.effects.alarm && !plan.life_safety))
             .map(|(key, plan)| (key.clone(), plan.clone()))
             .collect();
-        let attributes = event.to_value();
+        let attributes = event_value(self.context.state, event);
         let mut started = Vec::new();
         for (flow, plan) in plans {
             let Some(Schedule::On(selection)) = &plan.schedule else { continue };

@@ -61,7 +61,7 @@ pub(crate) fn check_badges(state: &State, deploy: &[Resource]) -> Result<(), Ref
         if state.badges.declared.get(id).is_some_and(|known| known.is_lost() && known.pin_hash == badge.pin_hash) {
             return refuse(format!("this {kind} was reported lost, and opens nothing any more; give `{holder}` another one"));
         }
-        let is_active = badge.state_at(state.clock) == BadgeState::Active;
+        let is_active = badge.state_at(state.time_of_day()) == BadgeState::Active;
         if !is_active && lookup::of_person(state, holder).iter().any(|(own, _)| own == id) {
             continue;
         }
@@ -73,7 +73,7 @@ pub(crate) fn check_badges(state: &State, deploy: &[Resource]) -> Result<(), Ref
         }
         if let Some(hash) = badge.pin_hash.as_ref().filter(|_| badge.alone) {
             let is_declared = lookup::pins(state, hash).any(|other| other != id && !holders.badges.contains_key(other));
-            if is_declared || pins.insert(hash, id).is_some() || lookup::credential(state, hash, state.clock).is_some() {
+            if is_declared || pins.insert(hash, id).is_some() || lookup::credential(state, hash, state.time_of_day()).is_some() {
                 return refuse("this PIN cannot be used without a card; choose another one".into());
             }
         }
@@ -85,7 +85,7 @@ pub(crate) fn check_badges(state: &State, deploy: &[Resource]) -> Result<(), Ref
 pub(crate) fn gives_access(state: &State, badge: &Badge) -> bool {
     let (id, new) = (badge.id(), changes::with_state(state, badge));
     let before = lookup::of_person(state, &new.holder).into_iter().find(|(own, _)| *own == id);
-    let is_active = |badge: &Badge| badge.state_at(state.clock) == BadgeState::Active;
+    let is_active = |badge: &Badge| badge.state_at(state.time_of_day()) == BadgeState::Active;
     let covers = |old: &Badge| {
         let is_as_wide = old.ends_at() >= new.ends_at() && (old.alone || !new.alone) && (new.listed || !old.listed);
         is_active(old) && old.pin_hash == new.pin_hash && is_as_wide
@@ -155,7 +155,7 @@ impl<'a> Holders<'a> {
 
     /// Somebody other than `person` who has the card or plate with this id. A badge changes hands only after it has ended.
     fn other(&self, id: &str, person: &str) -> Option<PersonId> {
-        let now = self.state.clock;
+        let now = self.state.time_of_day();
         let unchanged = lookup::listing(self.state, id).map(|person| &person.id).filter(|other| !self.people.contains_key(&***other));
         let listed = unchanged.chain(self.claimed.get(id).into_iter().flatten().copied());
         let is_held = |badge: &&Badge| !badge.listed && badge.state_at(now) != BadgeState::Expired;

@@ -111,7 +111,7 @@ pub fn of_person(state: &State, person: &str) -> Vec<(Arc<str>, Badge)> {
     }
     // A card that was handed in can belong to somebody else by now.
     let is_of_other = |claim: Claim| !claim.standing.is_free() && claim.holder.is_some_and(|holder| holder != person.id);
-    badges.retain(|(id, badge)| badge.is_lost() || !find(state, id, state.clock).is_some_and(is_of_other));
+    badges.retain(|(id, badge)| badge.is_lost() || !find(state, id, state.time_of_day()).is_some_and(is_of_other));
     badges
 }
 

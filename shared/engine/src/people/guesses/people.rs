@@ -34,7 +34,7 @@ pub fn find_same<'a>(people: &'a DeclaredPeople, id: &str, email: Option<&str>, 
 /// Whether the person has something that a human takes along: a badge, a login or a pass.
 pub fn holds_access(state: &State, person: &Person) -> bool {
     let names: Vec<String> = provenance::names_of(person).collect();
-    let mut passes = state.credentials.values().filter(|pass| lookup::is_current(pass, state.clock));
+    let mut passes = state.credentials.values().filter(|pass| lookup::is_current(pass, state.time_of_day()));
     !lookup::of_person(state, &person.id).is_empty()
         || state.identity.accounts.contains_key(&person.id)
         || passes.any(|pass| names.iter().any(|name| name.eq_ignore_ascii_case(lookup::person_of(pass))))
@@ -77,7 +77,7 @@ pub(super) fn find_withdrawn_cards(state: &State, person: &Person) -> Finding {
     let is_withdrawn = |card: &&Arc<str>| {
         let Some(badge) = BadgeKind::Card.id_of(card).and_then(|id| state.badges.declared.get(&id)) else { return false };
         let leaver = state.people.get(&badge.holder).filter(|holder| holder.id != person.id && !holder.is_active());
-        matches!(badge.state_at(state.clock), BadgeState::Suspended | BadgeState::Expired)
+        matches!(badge.state_at(state.time_of_day()), BadgeState::Suspended | BadgeState::Expired)
             && leaver.is_some_and(|leaver| are_namesakes(person, leaver))
     };
     let is_new = |card: &&Arc<str>| state.people.get(&person.id).is_none_or(|before| !before.cards.contains(card));
@@ -119,7 +119,7 @@ pub(super) fn check_relatives(state: &State, id: &str) -> Finding {
         Doubt::new(&other.id, text)
     };
     let with_address = sharing_a_name(&state.people, leaver).into_iter().filter(|other| other.is_active() && holds_access(state, other));
-    let holders = former_cards(state, id).iter().flat_map(|card| lookup::holders(state, card, state.clock));
+    let holders = former_cards(state, id).iter().flat_map(|card| lookup::holders(state, card, state.time_of_day()));
     let with_card = holders.filter_map(|id| state.people.get(&id)).filter(|other| other.is_active() && are_namesakes(leaver, other));
     let with_address = with_address.map(|other| doubt(other, "the same address"));
     Finding::of_doubts(with_address.chain(with_card.map(|other| doubt(other, "a card that was theirs"))))

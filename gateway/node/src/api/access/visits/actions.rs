@@ -95,7 +95,7 @@ async fn send_again(
     refusal: &str,
 ) -> Response {
     let last = visit.journey.as_ref().and_then(|journey| journey.last(kind));
-    if last.is_some_and(|last| app.group.now().since(last) < REPETITION_PAUSE_MS) {
+    if last.is_some_and(|last| app.group.time_of_day().now.since(last) < REPETITION_PAUSE_MS) {
         return Ok(Data { data: VisitChanged { id: id.to_string(), index: 0, duplicate: true, confirmed: true } });
     }
     if !is_possible(&app.visits(), &visit) {

@@ -67,7 +67,7 @@ type Repeats = Vec<(Timestamp, Timestamp)>;
 
 /// Checks a new visit and the caller's right to enter it. Changes nothing.
 pub(super) fn check(app: &App, principal: &Principal, site: &SiteId, new: &NewVisit) -> Result<(Reception, Booking, Repeats), ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let mesh = app.group.state().read();
     let may_start = may_receive(app, principal, &mesh, site)?;
     let reception = reception(&mesh, site, new.flow.as_deref())?;
@@ -166,7 +166,7 @@ pub(super) async fn walk_in(
 ) -> Result<Data<VisitChanged>, ApiError> {
     let site = booking.site.clone();
     let group = proposals::building(app, site.as_ref())?;
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let invited = {
         let mesh = app.group.state().read();
         recognition::visit_at_arrival(&mesh, &booking, now).map(|(id, visit)| (id.clone(), visit.clone()))
@@ -262,7 +262,7 @@ async fn change(app: App, principal: Principal, ChangeVisit { id, body: change }
     let id = InstanceId::new(id);
     let visit = rights::permitted(&app, &principal, &id, Rights::changes)?;
     check_revision(&visit, change.revision)?;
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let terms = {
         let mesh = app.group.state().read();
         let before = visit.terms_with(&visit.journey.as_deref().cloned().unwrap_or_default());

@@ -23,7 +23,7 @@ pub fn routes() -> Routes {
 
 async fn find(app: App, principal: Principal, ReadIdDocument { body }: ReadIdDocument) -> Result<Data<IdReading>, ApiError> {
     let (document, name) = read(&app, &app.config.site, &body.scan)?;
-    let (rights, now) = (Rights::of(&app, &principal), app.group.now());
+    let (rights, now) = (Rights::of(&app, &principal), app.group.time_of_day().now);
     let is_visitor = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| journey.kind != VisitKind::Delivery);
     let is_meant =
         |visit: &Visit| !visit.state.has_ended() && is_visitor(visit) && rights.receives(visit) && name.matches(&visit.visitor.name);
@@ -83,7 +83,7 @@ fn read(app: &App, site: &SiteId, scan: &str) -> Result<(IdDocument, document::N
 }
 
 fn today(app: &App, site: &SiteId) -> Result<Date, ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let local = local_time::of_site(&app.group.state().read(), site).rules.to_wall(now).to_iso8601();
     local.parse().map_err(|_| ApiError::internal(format!("the time at the building is not valid: {local}")))
 }

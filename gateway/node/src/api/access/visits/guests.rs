@@ -42,7 +42,7 @@ async fn sign(app: App, SignAsGuest { token, body }: SignAsGuest) -> Result<Data
 }
 
 pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
-    let (now, is_pass_revoked) = (app.group.now(), app.visits().is_pass_revoked(visit));
+    let (now, is_pass_revoked) = (app.group.time_of_day().now, app.visits().is_pass_revoked(visit));
     let view = guest_view(&app.group.state().read(), visit, &app.config.organisation, now);
     let (blocked, unconfirmed) = (app.visits().is_blocked(visit), systems::unconfirmed_doors(app, visit));
     let pass = view.pass.filter(|_| !is_pass_revoked).map(|pass| PassView { blocked, unconfirmed, ..pass });
@@ -60,7 +60,7 @@ pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
 fn emergency(app: &App, visit: &Visit) -> Option<&'static str> {
     let site = visit.site.as_ref().filter(|_| !visit.state.has_ended())?;
     {
-        let now = app.group.now();
+        let now = app.group.time_of_day().now;
         let mesh = app.group.state().read();
         if !visit.state.is_present() && !Hours::of(&mesh, visit).is_on_day_of(now) {
             return None;
@@ -79,11 +79,11 @@ pub(super) fn signature(app: &App, visit: &Visit, request: &NewVisitorSignature)
     let read = agreement.filter(|agreement| request.hash.as_ref().is_none_or(|hash| *hash == agreement.hash));
     let read = read.ok_or_else(|| refusal("name", "agreement-changed", "the agreement has changed meanwhile; read it again"))?;
     let (title, version, hash) = (read.title.into(), read.version.into(), read.hash.into());
-    Ok(Signature { title, version, hash, name, at: app.group.now(), is_on_paper: false })
+    Ok(Signature { title, version, hash, name, at: app.group.time_of_day().now, is_on_paper: false })
 }
 
 pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), ApiError> {
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let link = VisitLink::verify(token, &app.group.state().read(), now);
     let found = link.and_then(|link| app.visits().find(&link.visit).map(|visit| (link, visit)));
     let found = found.filter(|(link, visit)| link.until.is_some() || !is_readdressed(visit, link.corrections));

@@ -57,7 +57,7 @@ async fn check_in(app: App, principal: Principal, CheckInAtKiosk { body }: Check
     let all = visits_of_code(&app, &body.code);
     let open: Vec<_> = all.iter().filter(|(_, visit)| !visit.state.has_ended()).collect();
     let here = || open.iter().filter(|(_, visit)| visit.site.as_ref() == Some(&site)).map(|(id, visit)| (id, visit));
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let due = recognition::due_visit(&app.group.state().read(), here(), now);
     let (id, visit) = due.ok_or_else(|| match () {
         () if all.is_empty() => refusal("code", "code-unknown", "there is no invitation with this code"),
@@ -76,7 +76,7 @@ async fn check_in(app: App, principal: Principal, CheckInAtKiosk { body }: Check
 
 async fn register(app: App, principal: Principal, RegisterAtKiosk { body }: RegisterAtKiosk) -> Result<Data<KioskArrival>, ApiError> {
     let site = working_site(&app, &principal)?;
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let (reception, booking) = {
         let mesh = app.group.state().read();
         let reception = booking::reception(&mesh, &site, None)?;
@@ -174,6 +174,6 @@ fn arrival(app: &App, visit: InstanceId, shows_pass: bool) -> Data<KioskArrival>
     let found = app.visits().find(&visit);
     let asks_photo = found.as_ref().is_some_and(|found| photos::is_wanted(app, &visit, found));
     let corrections = found.and_then(|found| found.journey).map_or(0, |journey| journey.former.len());
-    let link = VisitLink { visit, shows_pass, until: Some(app.group.now().plus(LINK_TIME_MS)), corrections };
+    let link = VisitLink { visit, shows_pass, until: Some(app.group.time_of_day().now.plus(LINK_TIME_MS)), corrections };
     Data { data: KioskArrival { token: app.authenticator.visit_token(&link), asks_photo } }
 }

@@ -52,7 +52,7 @@ pub(super) struct Selection {
 
 pub(super) fn select(app: &App, rights: &Rights, query: &VisitQuery) -> Result<Selection, ApiError> {
     let states = query.state.as_deref().map(parse_states).transpose()?;
-    let now = app.group.now();
+    let now = app.group.time_of_day().now;
     let filter = Filter::new(&app.group.state().read(), query, now)?;
     let newest = query.returning.as_deref().map(|name| newest_of_visitors(app, rights, name));
     let found = app.visits().select(|id, visit| {

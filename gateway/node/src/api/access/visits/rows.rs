@@ -28,7 +28,7 @@ pub(in crate::api) fn for_question(app: &App, instance: &InstanceId) -> Option<V
 /// Must not be called while a state is locked.
 pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
     let register = app.visits();
-    let (now, is_pass_revoked) = (app.group.now(), register.is_pass_revoked(visit));
+    let (now, is_pass_revoked) = (app.group.time_of_day().now, register.is_pass_revoked(visit));
     let (asks_host, can_resend_pass) = (can_remind_host(&register, visit), can_resend_pass(&register, visit));
     let (blocked, unconfirmed) = (register.is_blocked(visit), systems::unconfirmed_doors(app, visit));
     let has_photo = rights.is_staff(visit) && !visit.state.has_ended() && crate::visits::Photos::new(&app.config.data).has(id, visit);

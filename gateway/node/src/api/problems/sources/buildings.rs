@@ -18,7 +18,7 @@ const NO_ZONE: ProblemKind = ProblemKind::notice("no-time-zone", Verb::Devices, 
 pub const SOURCE: Source = Source { kinds: &[NO_GATEWAY, OFFLINE, HOLIDAYS, NO_ZONE], find: Find::InMesh(find) };
 
 fn find(survey: &Survey) -> Vec<Problem> {
-    let now = survey.app.group.now();
+    let now = survey.app.group.time_of_day().now;
     let silent: BTreeSet<NodeId> = survey.gateways.iter().filter(|one| one.answer == Answer::Silent).map(|one| one.node).collect();
     let mesh = survey.app.group.state().read();
     let buildings = mesh.listed_sites().into_iter().filter(|site| !mesh.is_witness(site.as_str()));

@@ -84,7 +84,7 @@ pub(super) fn remove(feed: &Declared, context: &mut ApplyContext, id: &PersonId,
 
 /// The card of somebody else must change hands in the other system first.
 pub(super) fn may_have_card(state: &State, person: &PersonId, card: &str) -> bool {
-    BadgeKind::Card.id_of(card).is_some_and(|id| lookup::holders(state, &id, state.clock).iter().all(|holder| holder == person))
+    BadgeKind::Card.id_of(card).is_some_and(|id| lookup::holders(state, &id, state.time_of_day()).iter().all(|holder| holder == person))
 }
 
 /// A deactivation counts once: whom an operator has brought back stays, although each full run repeats it.

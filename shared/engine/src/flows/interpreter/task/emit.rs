@@ -30,7 +30,7 @@ impl Interpreter<'_, '_> {
         self.events_total += 1;
         let life_safety = cursor.plan.life_safety;
         let class = if life_safety { OutboxClass::Alarm } else { OutboxClass::State };
-        let value = event.to_value();
+        let value = crate::flows::interpreter::evaluate::event_value(self.context.state, &event);
         relay::raise(self.context, event, relay::Receivers::All(class));
         Step::Continue(cursor, NextStep::Done { value })
     }
