@@ -3,6 +3,7 @@
 
 use super::context::ApplyContext;
 use crate::legacy::v1;
+use crate::state::shared_map::SharedMap;
 use crate::state::{DedupeEntry, State};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
@@ -64,7 +65,7 @@ fn make_room(state: &mut State, now: Timestamp) {
     }
 }
 
-fn limit_kinds(keys: &mut BTreeMap<Arc<str>, DedupeEntry>) {
+fn limit_kinds(keys: &mut SharedMap<Arc<str>, DedupeEntry>) {
     if keys.len() < KEYS_LEN_MAX {
         return;
     }
@@ -99,7 +100,7 @@ pub fn insert_if_new(context: &mut ApplyContext, key: Arc<str>) -> bool {
 }
 
 /// Removes the keys that name the person. Cards wait meanwhile, so the source of many events is checked once.
-pub(crate) fn erase(keys: &mut BTreeMap<Arc<str>, DedupeEntry>, erasure: &Erasure) {
+pub(crate) fn erase(keys: &mut SharedMap<Arc<str>, DedupeEntry>, erasure: &Erasure) {
     // An id of letters only is replaced in no text, but here it costs nothing.
     let is_id = |word: &str| !erasure.is_id_shared && !word.is_empty() && word.chars().all(char::is_alphabetic) && erasure.is_id(word);
     let is_named = |text: &str| erasure.erase_text(text).is_some() || text.split([':', ' ', '/']).any(is_id);

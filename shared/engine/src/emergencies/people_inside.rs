@@ -3,6 +3,7 @@
 use crate::State;
 use crate::core::log_offset::LogOffset;
 use crate::state::presence::LastSeen;
+use crate::state::shared_map::SharedMap;
 use crate::state::visit::Visit;
 use spalla_shared::id::{CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -15,7 +16,7 @@ const RECENT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 #[derive(Default)]
 pub struct Known {
     /// The last passage of each person, at any site.
-    pub seen: BTreeMap<PersonId, LastSeen>,
+    pub seen: SharedMap<PersonId, LastSeen>,
     /// Visits at this site, by the person in `seen`.
     pub visits: BTreeMap<PersonId, Arc<Visit>>,
     /// Doors of other access control systems, which can admit a visitor who has checked out.
@@ -38,7 +39,7 @@ impl Known {
         Self::new(state, seen.into_iter().collect(), Self::visits_at(state, site, |other| other == person))
     }
 
-    fn new(state: &State, seen: BTreeMap<PersonId, LastSeen>, visits: BTreeMap<PersonId, Arc<Visit>>) -> Self {
+    fn new(state: &State, seen: SharedMap<PersonId, LastSeen>, visits: BTreeMap<PersonId, Arc<Visit>>) -> Self {
         let doors = visits.keys().filter_map(|visitor| state.devices.get(&seen.get(visitor)?.device));
         let system_doors = doors.filter(|door| door.device.connection.is_some()).map(|door| door.device.id.clone()).collect();
         Self { seen, visits, system_doors }

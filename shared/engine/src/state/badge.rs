@@ -1,11 +1,12 @@
 //! Badges, the numbers of credentials, and what keypads wait for. `people::badges` reads and changes them.
 
 use super::declared_people::DeclaredPeople;
+use super::shared_map::{SharedMap, SharedSet};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{CredentialId, DeviceId, PersonId};
 use spalla_shared::resource::{Badge, BadgeKind, Person, without_separators};
 use spalla_shared::time::Timestamp;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The secret of the mesh with which gateways hash PINs and short codes, and its destination: it never leaves a gateway.
@@ -15,8 +16,8 @@ pub const KEY_DESTINATION: &str = "gateway";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Badges {
     /// By id. Each has a `state`.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub declared: BTreeMap<Arc<str>, Badge>,
+    #[serde(default, skip_serializing_if = "SharedMap::is_empty")]
+    pub declared: SharedMap<Arc<str>, Badge>,
     /// The numbers of the credentials that flows of this group have issued.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub numbers: BTreeMap<CredentialId, IssuedNumber>,
@@ -84,7 +85,7 @@ pub struct BadgeIndex {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct MultiMap(BTreeSet<(Arc<str>, Arc<str>)>);
+pub(crate) struct MultiMap(SharedSet<(Arc<str>, Arc<str>)>);
 
 impl MultiMap {
     pub fn get<'a>(&'a self, key: &str) -> impl Iterator<Item = &'a Arc<str>> + use<'a> {

@@ -3,6 +3,7 @@
 //! Only equal people are shared, and a change replaces the person, so no group can observe another one.
 
 use super::person_names::{NameIndex, fold, has_name, is_same};
+use super::shared_map::SharedMap;
 use serde::{Deserialize, Deserializer, Serialize};
 use spalla_shared::id::{PersonId, RoleName};
 use spalla_shared::resource::Person;
@@ -20,7 +21,7 @@ static SHARED: Mutex<Shared> = Mutex::new(Shared { people: BTreeMap::new(), swee
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
 pub struct DeclaredPeople {
-    by_id: BTreeMap<PersonId, Arc<Person>>,
+    by_id: SharedMap<PersonId, Arc<Person>>,
     #[serde(skip)]
     names: NameIndex,
     /// How often each entry occurs in the roles of active people.
@@ -105,6 +106,19 @@ impl DeclaredPeople {
         PersonId: Borrow<Q>,
     {
         self.by_id.range(ids).map(|(id, person)| (id, &**person))
+    }
+
+    /// The people whom `other` lacks or may have differently. Groups share equal people, so this compares only addresses for most.
+    pub(crate) fn unshared_with<'a>(&'a self, other: &Self) -> impl Iterator<Item = &'a Person> + use<'a> {
+        let mut others = other.by_id.iter().peekable();
+        let mut unshared = Vec::new();
+        for (id, person) in &self.by_id {
+            while others.next_if(|(other_id, other)| !Arc::ptr_eq(other, person) && *other_id < id).is_some() {}
+            if others.next_if(|(_, other)| Arc::ptr_eq(other, person)).is_none() {
+                unshared.push(&**person);
+            }
+        }
+        unshared.into_iter()
     }
 
     pub fn insert(&mut self, id: PersonId, person: Person) {

@@ -7,6 +7,7 @@ use super::credential::Credential;
 use super::effect::Owner;
 use super::instance::Instance;
 use super::listener_index::ListenerIndex;
+use super::shared_map::SharedSet;
 use super::visit_index::VisitIndex;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{CredentialId, DeviceId, EffectId, GrantId, InstanceId, WorkItemId};
@@ -18,11 +19,11 @@ type FlowName = (Arc<str>, Arc<str>);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Index {
-    owned: BTreeSet<(InstanceId, OwnedItem)>,
+    owned: SharedSet<(InstanceId, OwnedItem)>,
     /// Grants by credential.
-    grants: BTreeSet<(CredentialId, GrantId)>,
+    grants: SharedSet<(CredentialId, GrantId)>,
     /// Credentials of the kind `card`, by holder.
-    cards: BTreeSet<(Arc<str>, CredentialId)>,
+    cards: SharedSet<(Arc<str>, CredentialId)>,
     /// Entries of `DeviceCommandState::recent` that have waiters.
     shared_commands: BTreeSet<(DeviceId, Arc<str>)>,
     /// Running instances of flows with a `spalla/singleton`, by its value.

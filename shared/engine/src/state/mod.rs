@@ -53,6 +53,7 @@ pub mod retention;
 pub mod roster;
 pub mod secret;
 mod settings;
+pub mod shared_map;
 pub mod staged_deploy;
 pub mod suspect;
 mod timer;
@@ -103,6 +104,7 @@ use retention::Retention;
 use roster::Roster;
 use secret::Secrets;
 use serde::{Deserialize, Serialize};
+use shared_map::{SharedMap, SharedSet};
 use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::device::Profile;
 use spalla_shared::envelope::{self, DecodeError};
@@ -171,7 +173,7 @@ pub struct State {
     #[serde(skip)]
     pub(crate) index: Index,
     pub profiles: BTreeMap<Arc<str>, Arc<Profile>>,
-    pub devices: BTreeMap<DeviceId, DeviceState>,
+    pub devices: SharedMap<DeviceId, DeviceState>,
     pub areas: BTreeMap<AreaName, Area>,
     pub people: DeclaredPeople,
     /// The sources of the fields of people, and who has left.
@@ -229,12 +231,12 @@ pub struct State {
     pub raised_problems: BTreeMap<String, spalla_shared::health::Problem>,
     pub pools: BTreeMap<Arc<str>, PoolState>,
 
-    pub instances: BTreeMap<InstanceId, Arc<Instance>>,
+    pub instances: SharedMap<InstanceId, Arc<Instance>>,
     /// Open effects: without a result, and not past their deadline.
     pub effects: BTreeMap<EffectId, Effect>,
     #[serde(default, skip_serializing_if = "CallState::is_empty")]
     pub calls: CallState,
-    pub timers: BTreeSet<Timer>,
+    pub timers: SharedSet<Timer>,
     pub work_items: BTreeMap<WorkItemId, WorkItem>,
     #[serde(default, skip_serializing_if = "ApprovalUses::is_empty")]
     pub approval_uses: ApprovalUses,
@@ -253,8 +255,8 @@ pub struct State {
     /// The roll call after an evacuation. The mesh group has only the outcomes of its evacuation messages.
     #[serde(default, skip_serializing_if = "RollCall::is_unused")]
     pub roll_call: RollCall,
-    pub credentials: BTreeMap<CredentialId, Credential>,
-    pub grants: BTreeMap<GrantId, Grant>,
+    pub credentials: SharedMap<CredentialId, Credential>,
+    pub grants: SharedMap<GrantId, Grant>,
     #[serde(default, skip_serializing_if = "Badges::is_empty")]
     pub badges: Badges,
     /// State of device commands: calls to device groups, holds, and recent commands.
@@ -266,7 +268,7 @@ pub struct State {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub site_lockdowns: BTreeMap<SiteId, Lockdowns>,
     /// The last passage of each person, by credential holder.
-    pub presence: BTreeMap<PersonId, LastSeen>,
+    pub presence: SharedMap<PersonId, LastSeen>,
     /// When the last alarm was raised because `presence` is full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presence_full_at: Option<Timestamp>,
@@ -302,13 +304,13 @@ pub struct State {
     /// Events that arrived before a task listened for them.
     pub early_events: Vec<EarlyEvent>,
     /// By deduplication key: `start:…`, `event:source␟id`, `work:…`.
-    pub dedupe_entries: BTreeMap<Arc<str>, DedupeEntry>,
+    pub dedupe_entries: SharedMap<Arc<str>, DedupeEntry>,
 
     pub outbox: Outbox,
     pub audit: AuditChain,
     /// People who were erased, by pseudonym. Gateways erase them from their files, and from restored backups.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub erasures: BTreeMap<Arc<str>, Erasure>,
+    #[serde(default, skip_serializing_if = "SharedMap::is_empty")]
+    pub erasures: SharedMap<Arc<str>, Erasure>,
     #[serde(default, skip_serializing_if = "Retention::is_empty")]
     pub retention: Retention,
     pub counters: Counters,
@@ -433,7 +435,7 @@ impl State {
             interests: Arc::default(),
             index: Index::default(),
             profiles: BTreeMap::new(),
-            devices: BTreeMap::new(),
+            devices: SharedMap::new(),
             areas: BTreeMap::new(),
             people: DeclaredPeople::default(),
             provenance: Provenance::default(),
@@ -455,10 +457,10 @@ impl State {
             connection_alarms: Vec::new(),
             raised_problems: BTreeMap::new(),
             pools: BTreeMap::new(),
-            instances: BTreeMap::new(),
+            instances: SharedMap::new(),
             effects: BTreeMap::new(),
             calls: CallState::default(),
-            timers: BTreeSet::new(),
+            timers: SharedSet::new(),
             work_items: BTreeMap::new(),
             approval_uses: ApprovalUses::default(),
             visits: VisitMap::default(),
@@ -466,13 +468,13 @@ impl State {
             lost_visits: BTreeSet::new(),
             watch_list: BTreeMap::new(),
             roll_call: RollCall::default(),
-            credentials: BTreeMap::new(),
-            grants: BTreeMap::new(),
+            credentials: SharedMap::new(),
+            grants: SharedMap::new(),
             badges: Badges::default(),
             device_commands: DeviceCommandState::default(),
             door_modes: DoorModeState::default(),
             site_lockdowns: BTreeMap::new(),
-            presence: BTreeMap::new(),
+            presence: SharedMap::new(),
             presence_full_at: None,
             anti_passback: AntiPassbackState::default(),
             admissions: Admissions::default(),
@@ -486,10 +488,10 @@ impl State {
             listeners: BTreeMap::new(),
             partial_matches: BTreeMap::new(),
             early_events: Vec::new(),
-            dedupe_entries: BTreeMap::new(),
+            dedupe_entries: SharedMap::new(),
             outbox: Outbox::default(),
             audit: AuditChain::default(),
-            erasures: BTreeMap::new(),
+            erasures: SharedMap::new(),
             retention: Retention::default(),
             counters: Counters::default(),
             changes: Changes::default(),
@@ -557,7 +559,7 @@ impl State {
         envelope::decode(bytes)
     }
 
-    /// A copy of the state as it is now. It shares all large values with the original.
+    /// A copy of the state as it is now. It shares with the original each collection that grows with a company, see [`shared_map`].
     pub fn snapshot(&self) -> Self {
         self.clone()
     }

@@ -1,13 +1,13 @@
 //! The names by which other systems know a person: the id in any case, the user name at the identity provider, and the e-mail address.
 
+use super::shared_map::SharedSet;
 use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
-use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Ids by a hash of their other names. Somebody whose only name is their id in lower case takes no room here.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NameIndex(BTreeSet<(u64, PersonId)>);
+pub(super) struct NameIndex(SharedSet<(u64, PersonId)>);
 
 impl NameIndex {
     pub fn add(&mut self, person: &Person) {

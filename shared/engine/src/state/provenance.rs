@@ -5,6 +5,7 @@ pub mod planning;
 use super::State;
 use super::feed::FeedKey;
 use super::person_field::Field;
+use super::shared_map::SharedMap;
 use planning::Planning;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -21,9 +22,9 @@ pub const ABSENT_MAX: usize = 200_000;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Provenance {
     /// By id. Used in the mesh group only.
-    pub people: BTreeMap<PersonId, Arc<PersonSources>>,
+    pub people: SharedMap<PersonId, Arc<PersonSources>>,
     /// By a digest of the id, so that no name remains of a deleted person.
-    absent: BTreeMap<u64, Absent>,
+    absent: SharedMap<u64, Absent>,
     /// By the name of their role.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<RoleName, ProvidedGroup>,
@@ -191,8 +192,8 @@ impl Provenance {
             ranked.sort_unstable();
             ranked.iter().take(ABSENT_MAX / 10).for_each(|(.., key)| drop(self.absent.remove(key)));
         }
-        let absent = self.absent.entry(digest).or_default();
-        *absent = Absent { index, was_declared: absent.was_declared || was_declared, departures };
+        let was_declared = was_declared || self.absent.get(&digest).is_some_and(|absent| absent.was_declared);
+        self.absent.insert(digest, Absent { index, was_declared, departures });
     }
 
     pub(crate) fn has_absent(&self) -> bool {
