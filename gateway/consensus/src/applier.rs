@@ -1,8 +1,9 @@
 //! Applies committed entries to the state of one group, and passes their records on.
 
-use crate::bulk_changes::{BulkChanges, is_large_deploy};
+use crate::bulk_changes::{BulkChanges, can_take_long};
 use crate::halt::{Halt, StoredGroup, panic_message};
 use crate::log_store::payload_len;
+use crate::shared_state::SharedState;
 use crate::span::SpanContext;
 use crate::storage::EncodedSnapshot;
 use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, SnapshotMeta, decode_meta, index_of};
@@ -71,11 +72,11 @@ impl RecordSink for NullSink {
 
 /// The applied state of one group, shared by all threads. Only the [`Applier`] changes it.
 pub struct StateView {
-    pub state: RwLock<State>,
-    /// The log position of `state`. Locked while an entry is applied; lock it before `state`.
+    pub state: SharedState,
+    /// The log position of `state`. It changes while a version of the state is published.
     position: Mutex<SnapshotMeta>,
     applied: watch::Sender<u64>,
-    /// The gateways that any applied membership has named. Unlike `position`, it can be read while `state` is locked.
+    /// The gateways that any applied membership has named.
     seen_members: RwLock<BTreeSet<u64>>,
     /// The state's clock, advanced between two entries.
     pub clock: MonotonicClock,
@@ -155,8 +156,8 @@ impl StateView {
 
     /// What `read` returns for the state, with the state's position in the log.
     pub fn read_with_position<T>(&self, read: impl FnOnce(&State) -> T) -> (SnapshotMeta, T) {
-        let position = self.position.lock();
-        (position.clone(), read(&self.state.read()))
+        let (state, position) = self.state.read_with(|| self.position());
+        (position, read(&state))
     }
 
     /// A copy of the state, with its position in the log. Cheap: copies share all large values.
@@ -179,7 +180,7 @@ pub struct Applier {
 impl Applier {
     pub fn new(group: GroupId, engine: Engine, sink: Arc<dyn RecordSink>) -> Self {
         let view = StateView {
-            state: RwLock::new(State::new(group.clone())),
+            state: SharedState::new(State::new(group.clone())),
             position: Mutex::new(SnapshotMeta { last_log_id: None, last_membership: Membership::default() }),
             applied: watch::Sender::new(0),
             seen_members: RwLock::default(),
@@ -270,43 +271,32 @@ impl Applier {
     fn apply_decoded(&self, entry: DecodedEntry, respond: impl FnOnce(ApplyResponse)) -> Result<(), String> {
         let DecodedEntry { log_id, len, payload } = entry;
         let index = log_id.index;
-        // Declared before the locks, so that the replaced state is freed after them.
-        let mut prepared = self.apply_to_copy(index, &payload);
-        let mut position = self.view.position.lock();
         let (response, records) = match payload {
-            Payload::Blank => Default::default(),
+            Payload::Blank => {
+                self.view.position.lock().last_log_id = Some(log_id);
+                Default::default()
+            }
             Payload::Membership(membership) => {
                 self.view.note_members(&membership);
+                let mut position = self.view.position.lock();
                 position.last_membership = membership;
+                position.last_log_id = Some(log_id);
                 Default::default()
             }
             Payload::Command(at, command) => {
                 let entry = Entry { index, at, command: self.replace_skipped(index, command) };
-                let mut state = self.view.state.write();
-                self.check_not_applied(&state, &entry)?;
-                let applied = match prepared.as_mut().and_then(|prepared| prepared.exchange(&mut state)) {
-                    Some(applied) => Ok(applied),
-                    None => catch_unwind(AssertUnwindSafe(|| (self.engine.apply)(&mut state, &entry))),
-                };
-                let applied = match applied {
-                    Ok(applied) => applied,
-                    // `apply` must not panic. The state is partly changed; no reader sees it before it is replaced.
-                    Err(panic) => {
-                        let halt = Halt { index, reason: panic_message(&*panic), suspect: find_suspect(&state, &entry.command) };
-                        self.reload(&mut state, index).map_err(|reason| {
-                            format!("applying log entry {index} panicked ({}), and the state cannot be loaded again: {reason}", halt.reason)
-                        })?;
-                        self.halt_at(halt);
-                        return Ok(());
+                let advance = |result: &Result<Option<ApplyOutput>, String>| {
+                    if matches!(result, Ok(Some(_))) {
+                        self.view.position.lock().last_log_id = Some(log_id);
                     }
                 };
-                self.view.clock.observe(state.log_time(), Instant::now());
-                state.check_supported(self.engine.supported_semantics).map_err(|reason| format!("log entry {index}: {reason}"))?;
+                let is_brief = !can_take_long(&entry.command);
+                let Some(applied) = self.view.state.change(is_brief, |state| self.apply_command(state, &entry), advance)? else {
+                    return Ok(());
+                };
                 (ApplyResponse(Some((at, applied.reply))), applied.records)
             }
         };
-        position.last_log_id = Some(log_id);
-        drop(position);
         self.view.log_len.fetch_add(len, Ordering::Relaxed);
         self.view.bulk_changes.note_entry(records.iter().filter(|record| matches!(record.body, RecordBody::Audit(_))).count());
         // Also without records: the history keeps track of the newest index. Whoever sees that index can read the records.
@@ -320,18 +310,25 @@ impl Applier {
         Ok(())
     }
 
-    /// A large deploy takes long, and every card at a door reads the state. So it is applied to a copy, without a lock.
-    /// `None`: it is another entry, or it panics.
-    fn apply_to_copy(&self, index: u64, payload: &Payload) -> Option<Prepared> {
-        let Payload::Command(at, command) = payload else { return None };
-        if !is_large_deploy(&self.view.state.read(), command) {
-            return None;
-        }
-        let entry = Entry { index, at: *at, command: self.replace_skipped(index, command.clone()) };
-        let mut state = self.view.state.read().snapshot();
-        let base = state.applied_index();
-        let output = catch_unwind(AssertUnwindSafe(|| (self.engine.apply)(&mut state, &entry))).ok()?;
-        Some(Prepared { base, state, output: Some(output) })
+    /// `None`: the entry has panicked, and the group is halted before it.
+    fn apply_command(&self, state: &mut State, entry: &Entry) -> Result<Option<ApplyOutput>, String> {
+        let index = entry.index;
+        self.check_not_applied(state, entry)?;
+        let applied = match catch_unwind(AssertUnwindSafe(|| (self.engine.apply)(&mut *state, entry))) {
+            Ok(applied) => applied,
+            // `apply` must not panic. The state is partly changed; no reader sees it before it is replaced.
+            Err(panic) => {
+                let halt = Halt { index, reason: panic_message(&*panic), suspect: find_suspect(state, &entry.command) };
+                self.reload(state, index).map_err(|reason| {
+                    format!("applying log entry {index} panicked ({}), and the state cannot be loaded again: {reason}", halt.reason)
+                })?;
+                self.halt_at(halt);
+                return Ok(None);
+            }
+        };
+        self.view.clock.observe(state.log_time(), Instant::now());
+        state.check_supported(self.engine.supported_semantics).map_err(|reason| format!("log entry {index}: {reason}"))?;
+        Ok(Some(applied))
     }
 
     fn replace_skipped(&self, index: u64, command: Command) -> Command {
@@ -434,13 +431,10 @@ impl Applier {
         let state = self.decode_state(snapshot)?;
         // Before the state becomes visible, and so before any record of a later entry.
         self.sink.snapshot_installed(&self.group, index_of(meta), state.audit_chain(), state.start_of_incarnation());
-        let mut position = self.view.position.lock();
         self.view.clock.observe(state.log_time(), Instant::now());
-        *self.view.state.write() = state;
-        *position = meta.clone();
+        self.view.state.replace(state, || *self.view.position.lock() = meta.clone());
         self.view.note_members(&meta.last_membership);
         *self.view.halt.write() = None;
-        drop(position);
         self.view.note_snapshot();
         self.view.applied.send_replace(index_of(meta));
         Ok(())
@@ -460,22 +454,6 @@ enum Payload {
     Blank,
     Membership(Membership),
     Command(Timestamp, Command),
-}
-
-/// A copy of the state at entry `base`, with the next entry applied.
-struct Prepared {
-    base: u64,
-    state: State,
-    output: Option<ApplyOutput>,
-}
-
-impl Prepared {
-    /// Puts the copy in the place of `state`, unless that has changed meanwhile.
-    fn exchange(&mut self, state: &mut State) -> Option<ApplyOutput> {
-        let output = self.output.take().filter(|_| state.applied_index() == self.base)?;
-        std::mem::swap(state, &mut self.state);
-        Some(output)
-    }
 }
 
 impl DecodedEntry {

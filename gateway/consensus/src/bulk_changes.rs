@@ -2,7 +2,7 @@
 //! would repeat that while the doors wait.
 
 use parking_lot::Mutex;
-use spalla_engine::command::{StagedCommand, WorkItemAction};
+use spalla_engine::command::{SiteCommand, StagedCommand, WorkItemAction};
 use spalla_engine::declare::deploy::ENTRY_RESOURCES_MAX;
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::{Command, State};
@@ -35,6 +35,26 @@ impl BulkChanges {
     pub fn is_snapshot_due(&self, now: Instant) -> bool {
         self.0.lock().is_some_and(|(total, last_at)| total >= TOTAL_RECORDS_MIN && now >= last_at + QUIET_TIME)
     }
+}
+
+/// Whether applying `command` can take a time that grows with the company. These commands are rare enough to get a copy of the state each.
+pub fn can_take_long(command: &Command) -> bool {
+    matches!(
+        command.without_plan(),
+        Command::Deploy { .. }
+            | Command::Staged(StagedCommand::Commit { .. })
+            | Command::Delete { .. }
+            | Command::Change(_)
+            | Command::WorkItem { action: WorkItemAction::DecideChange { .. }, .. }
+            | Command::People { .. }
+            | Command::GroupMembers { .. }
+            | Command::Feed(_)
+            | Command::ReviewLeavers
+            | Command::Erase { .. }
+            | Command::Sweep
+            | Command::EnableSemantics { .. }
+            | Command::Site(SiteCommand::Mirror { .. })
+    )
 }
 
 /// Whether `command` can declare more resources than one entry holds.

@@ -2,11 +2,11 @@
 
 use crate::agreed_clock::TimeOfDay;
 use crate::halt::Halt;
+use crate::shared_state::SharedState;
 use crate::span::SpanContext;
 use async_trait::async_trait;
-use parking_lot::RwLock;
 use spalla_broker::clock::wall_now;
-use spalla_engine::{Command, Reply, State};
+use spalla_engine::{Command, Reply};
 use spalla_shared::error_code::{Coded, ErrorCode};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId};
@@ -30,8 +30,8 @@ pub trait Group: Send + Sync + 'static {
     /// within [`PROPOSE_TIMEOUT`]. If the outcome is unknown by then, it returns [`ProposeError::Unknown`], and the caller repeats the
     /// command with the same key. A command that needs a [plan](spalla_engine::planner) can take longer: it waits for other such commands.
     async fn propose(&self, command: Command) -> Result<Receipt, ProposeError>;
-    /// The applied state. Hold the lock briefly, and never across an await.
-    fn state(&self) -> &RwLock<State>;
+    /// The applied state.
+    fn state(&self) -> &SharedState;
     /// The group's current time; on the leader, the time it stamps commands with. Never before the newest log time, which also advances when
     /// the wall clock shows an earlier time, so that timers fire and deadlines pass whatever the machines' clocks do.
     fn now(&self) -> Timestamp {

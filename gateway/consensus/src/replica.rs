@@ -9,6 +9,7 @@ use crate::halt::Halt;
 use crate::learner_pace::LearnerPace;
 use crate::peers::Peers;
 use crate::planning::{self, PlanningGroup};
+use crate::shared_state::SharedState;
 use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::span::{Span, SpanContext};
 use crate::state_machine::{ApplyPauser, StateMachine};
@@ -19,11 +20,11 @@ use async_trait::async_trait;
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{RaftMetrics, ServerState};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use spalla_broker::rpc::RpcError;
+use spalla_engine::Command;
 use spalla_engine::core::semantics;
-use spalla_engine::{Command, State};
 use spalla_shared::device::OPENING_EXPIRY_MAX_MS;
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{GroupId, NodeId};
@@ -378,7 +379,7 @@ impl Group for Replica {
         self.view.span_of(index)
     }
 
-    fn state(&self) -> &RwLock<State> {
+    fn state(&self) -> &SharedState {
         &self.view.state
     }
 

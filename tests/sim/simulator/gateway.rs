@@ -12,10 +12,10 @@ use openraft::errors::{ClientWriteError, RaftError};
 use openraft::rt::{WatchReceiver, watch};
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::{BasicNode, RaftMetrics, ServerState};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 use spalla_consensus::parts::{Applier, LogStore, Proposal, RawBytes, StateView, index_of};
-use spalla_consensus::{Engine, NullSink, ProposeError, Receipt, Tuning};
-use spalla_engine::{Command, State};
+use spalla_consensus::{Engine, NullSink, ProposeError, Receipt, SharedState, Tuning};
+use spalla_engine::Command;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
@@ -92,7 +92,7 @@ impl SimGateway {
         (metrics.state == ServerState::Leader && quorum_age < self.group.tuning.election_min).then_some(metrics.current_term)
     }
 
-    pub fn state(&self) -> &RwLock<State> {
+    pub fn state(&self) -> &SharedState {
         &self.view.state
     }
 

@@ -3,11 +3,11 @@
 use super::connection::{Activity, Connections, RemoteGateways, SendRequest};
 use crate::devices::mqtt::Sessions;
 use async_trait::async_trait;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::DeliverError;
-use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt};
+use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt, SharedState};
 use spalla_engine::command::Accepted;
 use spalla_engine::planner::{self, Attempt};
 use spalla_engine::state::{Attachment, DeviceState, Node};
@@ -34,7 +34,7 @@ pub const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 /// A group with one voter and no storage. Commands are applied by the real engine.
 pub struct LocalGroup {
     id: GroupId,
-    state: RwLock<State>,
+    state: SharedState,
     applied: watch::Sender<u64>,
     leadership: watch::Sender<Leadership>,
     /// While set, every proposal fails with this error.
@@ -72,7 +72,7 @@ impl LocalGroup {
         }
         Arc::new(Self {
             id,
-            state: RwLock::new(state),
+            state: SharedState::new(state),
             applied: watch::Sender::new(0),
             leadership: watch::Sender::new(Leadership { leader: Some(NODE), is_self: true, term: 1 }),
             failing: Mutex::default(),
@@ -190,7 +190,7 @@ impl Group for LocalGroup {
         }
         Ok(receipt)
     }
-    fn state(&self) -> &RwLock<State> {
+    fn state(&self) -> &SharedState {
         &self.state
     }
     fn applied(&self) -> watch::Receiver<u64> {

@@ -140,6 +140,7 @@ async fn metrics(app: App, _: ShowMetrics) -> Result<Raw, ApiError> {
     metrics.extend(metrics_of_mesh(&app.group.state().read()));
     metrics.extend(metrics_of_openings(&app));
     metrics.extend(metrics_of_relay(&app));
+    metrics.extend(metrics_of_locks(&app));
     metrics.extend(app.gauges.read());
     let mut registry = metric::registry(metrics);
     app.gauges.register_others(&mut registry);
@@ -162,6 +163,18 @@ fn metrics_of_openings(app: &App) -> [Metric; 2] {
             unknown,
             "Openings in the mesh and at the site of this gateway whose door did not report a result.",
         ),
+    ]
+}
+
+fn metrics_of_locks(app: &App) -> [Metric; 2] {
+    let longest = |is_site: bool| {
+        let groups = app.local_groups().into_iter().filter(|group| group.id().site().is_some() == is_site);
+        let longest = groups.map(|group| group.state().longest_lock()).max().unwrap_or_default();
+        u64::try_from(longest.as_micros()).unwrap_or(u64::MAX)
+    };
+    [
+        Metric::new("mesh_lock_longest_microseconds", longest(false), "Longest time that an entry has locked the state of the mesh group."),
+        Metric::new("site_lock_longest_microseconds", longest(true), "The same for the site groups that have a replica at this gateway."),
     ]
 }
 

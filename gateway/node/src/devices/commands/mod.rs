@@ -4,9 +4,8 @@
 pub mod acks;
 
 use super::directory::claimant;
-use parking_lot::RwLock;
+use spalla_consensus::SharedState;
 use spalla_drivers::{Driver, Link};
-use spalla_engine::State;
 use spalla_shared::id::DeviceId;
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ pub struct Links {
 
 impl Links {
     /// The link of the driver that the device belongs to according to `state`.
-    pub fn of(&self, device: &DeviceId, state: &RwLock<State>) -> &dyn Link {
+    pub fn of(&self, device: &DeviceId, state: &SharedState) -> &dyn Link {
         if self.registered.is_empty() {
             return &*self.default;
         }

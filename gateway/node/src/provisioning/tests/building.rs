@@ -5,8 +5,8 @@ use crate::mesh::secrets::badge_key::Secret;
 use crate::provisioning::survey::{Groups, Survey};
 use crate::provisioning::{Outside, run};
 use async_trait::async_trait;
-use parking_lot::{Mutex, MutexGuard, RwLock};
-use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt};
+use parking_lot::{Mutex, MutexGuard};
+use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt, SharedState};
 use spalla_engine::command::{FlowSelector, LedgerCommand};
 use spalla_engine::declare::validation;
 use spalla_engine::provisioning::standing::{Phase, Standing};
@@ -47,7 +47,7 @@ pub struct Building {
 
 pub struct Log {
     id: GroupId,
-    state: RwLock<State>,
+    state: SharedState,
     applied: watch::Sender<u64>,
     pub leadership: watch::Sender<Leadership>,
     pub is_behind: Mutex<bool>,
@@ -154,7 +154,7 @@ impl Log {
         let leadership = watch::Sender::new(Leadership { leader: Some(NodeId(1)), is_self: true, term: 1 });
         Arc::new(Self {
             id,
-            state: state.into(),
+            state: SharedState::new(state),
             applied: watch::Sender::new(0),
             leadership,
             is_behind: Mutex::default(),
@@ -225,7 +225,7 @@ impl Group for Log {
     async fn propose(&self, command: Command) -> Result<Receipt, ProposeError> {
         Ok(self.commit(command))
     }
-    fn state(&self) -> &RwLock<State> {
+    fn state(&self) -> &SharedState {
         &self.state
     }
     fn now(&self) -> Timestamp {

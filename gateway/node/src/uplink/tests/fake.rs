@@ -4,9 +4,9 @@
 use super::{namespace, now};
 use crate::uplink::{CloudLink, LinkError, LinkEvent};
 use async_trait::async_trait;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
 use spalla_broker::message::Message;
-use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt};
+use spalla_consensus::{Group, Leadership, Member, ProposeError, Receipt, SharedState};
 use spalla_engine::mesh::uplink;
 use spalla_engine::{Accepted, ApplyContext, Command, Reply, State};
 use spalla_shared::cloud_messages::{EventBatch, OutboxClass};
@@ -23,13 +23,13 @@ use tokio::sync::{Notify, mpsc, watch};
 
 /// The applied log that all gateways of a test share.
 pub struct Log {
-    pub state: RwLock<State>,
+    pub state: SharedState,
     pub applied: watch::Sender<u64>,
 }
 
 impl Log {
     pub fn new() -> Arc<Self> {
-        Arc::new(Self { state: RwLock::new(State::new(GroupId::mesh())), applied: watch::Sender::new(0) })
+        Arc::new(Self { state: SharedState::new(State::new(GroupId::mesh())), applied: watch::Sender::new(0) })
     }
 
     pub fn push(&self, class: OutboxClass) {
@@ -89,7 +89,7 @@ impl Group for SharedGroup {
         });
         Ok(Receipt { index, at, reply })
     }
-    fn state(&self) -> &RwLock<State> {
+    fn state(&self) -> &SharedState {
         &self.log.state
     }
     fn applied(&self) -> watch::Receiver<u64> {

@@ -1,7 +1,6 @@
 //! The library has a newer version of a flow, profile or connector that the mesh uses, and no one has decided about it.
 
 use crate::api::problems::source::{Find, Source, Survey};
-use parking_lot::RwLock;
 use spalla_engine::State;
 use spalla_library::{Item, Kind};
 use spalla_shared::health::{Problem, ProblemKind};
@@ -15,18 +14,15 @@ const CONNECTOR: ProblemKind = ProblemKind::warning("newer-connector", Verb::Con
 pub const SOURCE: Source = Source { kinds: &[FLOW, PROFILE, CONNECTOR], find: Find::InMesh(find) };
 
 fn find(survey: &Survey) -> Vec<Problem> {
-    find_undecided(survey.app.group.state())
+    find_undecided(&survey.app.group.state().read())
 }
 
-fn find_undecided(mesh: &RwLock<State>) -> Vec<Problem> {
+fn find_undecided(mesh: &State) -> Vec<Problem> {
     let mut found = Vec::new();
     for item in spalla_library::items() {
-        let Some(deployed) = item.deployed_version(&mesh.read()) else { continue };
-        // The first use parses the file, which must not keep the state locked.
-        let version = item.version();
-        let state = mesh.read();
-        if item.is_newer(&state) && !item.is_declined(&state) {
-            found.push(describe(item).with("old", deployed).with("new", version));
+        let Some(deployed) = item.deployed_version(mesh) else { continue };
+        if item.is_newer(mesh) && !item.is_declined(mesh) {
+            found.push(describe(item).with("old", deployed).with("new", item.version()));
         }
     }
     found
@@ -73,7 +69,8 @@ mod tests {
             for is_declined in [false, true] {
                 let mesh = LocalGroup::new(1, &[]);
                 mesh.change(|state| state.semantics = spalla_shared::semantics::VERSION);
-                let listed = || find_undecided(mesh.state()).iter().map(|one| format!("{} {}", one.kind, one.subject)).collect::<Vec<_>>();
+                let listed =
+                    || find_undecided(&mesh.state().read()).iter().map(|one| format!("{} {}", one.kind, one.subject)).collect::<Vec<_>>();
                 let decline = |version: &str| Command::DeclineVersion {
                     name: item.name.as_str().into(),
                     version: version.into(),
