@@ -107,7 +107,11 @@ impl Client {
             // Also works on a machine without any certificates, such as a minimal container.
             http = http.tls_certs_only([]);
         }
-        if let Some(ca) = &connection.api_ca {
+        // No certificate names 0.0.0.0. The connection stays on this machine, like that to an API without TLS.
+        let is_this_machine = connection.api.is_none() && config.as_ref().is_some_and(|config| config.api.listen.ip().is_unspecified());
+        if is_this_machine {
+            http = http.no_proxy().redirect(reqwest::redirect::Policy::none()).tls_danger_accept_invalid_certs(true);
+        } else if let Some(ca) = &connection.api_ca {
             let pem = std::fs::read(ca).with_context(|| format!("--api-ca {}", ca.display()))?;
             let certificate = reqwest::Certificate::from_pem(&pem).with_context(|| format!("--api-ca {}", ca.display()))?;
             http = http.tls_certs_merge([certificate]);
