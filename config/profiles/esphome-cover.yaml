@@ -1,4 +1,5 @@
 # A gate or a garage door of an ESPHome device, without Home Assistant discovery. A door that stands half open is `open`.
+# In a building whose address moves between gateways, set `keepalive: 5s` under `mqtt`.
 kind: profile
 name: esphome-cover
 version: 2

@@ -1,4 +1,5 @@
 # A lock of an ESPHome device, without Home Assistant discovery.
+# In a building whose address moves between gateways, set `keepalive: 5s` under `mqtt`.
 kind: profile
 name: esphome-lock
 version: 2

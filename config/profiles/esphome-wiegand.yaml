@@ -3,6 +3,7 @@
 # - in `on_raw` of `wiegand`: `bits`, the variable `value` as hexadecimal text, and `length`, the variable `bits`;
 # - in `on_result` of a `key_collector` with the reader as its source: `pin`, the variable `x`;
 # - in both: `id`, a random number.
+# In a building whose address moves between gateways, set `keepalive: 5s` under `mqtt`.
 kind: profile
 name: esphome-wiegand
 version: 1

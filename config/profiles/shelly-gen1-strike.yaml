@@ -1,5 +1,6 @@
 # A door strike on a first-generation Shelly relay, with a door contact on its input. Settings on the device: MQTT, and "Auto off" of the relay
 # with the opening time: this firmware cannot limit an opening in the command.
+# In a building whose address moves between gateways, set `mqtt_keep_alive` to 5 under /settings.
 kind: profile
 name: shelly-gen1-strike
 version: 2

@@ -1,5 +1,6 @@
 # A PN532 (13.56 MHz) or RDM6300 (125 kHz) reader on a Tasmota device. It reports the serial number of a card, in hexadecimal. The key `opens`
 # of the device names the door. Settings on the device: FullTopic %prefix%/%topic%/, Topic as in `topic`, and SensorRetain 0.
+# In a building whose address moves between gateways, enter MqttKeepAlive 5.
 kind: profile
 name: tasmota-rfid
 version: 1

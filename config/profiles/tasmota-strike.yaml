@@ -2,6 +2,7 @@
 # Settings on the device: FullTopic %prefix%/%topic%/, Topic as in `topic`, SetOption0 0 and PowerOnState 0. There must be no retained
 # `cmnd` message, because a retained power message takes precedence over PowerOnState. Detach buttons and switches from the
 # relay (SetOption73 1, SetOption114 1), and protect the web page with a password.
+# In a building whose address moves between gateways, enter MqttKeepAlive 5.
 kind: profile
 name: tasmota-strike
 version: 2

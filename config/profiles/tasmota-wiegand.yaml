@@ -2,6 +2,7 @@
 # Settings on the device: FullTopic %prefix%/%topic%/, Topic as in `topic`, SensorRetain 0, and the defaults SetOption123 0 (decimal numbers)
 # and SetOption124 0 (keys are collected until # or *). Tasmota checks and removes the parity of 24, 26, 32 and 34 bits, and reports the rest
 # as one number. It also reports a PIN as a number: a PIN must not begin with 0, and can have nine digits at most.
+# In a building whose address moves between gateways, enter MqttKeepAlive 5.
 kind: profile
 name: tasmota-wiegand
 version: 1

@@ -1,4 +1,5 @@
 # The login of a Zigbee2MQTT service. Its Zigbee devices connect through it: each is declared with this device as its `bridge`.
+# In a building whose address moves between gateways, set `keepalive: 5` under `mqtt`.
 kind: profile
 name: zigbee2mqtt-bridge
 version: 1

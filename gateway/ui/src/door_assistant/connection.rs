@@ -25,6 +25,14 @@ use std::collections::BTreeMap;
 /// Readers of one door that the page shows.
 const READERS_MAX: usize = 8;
 
+/// By the start of the name of a profile: what sets the MQTT keep-alive to 5 seconds, as the vendor documents it.
+const KEEP_ALIVE_SETTINGS: [(&str, &str); 4] = [
+    ("esphome-", "mqtt: { keepalive: 5s }"),
+    ("shelly-gen1-", "/settings?mqtt_keep_alive=5"),
+    ("tasmota-", "MqttKeepAlive 5"),
+    ("zigbee2mqtt-", "mqtt: { keepalive: 5 }"),
+];
+
 /// Site and name.
 type Door = (String, String);
 
@@ -83,9 +91,11 @@ pub async fn page(client: &Client, guide: &Guide, door: &Door, outcome: Outcome)
         let device = client.call(ShowDevice { site: row.site.to_string(), name: row.id.name().into() }).await?.data;
         let kind = types.iter().find(|kind| kind.name == device.profile);
         let parameters = kind.map(|kind| parameters(kind, &device)).unwrap_or_default();
-        devices.push(
-            json!({ "password": outcome.passwords.get(device.id.as_str()), "kind": kind, "parameters": parameters, "device": device }),
-        );
+        let keep_alive = KEEP_ALIVE_SETTINGS.iter().find(|(family, _)| device.profile.starts_with(family)).map(|(_, setting)| setting);
+        devices.push(json!({
+            "password": outcome.passwords.get(device.id.as_str()), "kind": kind, "parameters": parameters, "keep_alive": keep_alive,
+            "device": device,
+        }));
     }
     // A page with a password that is shown only once must not fail for these.
     let declared = settings::document(client, "device", &format!("{}/{}", door.0, door.1)).await.unwrap_or_default();

@@ -172,6 +172,7 @@ door-connect-host = Server
 door-connect-port = Port
 door-connect-tls-port = Port, mit TLS
 door-connect-keep-alive = Diese Adresse wechselt zwischen den Gateways des Gebäudes. Stellen Sie das MQTT-Keep-Alive jedes Geräts auf 5 Sekunden, damit es schnell folgt.
+door-connect-keep-alive-setting = Einstellung für das Keep-Alive
 door-connect-tls = Die Verbindung ist verschlüsselt. Jedes Gerät muss der Zertifizierungsstelle dieses Gateways vertrauen.
 door-connect-authority = Zertifikat herunterladen
 door-connect-other-addresses = Weitere Adressen in diesem Gebäude

@@ -172,6 +172,7 @@ door-connect-host = Server
 door-connect-port = Port
 door-connect-tls-port = Port, with TLS
 door-connect-keep-alive = This address moves between the gateways of the building. Set the MQTT keep-alive of each device to 5 seconds, so that it follows quickly.
+door-connect-keep-alive-setting = Setting for the keep-alive
 door-connect-tls = The connection is encrypted. Each device must trust the certificate authority of this gateway.
 door-connect-authority = Download its certificate
 door-connect-other-addresses = Other addresses in this building
