@@ -1,6 +1,7 @@
 //! Gateways in one process, with real sockets, certificates and files. Timeouts only guard against hanging.
 
 mod cluster;
+mod group_snapshot;
 mod halt;
 mod incarnation;
 mod membership;
