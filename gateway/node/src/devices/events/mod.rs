@@ -184,3 +184,8 @@ impl Events {
         self.connections.connected_for(device).is_some_and(|duration| duration > STORED_EVENTS_TIMEOUT)
     }
 }
+
+#[cfg(test)]
+mod age_tests;
+#[cfg(test)]
+mod routing_tests;

@@ -116,4 +116,6 @@ fn verdict_of(answer: Answer) -> Verdict {
 }
 
 #[cfg(test)]
+pub mod test_fixture;
+#[cfg(test)]
 mod tests;
