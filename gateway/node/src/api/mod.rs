@@ -150,8 +150,9 @@ pub fn router(app: App, pages: Pages) -> Router {
     let compat = middleware::from_fn_with_state(spalla_compat::uses_old_names(&app.config.data), spalla_compat::http::routes);
     let api = routes()
         .into_router()
-        .nest("/scim/v2", people::scim::routes())
         .route_layer(middleware::from_fn_with_state(app.clone(), new_devices::await_buildings))
+        // A directory sends thousands of requests in a row, and uses none of them at a door.
+        .nest("/scim/v2", people::scim::routes())
         .route_layer(middleware::from_fn_with_state(app.clone(), auth::authorize))
         .route("/api/v1/openapi.json", get(async || openapi().map(Json).map_err(ApiError::internal)))
         .layer(middleware::from_fn(outside_text::unmark_response))

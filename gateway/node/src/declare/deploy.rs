@@ -10,6 +10,7 @@ use spalla_engine::declare::{change_control, staged, validation};
 use spalla_engine::{Accepted, Command, Rejection, State};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::Resource;
+use std::cell::Cell;
 use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +21,11 @@ pub(super) const RETRY_TIME_MAX: Duration = Duration::from_secs(10);
 /// How long a command is repeated: longer than an election, and shorter than a staged deploy takes to expire.
 pub(super) const REPEAT_TIME_MAX: Duration = Duration::from_secs(30);
 const REPEAT_DELAY: Duration = Duration::from_millis(100);
+
+tokio::task_local! {
+    /// Whether the request that this task serves has committed a declaration. Its response then waits for the buildings.
+    pub static HAS_DECLARED: Cell<bool>;
+}
 
 #[derive(Debug, thiserror::Error)]
 pub enum DeployError {
@@ -51,6 +57,8 @@ pub struct Deployed {
 
 impl Deployed {
     pub(super) fn new(index: u64, accepted: Accepted) -> Self {
+        // Feeds and the gateway itself declare outside of requests.
+        let _ = HAS_DECLARED.try_with(|has_declared| has_declared.set(true));
         let is_duplicate = accepted == Accepted::Duplicate;
         let (changed, pending) = match accepted {
             Accepted::Deployed { changed } => (changed, Vec::new()),
