@@ -5,10 +5,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: goods-gate
-  version: '2.0.0'
+  version: '2.1.0'
   title: Delivery vehicle at the goods gate
   summary: A lorry without an announcement is looked up, weighed and unloaded, and its goods are booked.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].data.plate }
     spalla/singleton: ${ .[0].data.plate }
     spalla/settings:

@@ -12,11 +12,13 @@ units: [ { name: L1 }, { name: L2 }, { name: L3 } ]
 ---
 kind: pool
 name: car-park
+site: hq
 units: [ { name: P1 }, { name: P2 }, { name: P3 }, { name: P4 } ]
 ---
 # Free space in other cold rooms, for goods from a cold room that fails.
 kind: pool
 name: spare-cold-rooms
+site: plant
 units: [ { name: cold-2 }, { name: cold-3 } ]
 ---
 kind: device

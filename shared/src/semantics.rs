@@ -9,7 +9,7 @@
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`]; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
-//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`BUTTONS`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites |
+//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`BUTTONS`]; [`BUILDING_WORK`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
 //! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
@@ -91,6 +91,8 @@ pub const SITE_FIRST: u32 = 4;
 pub const DECLINED_VERSIONS: u32 = 4;
 /// The command `Press`: the buttons for doors act whatever flows are deployed.
 pub const BUTTONS: u32 = 4;
+/// Flows of a site use pools, and end badges and the credentials of the mesh group.
+pub const BUILDING_WORK: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -237,6 +239,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("policy", "explicit", 3),
     ("policy", "login", 3),
     ("policy", "within", 3),
+    ("pool", "site", 4),
     ("pool", "title", 3),
     ("printer", "*", 3),
     ("profile", "bit_mask", 3),

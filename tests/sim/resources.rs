@@ -34,7 +34,7 @@ pub fn deploy(nodes: &[NodeId]) -> Command {
     let mut resources = vec![
         Resource::Profile(door()),
         Resource::Flow(FlowDocument::new(checked.document)),
-        Resource::Pool(Pool { name: "spots".into(), title: None, units }),
+        Resource::Pool(Pool { name: "spots".into(), title: None, site: None, units }),
     ];
     resources.extend(nodes.iter().map(|node| Resource::Device(Device { profile: "door".into(), ..Device::new(device(*node)) })));
     spalla_engine::declare::validation::deploy(&State::new(GroupId::mesh()), resources, Actor::system()).expect("valid resources")

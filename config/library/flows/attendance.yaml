@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: attendance
-  version: '2.0.0'
+  version: '2.1.0'
   title: Working time of a day
   summary: Records in a workbook when employees come and go.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].data.holder }
     spalla/singleton: ${ .[0].data.holder }
     spalla/settings:

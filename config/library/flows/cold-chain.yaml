@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: cold-chain
-  version: '2.0.0'
+  version: '2.1.0'
   title: Cold room too warm
   summary: The goods of a cold room that is too warm are moved, and then released or rejected.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].data.device }
     spalla/singleton: ${ .[0].data.device }
     spalla/settings:
@@ -79,6 +80,8 @@ do:
                     try:
                       - allocate:
                           call: resource.allocate
+                          # A pool that all buildings share does not answer while this one is cut off.
+                          timeout: { after: { seconds: 10 } }
                           with: { pool: '${ $settings.spare_rooms }', queue: none }
                     catch:
                       do:

@@ -5,10 +5,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: contractor
-  version: '2.0.0'
+  version: '2.1.0'
   title: Contractor with a work permit
   summary: A contractor gets access for the time of a signed work permit.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .permit }
     spalla/singleton: ${ .permit }
     spalla/input: { permit: number, supervisor: approver, area: area }

@@ -5,10 +5,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: delivery
-  version: '2.0.0'
+  version: '2.1.0'
   title: Announced delivery
   summary: An announced lorry is recognised at the gate, gets a dock, and is unloaded.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .delivery }
     spalla/singleton: ${ .delivery }
     spalla/input: { delivery: number }

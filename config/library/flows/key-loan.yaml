@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: key-loan
-  version: '2.0.0'
+  version: '2.1.0'
   title: A key or an asset is lent
   summary: Reception lends a key or a laptop, and takes it back.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .person }
     spalla/input: { person: requester, asset: pool }
     spalla/settings:

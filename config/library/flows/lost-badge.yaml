@@ -5,10 +5,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: lost-badge
-  version: '2.1.0'
+  version: '2.2.0'
   title: Lost badge
   summary: A lost badge is blocked at once, and its owner gets a badge for the day.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .person }
     spalla/singleton: ${ .credential // .card }
     spalla/input: { person: requester, credential: credential }

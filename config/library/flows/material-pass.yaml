@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: material-pass
-  version: '2.0.0'
+  version: '2.1.0'
   title: Material leaves the building
   summary: A manager allows that material leaves the building, and a guard checks it at the gate.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .pass }
     spalla/singleton: ${ .pass }
     spalla/input: { pass: number, carrier: requester }

@@ -4,10 +4,11 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: parking
-  version: '2.0.0'
+  version: '2.1.0'
   title: Car at the entrance of the car park
   summary: The barrier of the car park opens for cars with a permit while there is a free spot.
   metadata:
+    spalla/scope: site
     spalla/business-key: ${ .[0].data.plate }
     spalla/singleton: ${ .[0].data.plate }
     # Cameras report the same car several times.
@@ -73,6 +74,8 @@ do:
         - allocate:
             metadata: { spalla/milestone: Parking space }
             call: resource.allocate
+            # A pool that all buildings share does not answer while this one is cut off.
+            timeout: { after: { seconds: 10 } }
             with: { pool: '${ $settings.spots }', queue: none }
             output: { as: '{ spot: .unit }' }
       catch:

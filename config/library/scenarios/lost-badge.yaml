@@ -20,7 +20,7 @@ scenario: 'Somebody uses the lost badge: the door stays closed, and a guard goes
 given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: badge for today }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-orion, data: { credentialId: b1 } }
   - expect: { workItems: [ { to: 'role:guard' } ], deviceCommands: [] }
@@ -37,7 +37,7 @@ scenario: 'The wrong person asks for a replacement: a guard comes, and no badge 
 given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: wrong person }
   - person: { who: gus@example.com, complete: {} }
 expect:
@@ -50,7 +50,7 @@ scenario: 'Reception does not answer: the badge stays blocked'
 given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - wait: PT1H
 expect:
   status: completed
@@ -61,7 +61,7 @@ given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: notify.send, error: communication } ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: badge for today }
   - person: { who: rita@example.com, complete: {} }
 expect:
@@ -73,7 +73,7 @@ given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: notify.send, error: communication } ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: badge for today }
   - wait: PT1H
 expect:
@@ -84,7 +84,7 @@ given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: credential.issue, error: communication } ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com, credential: b1 } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, credential: b1 } }
   - person: { who: rita@example.com, choose: badge for today }
   - wait: PT1M
 expect:
@@ -95,7 +95,7 @@ scenario: 'Somebody uses a lost card: a guard goes there'
 given:
   resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
-  - start: { flow: lost-badge, input: { person: anna@example.com } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com } }
   - person: { who: rita@example.com, choose: badge for today }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { card: '4711' } }
   - expect: { workItems: [] }
@@ -110,7 +110,7 @@ given:
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
-  - start: { flow: lost-badge, input: { person: anna@example.com, card: '8165583' } }
+  - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, card: '8165583' } }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { card: '8165538' } }
 expect:
   deviceCommands: []

@@ -5,7 +5,7 @@ use spalla_engine::flow_test::World;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::{CompiledConnector, run_examples};
 use spalla_shared::device::{Cover, DoorModeName, Profile};
-use spalla_shared::flow::plan::FlowKey;
+use spalla_shared::flow::plan::{FlowKey, Plan, Scope};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{self, Resource};
 use spalla_shared::time::Timestamp;
@@ -45,6 +45,28 @@ fn each_file_has_one_valid_resource_with_its_name() {
         assert!(!item.title().is_empty(), "{}", item.name);
     }
     assert!(Kind::ALL.into_iter().all(|kind| kind.items().count() > 20));
+}
+
+/// The ready flows that run in the mesh group, each with the reason why it concerns several buildings.
+const OF_SEVERAL_BUILDINGS: [(&str, &str); 8] = [
+    ("access-review", "it reviews the access rules and groups of all buildings"),
+    ("booked-visit", "one calendar has the meetings of all buildings; each visit then runs in its own"),
+    ("employee", "it grants access in every building of a department, and changes access groups"),
+    ("employee-change", "it only reports to `employee`"),
+    ("evacuate-building", "it releases the doors of a building whose own group has no majority"),
+    ("evacuation", "a fire can evacuate several buildings; `fire-release` and `evacuation-message` do the work of each"),
+    ("group-visit", "it books visits, which the mesh group does for all buildings; each visit then runs in its own"),
+    ("invitation", "it writes to the guest also while the building of the visit is out of reach"),
+];
+
+#[test]
+fn every_ready_flow_runs_in_its_building_unless_it_concerns_several() {
+    for item in Kind::Flow.items() {
+        let Some(Resource::Flow(flow)) = item.resource() else { panic!("{} is no flow", item.name) };
+        let plan = Plan::compile(&flow.document).unwrap();
+        let reason = OF_SEVERAL_BUILDINGS.iter().find(|(name, _)| *name == &*plan.key.name);
+        assert_eq!(plan.scope == Scope::Site, reason.is_none(), "{}: {reason:?}", item.name);
+    }
 }
 
 #[test]

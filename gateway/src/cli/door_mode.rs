@@ -231,6 +231,10 @@ async fn start(client: &Client, form: &str, site: &str, input: Value, json: bool
     let started = client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.into()) }, body }).await?.data;
     if json {
         output::json(&started);
+        return Ok(started);
+    }
+    for unstarted in &started.not_started {
+        outln!("warning: the attached flow {} has not started: {}", unstarted.flow, cell(&unstarted.reason));
     }
     Ok(started)
 }

@@ -164,6 +164,7 @@ impl Client {
             "brand": brand,
             "me": me, "language": self.language, "languages": translations::LANGUAGES, "path": path, "address": self.address,
             "zone": zone_of(me, values["site"].as_str()), "notice": self.notice(), "problem": null,
+            "unstarted_flows": self.unstarted_flows(),
             "refusal": self.refusal.as_ref().map(ApiRefusal::problem),
         });
         if let (Value::Object(defaults), Some(values)) = (defaults, values.as_object_mut()) {
@@ -183,6 +184,14 @@ impl Client {
         let query = self.address.split_once('?')?.1;
         let done = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "done")?.1.into_owned();
         done.chars().all(|letter| letter.is_ascii_lowercase() || letter == '-').then_some(done)
+    }
+
+    /// The flows that the button which led to this page has not started, as in `?not-started=acme/call-police`.
+    fn unstarted_flows(&self) -> Vec<String> {
+        let query = self.address.split_once('?').map_or("", |(_, query)| query);
+        let named = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name == "not-started").map(|(_, flow)| flow.into_owned());
+        // Anybody can write a link, so it must not put a sentence on the page.
+        named.filter(|flow| flow.chars().all(|letter| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '/'))).collect()
     }
 
     /// The time zone of a site, or of this gateway's site.

@@ -262,8 +262,9 @@ async fn open(client: Client, Form(form): Form<OpenForm>) -> Result<Response, Pa
     let back = if form.at_door.is_empty() { format!("{console}&") } else { format!("/doors/{}/{}?", segment(site), segment(name)) };
     match lockdown::start(&client, flow, site, input, form.key.clone()).await {
         Ok(started) => {
+            let not_started = lockdown::not_started_query(&started);
             let instance = started.instance.map(|id| id.to_string()).unwrap_or_default();
-            Ok(Redirect::to(&format!("{back}opening={}", segment(&instance))).into_response())
+            Ok(Redirect::to(&format!("{back}opening={}{not_started}", segment(&instance))).into_response())
         }
         Err(refusal) if refusal.status != 401 && form.at_door.is_empty() => {
             let refused = json!({ "reason": form.reason, "problem": refusal.problem() });

@@ -71,8 +71,10 @@ async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Respon
         Some("extend") => ("lockdown-extended", "not-extended"),
         _ => ("lockdown", "not-started"),
     };
-    let redirect = |done: &str| Redirect::to(&format!("/doors?site={}&done={done}", segment(&form.site))).into_response();
-    let mut refused = match change_lockdown(&client, &form).await {
+    let changed = change_lockdown(&client, &form).await;
+    let not_started = changed.iter().flatten().map(not_started_query).collect::<String>();
+    let redirect = |done: &str| Redirect::to(&format!("/doors?site={}&done={done}{not_started}", segment(&form.site))).into_response();
+    let mut refused = match changed {
         Ok(None) => return Ok(redirect(done)),
         Ok(Some(InstanceStarted { lockdown: None, .. })) => return Ok(redirect("lockdown-requested")),
         Ok(Some(InstanceStarted { lockdown: Some(result), .. })) => match result.state {
@@ -134,4 +136,9 @@ async fn change_lockdown(client: &Client, form: &LockdownForm) -> Result<Option<
 pub async fn start(client: &Client, form: &str, site: &str, input: Value, key: String) -> Result<InstanceStarted, ApiRefusal> {
     let body = NewInstance { form: Some(form.into()), input, key: Some(key), ..NewInstance::default() };
     Ok(client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.into()) }, body }).await?.data)
+}
+
+/// The end of the address of the page after a button, which then names the attached flows that have not started.
+pub fn not_started_query(started: &InstanceStarted) -> String {
+    started.not_started.iter().map(|one| format!("&not-started={}", segment(&one.flow))).collect::<Vec<_>>().concat()
 }

@@ -2,6 +2,7 @@
 
 use super::{Declaration, duplicate};
 use crate::flow::Diagnostic;
+use crate::id::SiteId;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -15,6 +16,9 @@ pub struct Pool {
     /// What pages, passes and messages show.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<Arc<str>>,
+    /// The building whose group leases the units, also while it is cut off. Without one, the mesh group does so for all buildings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SiteId>,
     pub units: Vec<Unit>,
 }
 

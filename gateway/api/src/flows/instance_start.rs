@@ -44,6 +44,17 @@ pub struct InstanceStarted {
     /// For the forms `lockdown` and `end-lockdown`. Release 0.2.0 does not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lockdown: Option<LockdownResult>,
+    /// For a button: the flows with its tag that have not started. The button has acted all the same.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_started: Vec<UnstartedFlow>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct UnstartedFlow {
+    /// `namespace/name`.
+    pub flow: String,
+    /// For people.
+    pub reason: String,
 }
 
 /// Whether the building has started or ended the lockdown. `GET /api/v1/door-modes/{site}` shows which doors have confirmed that.

@@ -5,7 +5,7 @@ use crate::Access::{Handler, Needs};
 use crate::content::Yaml;
 use crate::{Data, Read, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::WorkItemId;
+use spalla_shared::id::{SiteId, WorkItemId};
 use spalla_shared::resource::Area;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -149,6 +149,9 @@ pub struct DeclaredPool {
     pub leased: Vec<LeasedUnit>,
     /// Number of requests that wait for a unit.
     pub waiting: usize,
+    /// The building that leases the units. Only a gateway with a replica of its group knows `leased` and `waiting`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SiteId>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

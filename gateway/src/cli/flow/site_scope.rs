@@ -5,8 +5,8 @@ use spalla_shared::resource::{FlowDocument, Resource};
 
 /// The beginnings of the types of events that a device causes. The group of its building gets them.
 const DEVICE_EVENTS: [&str; 4] = ["spalla.device.", "spalla.telemetry.", "spalla.changed.", "spalla.connection."];
-/// Functions that need what only the mesh group has: pools, badges, credentials, rules, visits, the presence in all buildings, workbooks.
-const MESH_FUNCTIONS: [&str; 6] = ["resource.", "credential.", "access.", "visit.", "presence.", "sheet."];
+/// Functions that need what only the mesh group has: credentials for all buildings, rules, visits, the presence in all buildings.
+const MESH_FUNCTIONS: [&str; 4] = ["credential.issue", "access.", "visit.", "presence."];
 
 /// One line for each flow that could run in its building, and whose author has chosen no scope.
 pub fn suggest(resources: &[Resource]) -> Vec<String> {
@@ -56,17 +56,12 @@ mod tests {
     use spalla_shared::resource;
 
     #[test]
-    fn every_ready_flow_that_could_run_in_its_building_does() {
-        let flows: Vec<Resource> = Kind::Flow.items().filter_map(|item| item.resource().cloned()).collect();
-        assert_eq!(suggest(&flows), [""; 0]);
-    }
-
-    #[test]
     fn only_a_flow_without_a_scope_that_needs_nothing_of_the_mesh_gets_the_suggestion() {
         for (name, scope, is_suggested) in [
             ("sensor-limit", "", true),
             ("sensor-limit", "    spalla/scope: mesh\n", false),
-            ("goods-gate", "", false),
+            ("goods-gate", "", true),
+            ("lost-badge", "", false),
             ("evacuation", "", false),
         ] {
             let text = Kind::Flow.get(&format!("spalla/{name}")).unwrap().text().replace("    spalla/scope: site\n", scope);

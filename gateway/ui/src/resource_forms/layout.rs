@@ -42,7 +42,7 @@ impl Layout {
         let (mut login, mut connector) = (None, None);
         let sections = match subject {
             Subject::Areas | Subject::Rooms => area(client, title()).await?,
-            Subject::Parking => vec![("main", vec![title(), units(form)])],
+            Subject::Parking => vec![("main", vec![title(), Field::at("/site", Select).choices("", sites(client).await?), units(form)])],
             Subject::Printers => printer(title(), sites(client).await?),
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));

@@ -31,23 +31,38 @@ pub(super) fn handle(interpreter: &mut Interpreter, press: &Press) -> Reply {
     {
         return Ok(seen.instance.clone().map_or(Accepted::Duplicate, |instance| Accepted::Started { instance }));
     }
-    let instance = match (&press.built_in, press.button) {
-        (None, _) => start_added(interpreter, press).into_iter().find_map(Result::ok),
-        (Some(document), Button::Lockdown) => Some(lock_down(interpreter, press, document)?),
+    let (instance, results) = match (&press.built_in, press.button) {
+        (None, _) => {
+            let results = start_added(interpreter, press);
+            (results.iter().flatten().next().cloned(), results)
+        }
+        (Some(document), Button::Lockdown) => {
+            let results = start_added(interpreter, press);
+            (Some(lock_down(interpreter, press, document, &results)?), results)
+        }
         (Some(document), button) => {
             let instance = start_built_in(interpreter, press, document)?;
-            start_added(interpreter, press);
-            Some(if button == Button::EndLockdown { end_rest(interpreter, press, document, instance) } else { instance })
+            let results = start_added(interpreter, press);
+            (Some(if button == Button::EndLockdown { end_rest(interpreter, press, document, instance) } else { instance }), results)
         }
     };
     dedupe::insert(interpreter.context, key, instance.clone());
+    let rejected: Vec<_> =
+        press.added.iter().zip(results).filter_map(|(added, result)| Some((added.flow.clone(), result.err()?.message))).collect();
+    if !rejected.is_empty() {
+        return Ok(Accepted::PartlyStarted { instance, rejected });
+    }
     Ok(instance.map_or(Accepted::Applied, |instance| Accepted::Started { instance }))
 }
 
-/// The attached flows go first: one that locks the doors and waits for the end, as a changed copy of the ready flow does, keeps its later
-/// tasks only if it holds the lockdown.
-fn lock_down(interpreter: &mut Interpreter, press: &Press, document: &Value) -> Result<InstanceId, Rejection> {
-    let results = start_added(interpreter, press);
+/// `results`: of the attached flows. They go first: one that locks the doors and waits for the end, as a changed copy of the ready flow does,
+/// keeps its later tasks only if it holds the lockdown.
+fn lock_down(
+    interpreter: &mut Interpreter,
+    press: &Press,
+    document: &Value,
+    results: &[Result<InstanceId, Rejection>],
+) -> Result<InstanceId, Rejection> {
     run_until_idle(interpreter);
     let state = &*interpreter.context.state;
     let is_in_charge = |added: &AddedFlow| {
@@ -56,9 +71,9 @@ fn lock_down(interpreter: &mut Interpreter, press: &Press, document: &Value) -> 
     };
     let in_charge = press.added.iter().zip(results).find(|(added, _)| is_in_charge(added));
     match in_charge {
-        Some((_, Ok(instance))) => Ok(instance),
+        Some((_, Ok(instance))) => Ok(instance.clone()),
         // The flows of release 0.1.0 run once at a time. Callers extend their lockdown in another way after this answer.
-        Some((_, Err(rejection))) if &*rejection.code == "conflict" => Err(rejection),
+        Some((_, Err(rejection))) if &*rejection.code == "conflict" => Err(rejection.clone()),
         _ => start_built_in(interpreter, press, document),
     }
 }
@@ -123,7 +138,7 @@ fn start_built_in(interpreter: &mut Interpreter, press: &Press, document: &Value
     interpreter.start_built_in(new)
 }
 
-/// No caller gets these rejections, so they are audited.
+/// The entry itself is accepted, so these rejections are audited here.
 fn start_added(interpreter: &mut Interpreter, press: &Press) -> Vec<Result<InstanceId, Rejection>> {
     let opens = matches!(press.button, Button::OpenDoor | Button::OpenForResponders);
     let door = if opens { press.input.get("door").and_then(Value::as_str) } else { None };

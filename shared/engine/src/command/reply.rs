@@ -19,6 +19,11 @@ pub enum Accepted {
     Started {
         instance: InstanceId,
     },
+    /// A button has acted, but these attached flows were rejected, each with the reason.
+    PartlyStarted {
+        instance: Option<InstanceId>,
+        rejected: Vec<(FlowKey, Arc<str>)>,
+    },
     /// `consumed_by`: number of instances that the event started or woke.
     Event {
         consumed_by: u32,

@@ -22,7 +22,7 @@ use crate::state::relay::{DELIVERY_LEN_MAX, LARGE_DELIVERY_LEN_MAX, PACKS_SIZE_M
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::{Event, OwnEvent};
-use spalla_shared::id::{Actor, GroupId, SiteId};
+use spalla_shared::id::{Actor, GroupId, InstanceId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -171,9 +171,11 @@ fn sites(state: &State) -> BTreeSet<SiteId> {
     state.nodes.values().map(|node| node.site.clone()).collect()
 }
 
-/// The group that runs a flow; `None` if it is this one. For a flow that runs at several sites, the `site` field of its input selects one.
+/// The group that runs a flow; `None` if it is this one. For a flow that runs at several sites, the `site` field of its input selects one,
+/// or else the building of `caller`.
 pub(crate) fn remote_group_of(
     state: &State,
+    caller: &InstanceId,
     namespace: &str,
     name: &str,
     version: Option<&str>,
@@ -192,7 +194,9 @@ pub(crate) fn remote_group_of(
                 [only] => Some(SiteId::new(only)),
                 _ => None,
             };
-            let site = requested.or(only).filter(|site| plan.runs_at(site) && sites(state).contains(site));
+            let inherits = state.rules().sub_flows_inherit_their_building();
+            let inherited = if inherits { state.site_of_start(plan, &Value::Null, state.site_of_instance(caller)) } else { None };
+            let site = requested.or(only).or(inherited).filter(|site| plan.runs_at(site) && sites(state).contains(site));
             let detail =
                 format!("cannot select a site for `{namespace}/{name}`: set `site` in its input to a site of the flow that has a gateway");
             site.map(|site| Some(GroupId::of_site(&site))).ok_or_else(|| Problem::standard("configuration", 400, detail))

@@ -61,8 +61,8 @@ pub fn running_users(state: &State, resource: &ResourceKey) -> Vec<String> {
 }
 
 /// The site whose group can have [`running_users`] of the resource that the mesh group does not know.
-pub fn site_with_users(resource: &ResourceKey) -> Option<SiteId> {
-    with_kind!(resource.kind, K => K::site_with_users(&resource.name))
+pub fn site_with_users(state: &State, resource: &ResourceKey) -> Option<SiteId> {
+    with_kind!(resource.kind, K => K::site_with_users(state, &resource.name))
 }
 
 /// Deletes the resource and everything that exists only for it. Does nothing if it is not declared.

@@ -208,6 +208,7 @@ fn erase_flows(state: &mut State, erasure: &Erasure) {
         erase_all(recent.values_mut(), erasure);
     }
     dedupe::erase(&mut state.dedupe_entries, erasure);
+    erase_all(state.relay.endings.values_mut(), erasure);
     for outbox in state.relay.outboxes.values_mut() {
         for item in &mut outbox.items {
             erase_relayed(&mut item.payload, erasure);

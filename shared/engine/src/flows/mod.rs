@@ -9,4 +9,5 @@ pub(crate) mod reach;
 pub(crate) mod reading_changes;
 pub(crate) mod restore;
 pub mod schedule;
+pub(crate) mod shared_pools;
 pub(crate) mod versions;

@@ -4,11 +4,14 @@
 //! The queue is strictly FIFO: a request for two units at its head is not overtaken by a later request for one.
 
 use crate::core::context::ApplyContext;
+use crate::core::relay;
+use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
+use crate::state::lineage::Reach;
 use crate::state::pool::{Lease, Waiter};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -22,13 +25,42 @@ pub enum LeaseSelector<'a> {
     Lease(&'a str),
     Instance(&'a InstanceId),
     Owner(&'a Owner),
+    Owners(&'a dyn Fn(&Owner) -> bool),
+}
+
+impl<'a> LeaseSelector<'a> {
+    /// For the arguments of `resource.release`.
+    pub(crate) fn of_call(holder: &'a str, unit: Option<&'a str>, lease: Option<&'a str>) -> Self {
+        lease.map_or(Self::Holder { holder, unit }, Self::Lease)
+    }
+}
+
+/// Fails unless this group leases the units of the pool. A flow test plays all groups.
+pub(crate) fn require_own(state: &State, pool: &str) -> Result<(), Problem> {
+    let Some(known) = state.pools.get(pool) else { return Err(Problem::spalla("not-found", 404, format!("there is no pool `{pool}`"))) };
+    match &known.pool.site {
+        Some(site) if state.group == GroupId::mesh() => {
+            let detail = format!("pool `{pool}` belongs to `{site}`; use it in a flow with `spalla/scope: site` that runs there");
+            Err(Problem::standard("configuration", 400, detail))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Gives a waiting task its result, also one of another group.
+pub(crate) fn answer(context: &mut ApplyContext, owner: Owner, result: Result<Value, Problem>) {
+    match owner {
+        Owner::RemoteToken { .. } => relay::enqueue_flow_result(context, owner, result, Reach::default(), None),
+        _ => context.wake(owner, result),
+    }
 }
 
 /// Leases `waiter.quantity` units together. If too few are free, the request joins the queue if `queued` (returns `None`), else fails.
 pub fn allocate(context: &mut ApplyContext, pool: &str, waiter: Waiter, queued: bool) -> Option<Result<Value, Problem>> {
-    let Some(state) = context.state.pools.get_mut(pool) else {
-        return Some(Err(Problem::spalla("not-found", 404, format!("there is no pool `{pool}`"))));
-    };
+    if let Err(problem) = require_own(context.state, pool) {
+        return Some(Err(problem));
+    }
+    let state = context.state.pools.get_mut(pool)?;
     let units = state.pool.units.len();
     if waiter.quantity > units {
         return Some(Err(Problem::standard(
@@ -89,6 +121,11 @@ fn lease_units(context: &mut ApplyContext, pool: &str, waiter: &Waiter, free: &[
     Value::object(output)
 }
 
+/// The output of `resource.release` and `resource.releaseAll`.
+pub(crate) fn release_output(released: usize) -> Value {
+    Value::object([("released", Value::Int(released as i64))])
+}
+
 /// Releases the selected leases of one pool and serves its queue. Returns the number of released leases.
 pub fn release(context: &mut ApplyContext, pool: &str, which: &LeaseSelector) -> usize {
     let Some(state) = context.state.pools.get_mut(pool) else { return 0 };
@@ -99,6 +136,7 @@ pub fn release(context: &mut ApplyContext, pool: &str, which: &LeaseSelector) ->
             LeaseSelector::Lease(id) => *lease.id == **id,
             LeaseSelector::Instance(instance) => lease.owner.instance() == Some(*instance),
             LeaseSelector::Owner(owner) => lease.owner == **owner,
+            LeaseSelector::Owners(is_owner) => is_owner(&lease.owner),
         };
         if selected {
             released.push((unit.clone(), lease.clone()));
@@ -122,7 +160,7 @@ pub fn release_all(context: &mut ApplyContext, which: &LeaseSelector) -> usize {
     let instance = match which {
         LeaseSelector::Instance(instance) => Some(*instance),
         LeaseSelector::Owner(owner) => owner.instance(),
-        LeaseSelector::Holder { .. } | LeaseSelector::Lease(_) => None,
+        LeaseSelector::Holder { .. } | LeaseSelector::Lease(_) | LeaseSelector::Owners(_) => None,
     };
     let pool_of = |owned: &OwnedItem| if let OwnedItem::Lease { pool, .. } = owned { Some(pool.clone()) } else { None };
     let mut pools: Vec<Arc<str>> = match instance {
@@ -166,18 +204,20 @@ pub fn serve_queue(context: &mut ApplyContext, pool: &str) {
         let place = OwnedItem::QueueEntry { pool: state.pool.name.clone(), owner: waiter.owner.clone() };
         context.state.index.remove(&waiter.owner, place);
         let output = lease_units(context, pool, &waiter, &free);
-        context.wake(waiter.owner, Ok(output));
+        answer(context, waiter.owner, Ok(output));
     }
 }
 
 fn actor(owner: &Owner) -> Actor {
-    owner.instance().map_or_else(Actor::system, Actor::flow)
+    match owner {
+        Owner::RemoteToken { instance, .. } => Actor::flow(instance),
+        _ => owner.instance().map_or_else(Actor::system, Actor::flow),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::State;
     use crate::state::pool::PoolState;
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::{Pool, Unit};
@@ -196,7 +236,7 @@ mod tests {
             .iter()
             .map(|(name, ev)| Unit { name: (*name).into(), attributes: BTreeMap::from([("ev".into(), Value::Bool(*ev))]) })
             .collect();
-        state.pools.insert("parking".into(), PoolState::new(Pool { name: "parking".into(), title: None, units }));
+        state.pools.insert("parking".into(), PoolState::new(Pool { name: "parking".into(), title: None, site: None, units }));
         state
     }
     fn unit(result: Option<Result<Value, Problem>>) -> Option<String> {

@@ -5,9 +5,11 @@ use crate::state::instance::Instance;
 use crate::state::pool::PoolState;
 use crate::state::{Flow, State};
 use crate::version_order;
-use spalla_shared::flow::plan::{FlowKey, Plan};
+use spalla_shared::flow::plan::{Call, FlowKey, Plan, TaskKind};
 use spalla_shared::id::{EffectId, InstanceId, SiteId};
 use spalla_shared::resource::{FlowSettings, Policy};
+use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -47,6 +49,32 @@ impl State {
 
     pub fn plan(&self, key: &FlowKey) -> Option<&Arc<Plan>> {
         self.plans.get(key)
+    }
+
+    /// What a person needs to start the flow: also the permissions of its sub-flows, at any depth. Those do not count where somebody
+    /// else decides: the author who states a permission, or the people whose approval comes before the sub-flow.
+    pub fn permission_to_start(&self, plan: &Plan) -> Verb {
+        let mut strictest = Verb::Start;
+        let mut seen = BTreeSet::new();
+        let mut open = vec![plan];
+        while let Some(plan) = open.pop() {
+            strictest = strictest.max(plan.permission);
+            if plan.stated_permission.is_some() || !seen.insert(&plan.key) {
+                continue;
+            }
+            for task in &plan.tasks {
+                match &task.kind {
+                    TaskKind::Call(Call::Function { function, .. }) if &**function == "human.approval" => break,
+                    TaskKind::Run(run) => {
+                        let versions = self.plans_named(&run.namespace, &run.name);
+                        let selected = versions.filter(|(key, _)| &*run.version == "latest" || key.version == run.version);
+                        open.extend(selected.map(|(_, sub_flow)| &**sub_flow));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        strictest
     }
 
     /// The plans of all deployed versions.

@@ -10,6 +10,7 @@ use crate::flows::reach;
 use crate::legacy::v2;
 use crate::people::badges::changes as badges;
 use crate::people::credentials::{end_grant, remove_ended_credentials, revoke_credential};
+use crate::people::endings;
 use crate::provisioning::{passes, system};
 use crate::state::badge::IssuedNumber;
 use crate::state::credential::{Credential, Grant};
@@ -133,10 +134,14 @@ fn sweep(context: &mut ApplyContext) {
 
 pub fn revoke(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let id = credential_id(with)?;
-    if !context.state.credentials.contains_key(&id) {
+    let by = Actor::flow(&caller.instance);
+    if context.state.credentials.contains_key(&id) {
+        revoke_credential(context, &id, &by);
+    } else if context.state.group.site().is_some() && context.state.rules().sites_end_badges() {
+        endings::revoke_in_mesh(context, &id, &by)?;
+    } else {
         return Err(Problem::spalla("not-found", 404, format!("there is no credential `{id}`")));
     }
-    revoke_credential(context, &id, &Actor::flow(&caller.instance));
     Ok(CallOutcome::Done(Ok(Value::object([("credentialId", Value::from(id.as_str()))]))))
 }
 

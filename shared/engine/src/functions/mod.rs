@@ -30,6 +30,7 @@ use crate::core::context::ApplyContext;
 use crate::core::effect_lifecycle;
 use crate::doors::presence;
 use crate::flows::pool::{self, LeaseSelector};
+use crate::flows::shared_pools;
 use crate::state::effect::Owner;
 use arguments::Arguments;
 pub(crate) use connection::repetition;
@@ -101,6 +102,7 @@ pub fn withdraw(context: &mut ApplyContext, owner: &Owner) {
     if let Some(instance) = owner.instance() {
         end_effects(context, instance, |waiting| waiting.belongs_to(owner));
         pool::cancel_requests(context, instance, |waiting| waiting == owner);
+        shared_pools::withdraw(context, owner);
         crate::core::work_items::withdraw(context, instance, |waiting| waiting == owner);
         crate::visits::register::end_waits(context.state, instance, |waiting, _| waiting == owner);
     }
@@ -120,6 +122,7 @@ pub fn release_instance(context: &mut ApplyContext, instance: &InstanceId) {
     crate::core::work_items::withdraw(context, instance, is_owned);
     context.wakeups.retain(|(owner, _)| !is_owned(owner));
     pool::release_all(context, &LeaseSelector::Instance(instance));
+    shared_pools::instance_ended(context, instance);
     crate::people::credentials::revoke_of_instance(context, instance);
 }
 

@@ -5,11 +5,11 @@ use super::arguments::{Arguments, invalid_argument};
 use crate::core::caller::CallOutcome;
 use crate::core::context::ApplyContext;
 use crate::flows::pool::{self, LeaseSelector};
+use crate::flows::shared_pools;
 use crate::people::credentials;
 use crate::state::effect::Owner;
 use crate::state::pool::Waiter;
 use spalla_shared::problem::Problem;
-use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Units that one call may allocate.
@@ -29,6 +29,9 @@ pub fn allocate(context: &mut ApplyContext, owner: Owner, caller: &Caller, with:
         quantity: with.count("quantity", 1, 1..=QUANTITY_MAX)? as usize,
         since: context.now,
     };
+    if shared_pools::is_elsewhere(context.state, &pool) {
+        return Ok(shared_pools::allocate(context, pool, waiter, queued));
+    }
     Ok(match pool::allocate(context, &pool, waiter, queued) {
         Some(result) => CallOutcome::Done(result),
         None => CallOutcome::Waiting("pool"),
@@ -36,25 +39,26 @@ pub fn allocate(context: &mut ApplyContext, owner: Owner, caller: &Caller, with:
 }
 
 /// Releasing a unit that is not held is no error, so that the clean-up of a flow can run twice.
-pub fn release(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
+pub fn release(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let pool = with.text("pool")?;
-    if !context.state.pools.contains_key(&pool) {
-        return Err(Problem::spalla("not-found", 404, format!("there is no pool `{pool}`")));
+    let is_elsewhere = shared_pools::is_elsewhere(context.state, &pool);
+    if !is_elsewhere {
+        pool::require_own(context.state, &pool)?;
     }
     let holder = holder(caller, with)?;
-    let (unit, lease) = (with.text_or_none("unit")?, with.text_or_none("lease")?);
-    let which = match &lease {
-        Some(lease) => LeaseSelector::Lease(lease),
-        None => LeaseSelector::Holder { holder: &holder, unit: unit.as_deref() },
-    };
-    let released = pool::release(context, &pool, &which);
-    Ok(done(released))
+    let unit = with.text_or_none("unit")?;
+    let lease = with.text_or_none("lease")?;
+    if is_elsewhere {
+        return Ok(shared_pools::release(context, owner, pool, holder, unit, lease));
+    }
+    Ok(done(pool::release(context, &pool, &LeaseSelector::of_call(&holder, unit.as_deref(), lease.as_deref()))))
 }
 
 /// Releases the holder's units in all pools, and with `alsoRevokeCredentials` also revokes the credentials and grants of this instance.
 pub fn release_all(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let holder = holder(caller, with)?;
     let released = pool::release_all(context, &LeaseSelector::Holder { holder: &holder, unit: None });
+    shared_pools::release_all(context, &holder);
     if with.flag("alsoRevokeCredentials") {
         credentials::revoke_of_instance(context, &caller.instance);
     }
@@ -66,5 +70,5 @@ fn holder(caller: &Caller, with: Arguments) -> Result<Arc<str>, Problem> {
 }
 
 fn done(released: usize) -> CallOutcome {
-    CallOutcome::Done(Ok(Value::object([("released", Value::Int(released as i64))])))
+    CallOutcome::Done(Ok(pool::release_output(released)))
 }

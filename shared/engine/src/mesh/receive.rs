@@ -12,7 +12,8 @@ use crate::erasure::scrub;
 use crate::events;
 use crate::events::DoorHandling;
 use crate::flows::interpreter::{Interpreter, NewInstance, start_problem};
-use crate::flows::{policy, reach, restore, versions};
+use crate::flows::{policy, reach, restore, shared_pools, versions};
+use crate::people::endings;
 use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::lineage::Reach;
@@ -161,6 +162,9 @@ fn receive_item(interpreter: &mut Interpreter, from: &GroupId, item: &RelayItem)
         RelayPayload::AreaQuestion(question) => control::answer_question(interpreter.context, from, question),
         RelayPayload::AreaAnswer { question, answer } => control::resume_decision(interpreter.context, question, Some(answer)),
         RelayPayload::VisitCopy { id, visit } => copies::receive_copy(interpreter.context, from, id, visit),
+        RelayPayload::Ending { id, ending, by } => endings::receive(interpreter.context, from, id, ending, by),
+        RelayPayload::EndingApplied { id, declared_index } => endings::confirm(interpreter.context.state, id, *declared_index),
+        RelayPayload::Pool(request) => shared_pools::receive(interpreter.context, request),
     }
 }
 

@@ -21,6 +21,7 @@ use crate::events::DoorHandling;
 use crate::flows::interpreter::Interpreter;
 use crate::flows::schedule;
 use crate::people::badges::lookup;
+use crate::people::endings;
 use crate::state::State;
 use crate::state::credential::{Credential, Grant};
 use crate::state::relay::RelayPayload;
@@ -110,6 +111,7 @@ fn mirror(
     if let Some(upto) = upto {
         context.state.mesh_mirror.get_or_insert_default().mirrored_index = upto;
     }
+    endings::repeat_pending(context);
     Ok(reply)
 }
 

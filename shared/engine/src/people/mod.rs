@@ -6,6 +6,7 @@ pub mod doubts;
 pub mod draft;
 pub mod edits;
 pub(crate) mod ended;
+pub(crate) mod endings;
 pub mod guesses;
 pub mod identity;
 pub(crate) mod inquiry;

@@ -23,6 +23,7 @@ pub mod device_command;
 pub mod door_control;
 pub mod door_mode;
 pub mod effect;
+pub mod ending;
 pub mod feed;
 mod flow;
 pub mod gain;

@@ -2,6 +2,7 @@
 
 use super::effect::Owner;
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::InstanceId;
 use spalla_shared::resource::{Pool, Unit};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -33,6 +34,16 @@ pub struct Waiter {
     /// Number of units to lease together; at least 1.
     pub quantity: usize,
     pub since: Timestamp,
+}
+
+/// What a site group asks of the mesh group for a pool that belongs to no building.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum PoolRequest {
+    Allocate { pool: Arc<str>, waiter: Waiter, is_queued: bool },
+    Release { owner: Owner, pool: Arc<str>, holder: Arc<str>, unit: Option<Arc<str>>, lease: Option<Arc<str>> },
+    ReleaseAll { holder: Arc<str> },
+    Withdraw { owner: Owner },
+    InstanceEnded { instance: InstanceId },
 }
 
 impl PoolState {

@@ -5,9 +5,11 @@ mod packed;
 
 use super::admission::{AreaAnswer, AreaQuestion};
 use super::effect::Owner;
+use super::ending::{Ending, PendingEnding};
 use super::instance::PolicyHistory;
 use super::journey::VisitRequest;
 use super::lineage::{Lineage, Reach};
+use super::pool::PoolRequest;
 use super::visit::Visit;
 pub use packed::Packed;
 use serde::{Deserialize, Serialize};
@@ -17,11 +19,11 @@ use spalla_shared::id::{Actor, GroupId, InstanceId, WorkItemId};
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// Items queued for one group, and their total size in bytes, without packed events. At either limit the oldest events are dropped and counted,
-/// and requests to start a flow are rejected. Flow results and visits are never dropped.
+/// and requests to start a flow are rejected. Nothing else is ever dropped.
 pub const ITEMS_LEN_MAX: usize = 10_000;
 pub const ITEMS_SIZE_MAX: usize = 16 << 20;
 /// Bytes of packed events of a site group. At the limit the oldest pack is dropped and counted.
@@ -40,6 +42,12 @@ pub struct RelayState {
     pub outboxes: BTreeMap<GroupId, GroupOutbox>,
     /// Number of the newest item received from each group.
     pub received: BTreeMap<GroupId, u64>,
+    /// In a site group: what it has ended ahead of the mesh group, by id. Since semantics version 4.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub endings: BTreeMap<Arc<str>, PendingEnding>,
+    /// In a site group: the instances that have asked the mesh group for a unit of a pool. Since semantics version 4.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub borrowers: BTreeSet<InstanceId>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -115,6 +123,12 @@ pub enum RelayPayload {
     AreaQuestion(Box<AreaQuestion>),
     /// To the group that has asked.
     AreaAnswer { question: Arc<str>, answer: AreaAnswer },
+    /// To the mesh group: a flow of the site has ended badges or a credential.
+    Ending { id: Arc<str>, ending: Ending, by: Actor },
+    /// To the site that has sent the ending: the declarations contain it from this version on.
+    EndingApplied { id: Arc<str>, declared_index: u64 },
+    /// To the mesh group: a flow of the site uses one of its pools.
+    Pool(Box<PoolRequest>),
 }
 
 /// A request of one group to start a flow in another one.
@@ -264,11 +278,12 @@ impl RelayPayload {
             Self::FlowResult { result: Ok(value), .. } => value.size(),
             Self::FlowResult { result: Err(_), .. } | Self::AreaQuestion(_) | Self::AreaAnswer { .. } => 512,
             Self::VisitRequest { .. } | Self::VisitCopy { .. } => 1024,
+            Self::Ending { .. } | Self::EndingApplied { .. } | Self::Pool(_) => 256,
         }
     }
 
     fn must_arrive(&self) -> bool {
-        matches!(self, Self::FlowResult { .. } | Self::VisitRequest { .. } | Self::VisitCopy { .. })
+        !self.is_droppable() && !matches!(self, Self::StartFlow(_))
     }
 
     fn is_droppable(&self) -> bool {

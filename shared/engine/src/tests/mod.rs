@@ -24,6 +24,7 @@ mod reading_changes;
 pub(crate) mod recording;
 mod runtime_arguments;
 mod settings;
+mod site_pools;
 mod skipped_entries;
 mod steps;
 mod sub_flows;

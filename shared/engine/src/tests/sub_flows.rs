@@ -124,3 +124,49 @@ fn schedule_on_one_or_any_starts_once_per_event_with_the_whole_event() {
     assert_eq!(outputs, [r#"["a",1]"#, r#"["a",2]"#, r#"["a",2]"#, r#"["b",3]"#]);
     harness.assert_empty();
 }
+
+#[test]
+fn whoever_starts_a_flow_needs_the_permission_of_its_sub_flows_unless_somebody_else_decides() {
+    use spalla_shared::verb::Verb;
+    let run = |name: &str| format!("{{ run: {{ run: {{ workflow: {{ namespace: test, name: {name}, version: latest }} }} }} }}");
+    let flow = |name: &str, metadata: &str, tasks: &str| {
+        format!(
+            "document: {{ dsl: '1.0.3', namespace: test, name: {name}, version: '1.0.0', metadata: {{ {metadata} }} }}\ndo: [ {tasks} ]"
+        )
+    };
+    let ask = "{ ask: { call: human.approval, with: { to: 'role:guard', question: 'Lock?', choices: [ approve ] } } }";
+    let others = [
+        flow("lock", "spalla/scope: site", "{ lock: { call: access.lockdown, with: { site: hq } } }"),
+        flow("open", "spalla/permission: open", "{ pause: { wait: PT1S } }"),
+        flow("between", "", &run("lock")),
+        flow("back", "", &run("flow")),
+    ];
+    for (metadata, tasks, expected) in [
+        ("", run("lock"), Verb::Lockdown),
+        ("", run("open"), Verb::Open),
+        ("", run("between"), Verb::Lockdown),
+        ("", format!("{}, {ask}", run("lock")), Verb::Lockdown),
+        ("", run("back"), Verb::Start),
+        ("", format!("{ask}, {}", run("lock")), Verb::Start),
+        ("spalla/permission: start", run("lock"), Verb::Start),
+    ] {
+        let caller = flow("flow", metadata, &tasks);
+        let texts: Vec<&str> = others.iter().chain([&caller]).map(String::as_str).collect();
+        let state = Harness::new(&texts).state;
+        let (_, plan) = state.plans_named("test", "flow").next().unwrap();
+        assert_eq!(state.permission_to_start(plan), expected, "{caller}");
+    }
+}
+
+#[test]
+fn a_sub_flow_of_a_building_starts_in_that_of_its_caller() {
+    let at_site = "document: { dsl: '1.0.3', namespace: test, name: here, version: '1.0.0', metadata: { spalla/scope: site } }
+do: [ { pause: { wait: PT1S } } ]";
+    let caller = "document: { dsl: '1.0.3', namespace: test, name: flow, version: '1.0.0' }
+input: { schema: { document: { type: object, properties: { site: { type: string } } } } }
+do: [ { run: { run: { workflow: { namespace: test, name: here, version: latest, input: { number: 1 } } } } } ]";
+    let mut pair = crate::mesh::relay_tests::GroupPair::new(&[at_site.into(), caller.into()]);
+    pair.mesh.start(r#"{"site":"hq"}"#);
+    pair.relay();
+    assert_eq!(pair.site.state.instances.len(), 1);
+}

@@ -7,7 +7,7 @@ use crate::api::{App, propose_to};
 use crate::auth::Principal;
 use spalla_api::ApiError;
 use spalla_api::flows::GroupQuery;
-use spalla_api::flows::instance_start::{InstanceStarted, LockdownResult, LockdownState, NewInstance};
+use spalla_api::flows::instance_start::{InstanceStarted, LockdownResult, LockdownState, NewInstance, UnstartedFlow};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::{AddedFlow, Press};
 use spalla_engine::emergencies::buttons::{Choice, Progress};
@@ -15,7 +15,7 @@ use spalla_engine::state::lineage::Reach;
 use spalla_engine::{Accepted, Command};
 use spalla_shared::flow::button::Button;
 use spalla_shared::flow::plan::{FlowKey, Plan, Scope};
-use spalla_shared::id::{GroupId, SiteId};
+use spalla_shared::id::{GroupId, InstanceId, SiteId};
 use spalla_shared::resource::Resource;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -62,30 +62,29 @@ impl<'a> ButtonRequest<'a> {
         // A company may have limited who lets people in with the permission or the starters of its own flow.
         if self.button.lets_people_in() {
             for plan in added {
-                require_at_site(self.app, self.principal, &self.site, plan.key.clone(), plan.permission.max(self.button.permission()))?;
+                let permission = self.app.group.state().read().permission_to_start(plan);
+                require_at_site(self.app, self.principal, &self.site, plan.key.clone(), permission.max(self.button.permission()))?;
             }
         }
-        let at_site = self.list_added(added, Scope::Site);
+        let mut not_started = Vec::new();
+        let at_site = self.list_added(added, Scope::Site, &mut not_started);
         let is_mirrored = || at_site.iter().all(|added| self.group.state().read().is_flow_deployed(&added.flow));
         let mut applied = self.group.applied();
         drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| is_mirrored())).await);
         let (receipt, accepted) = propose_to(&self.group, self.build_command(Some(document), at_site)).await?;
+        let instance = read_reply(accepted, &mut not_started);
 
-        let in_mesh = self.list_added(added, Scope::Mesh);
+        let in_mesh = self.list_added(added, Scope::Mesh, &mut not_started);
         if !in_mesh.is_empty() {
-            let proposal = propose_to(&self.app.group, self.build_command(None, in_mesh));
-            if !matches!(tokio::time::timeout(WAIT_TIME_MAX, proposal).await, Ok(Ok(_))) {
-                tracing::warn!(
-                    button = self.button.form(),
-                    "the building has acted, but the mesh group has not started its attached flows"
-                );
+            let proposal = propose_to(&self.app.group, self.build_command(None, in_mesh.clone()));
+            if let Ok(Ok((_, accepted))) = tokio::time::timeout(WAIT_TIME_MAX, proposal).await {
+                read_reply(accepted, &mut not_started);
+            } else {
+                let reason = "it runs in the mesh group, which has not confirmed its start";
+                not_started.extend(in_mesh.iter().map(|added| UnstartedFlow { flow: added.flow.full_name(), reason: reason.into() }));
             }
         }
-        let instance = match accepted {
-            Accepted::Started { instance } => Some(instance),
-            _ => None,
-        };
-        Ok(InstanceStarted { instance, index: receipt.index, group: self.group.id().clone(), lockdown: None })
+        Ok(InstanceStarted { instance, index: receipt.index, group: self.group.id().clone(), lockdown: None, not_started })
     }
 
     /// `None` for a button that opens a door: its instance gets the answer of the door.
@@ -117,7 +116,7 @@ impl<'a> ButtonRequest<'a> {
         })
     }
 
-    fn list_added(&self, plans: &[Arc<Plan>], scope: Scope) -> Vec<AddedFlow> {
+    fn list_added(&self, plans: &[Arc<Plan>], scope: Scope, not_started: &mut Vec<UnstartedFlow>) -> Vec<AddedFlow> {
         let mesh = self.app.group.state().read();
         let mut added = Vec::new();
         for plan in plans.iter().filter(|plan| plan.scope == scope) {
@@ -125,7 +124,7 @@ impl<'a> ButtonRequest<'a> {
             let start = StartInput::of(&mesh, self.principal, &plan.key.full_name());
             match start.map_or(Ok(()), |start| start.complete(&mut input, &self.key)) {
                 Ok(()) => added.push(AddedFlow { flow: plan.key.clone(), input: Value::from(&input) }),
-                Err(error) => tracing::warn!(flow = %plan.key, ?error, "a flow that is attached to a button does not start"),
+                Err(error) => not_started.push(UnstartedFlow { flow: plan.key.full_name(), reason: error.message }),
             }
         }
         added
@@ -143,6 +142,18 @@ impl<'a> ButtonRequest<'a> {
             by,
             reach: self.reach.clone(),
         }))
+    }
+}
+
+/// Returns the instance, and adds the flows that the group has rejected to `not_started`.
+fn read_reply(accepted: Accepted, not_started: &mut Vec<UnstartedFlow>) -> Option<InstanceId> {
+    match accepted {
+        Accepted::Started { instance } => Some(instance),
+        Accepted::PartlyStarted { instance, rejected } => {
+            not_started.extend(rejected.iter().map(|(flow, reason)| UnstartedFlow { flow: flow.full_name(), reason: reason.to_string() }));
+            instance
+        }
+        _ => None,
     }
 }
 

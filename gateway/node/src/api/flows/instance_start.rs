@@ -2,7 +2,7 @@
 
 use super::buttons::ButtonRequest;
 use super::start_input::StartInput;
-use super::start_rights::require_start;
+use super::start_rights::{is_placed_by_input, require_start};
 use super::versions;
 use crate::api::group_selection::scope_of;
 use crate::api::{App, Routes, propose_to};
@@ -15,8 +15,8 @@ use spalla_engine::core::permission::Place;
 use spalla_engine::emergencies::buttons::Choice;
 use spalla_engine::{Accepted, Command};
 use spalla_shared::flow::button::Button;
-use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::SiteId;
+use spalla_shared::flow::plan::{FlowKey, Scope};
+use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::value::Value as FlowValue;
 use spalla_shared::verb::Verb;
 use std::time::Duration;
@@ -74,15 +74,20 @@ async fn start_flow(
     let is_site_flow = default_group.id().site().is_some();
     // With a form, people choose the building, also for a flow that runs in the mesh group.
     let is_in_mesh = is_form && !is_site_flow;
-    let group = if query.is_empty() || is_in_mesh { default_group } else { app.requested_group(query)? };
+    let names_site_group = is_site_flow && !query.is_empty();
+    let mut input = new.input;
+    if let Some(fields) = input.as_object_mut().filter(|fields| !fields.contains_key("site") && !names_site_group) {
+        fields.extend(only_building(app, principal, &flow).map(|site| ("site".to_owned(), site.as_str().into())));
+    }
+    let group = match named_building(app, &flow, &input) {
+        _ if !query.is_empty() && !is_in_mesh => app.requested_group(query)?,
+        Some(site) if is_site_flow => app.local_group(&GroupId::of_site(&site))?,
+        _ => default_group,
+    };
     if is_site_flow {
         // Returns at once, except in the moment after a deploy.
         let mut applied = group.applied();
         drop(tokio::time::timeout(MIRROR_TIME_MAX, applied.wait_for(|_| scope_of(&group, &flow).is_some())).await);
-    }
-    let mut input = new.input;
-    if let Some(fields) = input.as_object_mut().filter(|fields| !fields.contains_key("site")) {
-        fields.extend(only_building(app, principal, &flow).map(|site| ("site".to_owned(), site.as_str().into())));
     }
     let reach = require_start(app, principal, &group, &flow, &FlowValue::from(&input))?;
     let key = new.key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
@@ -97,7 +102,15 @@ async fn start_flow(
         Accepted::Started { instance } => Some(instance),
         _ => None,
     };
-    Ok(InstanceStarted { instance, index: receipt.index, group: group.id().clone(), lockdown: None })
+    Ok(InstanceStarted { instance, index: receipt.index, group: group.id().clone(), lockdown: None, not_started: Vec::new() })
+}
+
+/// The building that the input selects.
+fn named_building(app: &App, flow: &FlowSelector, input: &serde_json::Value) -> Option<SiteId> {
+    let site = input.get("site")?.as_str()?;
+    let mesh = app.group.state().read();
+    let mut versions = mesh.plans_named(&flow.namespace, &flow.name);
+    versions.any(|(_, plan)| plan.scope == Scope::Site && is_placed_by_input(&mesh, plan)).then(|| SiteId::new(site))
 }
 
 /// The only one of several buildings in which the caller can start a flow that asks for a `site`.
@@ -105,7 +118,7 @@ fn only_building(app: &App, principal: &Principal, flow: &FlowSelector) -> Optio
     let mesh = app.group.state().read();
     let current = mesh.current_flow(&format!("{}/{}", flow.namespace, flow.name)).filter(|_| flow.version.is_none())?;
     // Whoever opens or locks doors names the building.
-    let plan = mesh.plan(current).filter(|plan| plan.permission == Verb::Start && !plan.life_safety)?;
+    let plan = mesh.plan(current).filter(|plan| mesh.permission_to_start(plan) == Verb::Start && !plan.life_safety)?;
     let mut sites = principal.buildings_to_start(&mesh, plan);
     sites.pop().filter(|_| sites.is_empty() && mesh.site_names().len() > 1)
 }

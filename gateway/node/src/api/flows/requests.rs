@@ -1,6 +1,7 @@
 //! Requests: the flows that people start for themselves, and the milestones of an instance.
 
 use super::start_input::{StartInput, pool_title};
+use super::start_rights::is_placed_by_input;
 use crate::api::access::visits::rows::recipient_name;
 use crate::api::sight::Sight;
 use crate::api::{App, Routes, pagination};
@@ -45,7 +46,7 @@ async fn forms(app: App, principal: Principal, _: ListRequestForms) -> Result<Pa
 fn is_request(mesh: &State, plan: &Plan) -> bool {
     let Some(flow) = mesh.flow(&plan.key) else { return false };
     let is_by_hand = plan.schedule.is_none() || input_kinds::is_declared(&flow.document);
-    plan.permission == Verb::Start && is_by_hand && !plan.life_safety && flow.form().is_none()
+    mesh.permission_to_start(plan) == Verb::Start && is_by_hand && !plan.life_safety && flow.form().is_none()
 }
 
 fn form(mesh: &State, principal: &Principal, plan: &Plan) -> Option<RequestForm> {
@@ -68,7 +69,7 @@ fn form(mesh: &State, principal: &Principal, plan: &Plan) -> Option<RequestForm>
         title: plan.title.to_string(),
         summary: summary.unwrap_or_default().into(),
         input,
-        sites: if plan.scope == Scope::Site { sites } else { Vec::new() },
+        sites: if plan.scope == Scope::Site && !is_placed_by_input(mesh, plan) { sites } else { Vec::new() },
         milestones: milestones.map(|milestone| milestone.title).collect(),
     })
 }

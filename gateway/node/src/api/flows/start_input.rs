@@ -134,7 +134,10 @@ impl<'a> StartInput<'a> {
                 let near = mesh.all_areas().filter(|area| sites.is_empty() || area.doors.iter().all(|door| sites.contains(&door.site())));
                 near.map(|area| (mesh.place_title(&area.name), &*area.name)).collect()
             }
-            InputKind::Pool => mesh.all_pools().map(|known| &known.pool.name).map(|name| (pool_title(mesh, name), &**name)).collect(),
+            InputKind::Pool => {
+                let near = mesh.all_pools().filter(|known| known.pool.site.as_ref().is_none_or(|site| sites.contains(site)));
+                near.map(|known| (pool_title(mesh, &known.pool.name), &*known.pool.name)).collect()
+            }
             InputKind::Requester => {
                 let name = mesh.person_name(self.starter);
                 let is_shared = mesh.all_people().any(|other| *other.name == *name && *other.id != *self.starter);

@@ -14,6 +14,7 @@ use spalla_shared::id::SiteId;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Beginning of an entry of `starters` that names an API token.
 pub const TOKEN_PREFIX: &str = "token:";
@@ -31,14 +32,13 @@ impl Principal {
     /// Whether the caller may start the flow by hand in one building at least.
     pub fn may_start(&self, mesh: &State, plan: &Plan) -> bool {
         let has_list = || mesh.settings_with_starters(&plan.key).next().is_some();
-        let start = Start { mesh, principal: self, flow: plan.key.clone(), verb: plan.permission };
-        (self.sites(mesh, plan.permission) != Sites::none() || has_list()) && start.reach().sites().is_none_or(|sites| !sites.is_empty())
+        let start = Start { mesh, principal: self, flow: plan.key.clone(), verb: mesh.permission_to_start(plan) };
+        (self.sites(mesh, start.verb) != Sites::none() || has_list()) && start.reach().sites().is_none_or(|sites| !sites.is_empty())
     }
 
-    /// The buildings that the caller can name as `site` in the input of a mesh flow. Empty if it has no such input.
+    /// The buildings that the caller can name as `site` in the input of the flow. Empty if it has no such input.
     pub fn buildings_to_start(&self, mesh: &State, plan: &Plan) -> Vec<SiteId> {
-        let has_site = plan.input.schema.as_ref().is_some_and(|schema| schema.get("properties").and_then(|all| all.get("site")).is_some());
-        if !has_site || plan.scope == Scope::Site {
+        if !is_placed_by_input(mesh, plan) {
             return Vec::new();
         }
         self.buildings_of_flow(mesh, plan)
@@ -46,7 +46,7 @@ impl Principal {
 
     /// The buildings in which the flow is switched on and the caller may start it.
     pub fn buildings_of_flow(&self, mesh: &State, plan: &Plan) -> Vec<SiteId> {
-        let start = Start { mesh, principal: self, flow: plan.key.clone(), verb: plan.permission };
+        let start = Start { mesh, principal: self, flow: plan.key.clone(), verb: mesh.permission_to_start(plan) };
         let is_possible =
             |site: &SiteId| plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site)) && !mesh.is_witness(site.as_str());
         mesh.site_names().into_iter().filter(|site| is_possible(site) && start.is_allowed(Some(site))).collect()
@@ -130,6 +130,12 @@ impl Start<'_> {
     }
 }
 
+/// Whether `site` in the input of the flow selects its building. Whoever opens or locks doors with a site flow names its group instead.
+pub(super) fn is_placed_by_input(mesh: &State, plan: &Plan) -> bool {
+    let has_site = plan.input.schema.as_ref().is_some_and(|schema| schema.get("properties").and_then(|all| all.get("site")).is_some());
+    has_site && (plan.scope == Scope::Mesh || mesh.permission_to_start(plan) == Verb::Start)
+}
+
 /// Requires what the flow needs to be started in `group` with `input`, and returns the reach of the instance.
 pub(super) fn require_start(
     app: &App,
@@ -138,17 +144,14 @@ pub(super) fn require_start(
     flow: &FlowSelector,
     input: &Value,
 ) -> Result<Reach, ApiError> {
-    let strictest = {
-        let state = group.state().read();
-        let versions = state.plans_named(&flow.namespace, &flow.name);
-        // The version that starts is chosen later, so the strictest permission of all versions is required.
-        versions.map(|(key, plan)| (plan.permission, key.clone())).max()
-    };
+    let versions: Vec<Arc<Plan>> = group.state().read().plans_named(&flow.namespace, &flow.name).map(|(_, plan)| plan.clone()).collect();
+    let mesh = app.group.state().read();
+    // The version that starts is chosen later, so the strictest permission of all versions is required.
+    let strictest = versions.iter().map(|plan| (mesh.permission_to_start(plan), plan.key.clone())).max();
     let Some((verb, flow)) = strictest else {
         let title = format!("{}/{}", flow.namespace, flow.name);
         return Err(ApiError::not_found(format!("no flow `{title}` is deployed; if it was deployed just now, try again in a moment")));
     };
-    let mesh = app.group.state().read();
     let start = Start { mesh: &mesh, principal, flow, verb };
     let reach = start.reach();
     let places = group.id().site().map_or_else(|| named_places(&mesh, verb, input), |site| vec![Place::Site(site)]);

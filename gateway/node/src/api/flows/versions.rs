@@ -54,7 +54,7 @@ async fn list(app: App, principal: Principal, ListFlows { query }: ListFlows) ->
                     sites: plan.map(|plan| plan.sites.iter().map(SiteId::new).collect()),
                     form: flow.form().map(str::to_owned),
                     input: flow.document.get("input").and_then(|input| input.get("schema")?.get("document")).map(Into::into),
-                    permission: plan.map(|plan| plan.permission),
+                    permission: plan.map(|plan| state.permission_to_start(plan)),
                     may_start,
                     start_sites: plan.filter(|_| may_start).map(|plan| principal.buildings_to_start(&state, plan)).unwrap_or_default(),
                     hash: flow.hash.to_string(),

@@ -5,6 +5,7 @@ use spalla_api::mesh::overview::Outages;
 use spalla_engine::State;
 use spalla_engine::core::permission::Sites;
 use spalla_shared::flow::plan::{Plan, Scope};
+use spalla_shared::flow::settings::Reference;
 use spalla_shared::id::{GroupId, SiteId};
 use std::collections::BTreeMap;
 
@@ -44,12 +45,20 @@ pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     has_failed.then(|| Outages { site: own.clone(), is_building_halted, is_cut_off, stopped_flows, buildings, gateways, is_cloud_lost })
 }
 
-/// The titles of the flows that `site` uses and does not run itself. Those for life safety come first, and then those that start by themselves,
+/// The titles of the flows that `site` uses and cannot run by itself. Those for life safety come first, and then those that start by themselves,
 /// because no one gets an error for them.
 fn list_mesh_flows(mesh: &State, site: &SiteId) -> Vec<String> {
-    let is_stopped = |plan: &&Plan| plan.scope == Scope::Mesh && mesh.is_switched_on(&plan.key, Some(site));
+    let needs_mesh = |plan: &Plan| plan.scope == Scope::Mesh || (plan.runs_at(site) && names_shared_pool(mesh, plan, site));
+    let is_stopped = |plan: &&Plan| needs_mesh(plan) && mesh.is_switched_on(&plan.key, Some(site));
     let mut plans: Vec<&Plan> = mesh.current_plans().filter(is_stopped).collect();
     plans.sort_by_key(|plan| (!plan.life_safety, plan.schedule.is_none()));
     let title = |plan: &Plan| if plan.title.is_empty() { plan.key.full_name() } else { plan.title.to_string() };
     plans.into_iter().take(STOPPED_FLOWS_MAX).map(title).collect()
+}
+
+/// Whether a setting of the flow names a pool whose units the mesh group leases.
+fn names_shared_pool(mesh: &State, plan: &Plan, site: &SiteId) -> bool {
+    let values = mesh.flow_settings(&plan.key, Some(site));
+    let mut named = plan.settings.settings.iter().filter_map(|setting| Some(setting.names(values.get(&setting.name)?))).flatten();
+    named.any(|(reference, name)| reference == Reference::Pool && mesh.pool(name).is_some_and(|known| known.pool.site.is_none()))
 }

@@ -28,13 +28,14 @@ use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::validation::Deployment;
 use spalla_engine::doors::rules::{equipment, preview, unserved};
+use spalla_engine::state::effect::Owner;
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects};
-use spalla_shared::id::{DeviceId, InstanceId, RoleName, SiteId};
+use spalla_shared::id::{DeviceId, GroupId, InstanceId, RoleName, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
 use spalla_shared::time::Timestamp;
@@ -348,7 +349,7 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
             deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),
             people_of_systems: sees_contacts.then(|| state.people_kept_by_systems().map(ToString::to_string).collect()),
             profiles: profiles.collect(),
-            pools: pools(&state, &viewed),
+            pools: pools(&app, &state, &viewed),
             areas: state.all_areas().filter_map(|area| areas::seen(area, &viewed)).collect(),
             settings: state
                 .settings_by_name()
@@ -362,19 +363,30 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
     Ok(app.read(data))
 }
 
-/// Pools belong to no building, but their leases do.
-fn pools(state: &spalla_engine::State, viewed: &Sites) -> Vec<DeclaredPool> {
+/// Every lease belongs to a building. Those of a building's own pool are in its group.
+fn pools(app: &App, state: &spalla_engine::State, viewed: &Sites) -> Vec<DeclaredPool> {
     let is_seen = |lease: &Lease| {
+        if let Owner::RemoteToken { group, .. } = &lease.owner {
+            return viewed.contains(group.site().as_ref());
+        }
         let of_visit = state.visit(&InstanceId::new(&lease.holder)).and_then(|visit| visit.site.clone());
         viewed.contains(of_visit.or_else(|| state.building_of_instance(lease.owner.instance()?)).as_ref())
     };
-    let pools = state.all_pools().map(|pool| {
-        let leased = pool.leases.iter().filter(|(_, lease)| is_seen(lease)).map(|(unit, lease)| LeasedUnit {
-            unit: unit.to_string(),
-            holder: lease.holder.to_string(),
-            since: lease.since.into(),
-        });
-        DeclaredPool { name: pool.pool.name.to_string(), units: pool.pool.units.len(), leased: leased.collect(), waiting: pool.queue.len() }
+    let pools = state.all_pools().map(|declared| {
+        let site = declared.pool.site.clone();
+        let group = site.as_ref().and_then(|site| app.loaded_group(&GroupId::of_site(site)).ok());
+        let at_site = group.and_then(|group| group.state().read().pool(&declared.pool.name).cloned());
+        let pool = at_site.as_ref().unwrap_or(declared);
+        let seen = pool.leases.iter().filter(|(_, lease)| if site.is_some() { viewed.contains(site.as_ref()) } else { is_seen(lease) });
+        let leased =
+            seen.map(|(unit, lease)| LeasedUnit { unit: unit.to_string(), holder: lease.holder.to_string(), since: lease.since.into() });
+        DeclaredPool {
+            name: declared.pool.name.to_string(),
+            units: declared.pool.units.len(),
+            leased: leased.collect(),
+            waiting: pool.queue.len(),
+            site,
+        }
     });
     pools.collect()
 }

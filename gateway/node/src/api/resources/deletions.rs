@@ -74,7 +74,7 @@ async fn delete_flow(app: &App, principal: &Principal, name: &str) -> Result<Dat
 
 /// Rejects the deletion of what is in use at a site, which only the group of the site knows.
 fn check_site(app: &App, resource: &ResourceKey) -> Result<(), ApiError> {
-    let Some(site) = site_with_users(resource) else { return Ok(()) };
+    let Some(site) = site_with_users(&app.group.state().read(), resource) else { return Ok(()) };
     let has_gateways = app.group.state().read().has_member_at(&site);
     if !has_gateways {
         return Ok(());

@@ -141,4 +141,5 @@ lockdown-start = { $site } abriegeln
 lockdown-end = Abriegelung von { $site } beenden
 done-lockdown = Die Abriegelung ist in Kraft. Diese Seite zeigt, welche Türen schon verriegelt sind.
 done-end-lockdown = Die Abriegelung ist beendet.
+button-flows-not-started = Diese Abläufe gehören zur Schaltfläche, und ihr Start ist nicht bestätigt: { $flows }. Erledigen Sie von Hand, was sie getan hätten.
 done-lockdown-requested = Das Gebäude hat die Anforderung, aber sein Gateway ist zu alt, um das Ergebnis zu melden. Ein roter Hinweis zeigt jede geltende Abriegelung.

@@ -258,6 +258,7 @@ form-any-events-hint = Die erste Zeile, die zu einem Aufruf passt, erzeugt sein 
 form-any-type = Typ des Ereignisses
 form-webhooks-when = Bedingung
 form-any-data = Daten
+form-parking-site-hint = Das Gebäude vergibt die Plätze dann auch, wenn es abgeschnitten ist. Das lässt sich später nicht ändern.
 form-any-site = Nur in diesem Gebäude
 form-any-site-hint = Dessen Gateways nehmen Aufrufe dann auch an, wenn es abgeschnitten ist.
 form-any-id = Ausdruck, der einen wiederholten Aufruf erkennt

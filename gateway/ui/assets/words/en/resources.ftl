@@ -258,6 +258,7 @@ form-any-events-hint = The first row that fits a call makes its event. Without a
 form-any-type = Type of the event
 form-webhooks-when = Condition
 form-any-data = Data
+form-parking-site-hint = The building then hands out the places also while it is cut off. This cannot be changed later.
 form-any-site = Only at this building
 form-any-site-hint = Its gateways then accept calls also while it is cut off.
 form-any-id = Expression that identifies a repeated call

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 fn declare_units(context: &mut ApplyContext, units: &[&str]) -> Reply {
     let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new() }).collect();
-    declare_all(context, &[Resource::Pool(Pool { name: "parking".into(), title: None, units })], &Actor::system())
+    declare_all(context, &[Resource::Pool(Pool { name: "parking".into(), title: None, site: None, units })], &Actor::system())
 }
 
 #[test]

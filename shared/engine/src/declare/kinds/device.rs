@@ -177,7 +177,7 @@ impl Kind for Device {
     }
 
     /// Flows of the site can keep a door open or locked.
-    fn site_with_users(name: &str) -> Option<SiteId> {
+    fn site_with_users(_: &State, name: &str) -> Option<SiteId> {
         Some(DeviceId::new(name).site())
     }
 

@@ -4,10 +4,11 @@ use super::{AfterDeploy, Deployable, Index, Permission, Stage, joined};
 use crate::core::context::ApplyContext;
 use crate::state::{Flow, State};
 use spalla_shared::connector::{Connection, Connector};
-use spalla_shared::flow::plan::{FlowKey, Plan};
+use spalla_shared::flow::plan::{Call, FlowKey, Plan, Scope, TaskKind};
 use spalla_shared::flow::{self, check_connection_calls};
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{FlowDocument, Resource, Site};
+use spalla_shared::semantics::BUILDING_WORK;
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -26,7 +27,7 @@ impl Deployable for FlowDocument {
 
     fn check_alone(&self) -> Result<u32, String> {
         let plan = flow::validate(&self.document).map_err(|findings| joined(findings.iter().filter(|finding| finding.is_error())))?;
-        Ok(plan.semantics)
+        Ok(if needs_mesh_from_site(&plan) { plan.semantics.max(BUILDING_WORK) } else { plan.semantics })
     }
 
     fn check(&self, after: &AfterDeploy) -> Result<(), String> {
@@ -75,6 +76,14 @@ impl Deployable for FlowDocument {
         let listed = metadata(self, "spalla/sites").and_then(Value::as_array).unwrap_or_default().iter();
         listed.chain(metadata(self, "spalla/time-zone")).filter_map(Value::as_str).map(Arc::from).collect()
     }
+}
+
+/// Whether a flow of a site calls what older site groups refuse. In a rolling upgrade, a lost badge would otherwise stay valid.
+fn needs_mesh_from_site(plan: &Plan) -> bool {
+    let is_new_at_sites = |function: &str| matches!(function, "credential.endBadges" | "resource.allocate");
+    let mut kinds = plan.tasks.iter().map(|task| &task.kind);
+    plan.scope == Scope::Site
+        && kinds.any(|kind| matches!(kind, TaskKind::Call(Call::Function { function, .. }) if is_new_at_sites(function)))
 }
 
 /// Deployed flows must still be able to call a connection that changes.

@@ -206,7 +206,7 @@ pub(crate) trait Kind: Variant + Deployable + 'static {
     }
 
     /// The site whose group can have running users of it that the mesh group does not know.
-    fn site_with_users(_name: &str) -> Option<SiteId> {
+    fn site_with_users(_state: &State, _name: &str) -> Option<SiteId> {
         None
     }
 

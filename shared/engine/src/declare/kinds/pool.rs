@@ -1,6 +1,6 @@
 //! Pools: a unit that is leased stays in its pool.
 
-use super::{Deployable, Kind, Permission, Placement, Stage};
+use super::{AfterDeploy, Deployable, Kind, Mirror, Permission, Placement, Stage, site};
 use crate::core::context::ApplyContext;
 use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
@@ -8,9 +8,9 @@ use crate::flows::pool;
 use crate::state::State;
 use crate::state::pool::PoolState;
 use spalla_shared::flow::plan::Plan;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::resource::{Pool, ResourceKey};
+use spalla_shared::resource::{Pool, ResourceKey, ResourceKind};
 use spalla_shared::semantics::BASELINE;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -39,9 +39,26 @@ impl Deployable for Pool {
         Ok(BASELINE)
     }
 
+    fn check(&self, after: &AfterDeploy) -> Result<(), String> {
+        self.site.as_ref().map_or(Ok(()), |name| site::check_exists(after, "site", name.as_str()))
+    }
+
     fn conflict(&self, state: &State) -> Option<String> {
+        // A site must accept what the mesh group has decided. A unit that is gone keeps its lease there, and gets no new one.
+        if state.group.site().is_some() {
+            return None;
+        }
+        let declared = state.pools.get(&self.name)?;
+        if declared.pool.site != self.site {
+            if let Some(site) = &declared.pool.site {
+                return Some(format!("it belongs to `{site}`, which may have leased its units; keep `site: {site}`, or delete it first"));
+            }
+            if !declared.leases.is_empty() {
+                return Some("some of its units are leased; give it a `site` when all are free".into());
+            }
+        }
         let kept: BTreeSet<&Arc<str>> = self.units.iter().map(|unit| &unit.name).collect();
-        let (unit, lease) = state.pools.get(&self.name)?.leases.iter().find(|(unit, _)| !kept.contains(unit))?;
+        let (unit, lease) = declared.leases.iter().find(|(unit, _)| !kept.contains(unit))?;
         Some(format!("unit `{unit}` is leased to `{}`; remove it after the lease has ended", lease.holder))
     }
 
@@ -55,7 +72,7 @@ impl Deployable for Pool {
                 declared.queue = served;
                 for waiter in Vec::from(unserved) {
                     let problem = Problem::standard("validation", 400, format!("pool `{}` now has fewer units than requested", self.name));
-                    context.wake(waiter.owner, Err(problem));
+                    pool::answer(context, waiter.owner, Err(problem));
                 }
             }
             None => _ = context.state.pools.insert(self.name.clone(), PoolState::new(self.clone())),
@@ -67,11 +84,14 @@ impl Deployable for Pool {
     fn audit_detail(&self) -> Value {
         Value::object([("units", Value::Int(self.units.len() as i64))])
     }
+
+    fn named_sites(&self) -> Vec<Arc<str>> {
+        self.site.iter().map(|site| site.as_str().into()).collect()
+    }
 }
 
 impl Kind for Pool {
-    /// Only the mesh group leases units.
-    const PLACEMENT: Placement<Self> = Placement::NoSite;
+    const PLACEMENT: Placement<Self> = Placement::OwnSites(pools_of_site);
     const IS_IN_FLOW_TESTS: bool = true;
 
     fn all(state: &State) -> impl Iterator<Item = &Self> {
@@ -90,8 +110,9 @@ impl Kind for Pool {
         true
     }
 
-    fn references_to(&self, _: &ResourceKey) -> Vec<String> {
-        Vec::new()
+    fn references_to(&self, target: &ResourceKey) -> Vec<String> {
+        let is_there = target.kind == ResourceKind::Site && self.site.as_ref().is_some_and(|site| *site.as_str() == *target.name);
+        Vec::from_iter(is_there.then(|| format!("pool {} belongs to it; delete the pool first", self.name)))
     }
 
     fn is_named_by_flow(&self, document: &Value, _: Option<&Plan>) -> bool {
@@ -106,7 +127,17 @@ impl Kind for Pool {
         leases.chain(waiting).collect()
     }
 
+    fn site_with_users(state: &State, name: &str) -> Option<SiteId> {
+        Self::find(state, name)?.site.clone()
+    }
+
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
         context.state.pools.remove(name).is_some()
     }
+}
+
+/// Its own, and those that it had: a pool that was deleted and declared again must not stay with two owners.
+fn pools_of_site<'a>(mirror: &Mirror<'a>) -> Vec<&'a Pool> {
+    let is_here = |pool: &&Pool| pool.site.as_ref() == Some(&mirror.id) || mirror.site.pools.contains_key(&pool.name);
+    Pool::all(mirror.mesh).filter(is_here).collect()
 }

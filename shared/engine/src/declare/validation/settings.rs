@@ -209,7 +209,8 @@ impl<'a> SettingsCheck<'a> {
                 people.for_each(|person| add(&person.id, &person.name, everywhere()));
             }
             Reference::Pool => {
-                state.pools.values().map(|known| &known.pool).chain(new!(self, Pool)).for_each(|pool| add(&pool.name, "", everywhere()));
+                let pools = state.pools.values().map(|known| &known.pool).chain(new!(self, Pool));
+                pools.for_each(|pool| add(&pool.name, "", pool.site.iter().cloned().collect()));
             }
             Reference::Connection => {
                 let connections = state.connections.values().map(AsRef::as_ref).chain(new!(self, Connection));

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 fn pool(units: &[&str]) -> Resource {
     let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new() }).collect();
-    Resource::Pool(Pool { name: "parking".into(), title: None, units })
+    Resource::Pool(Pool { name: "parking".into(), title: None, site: None, units })
 }
 
 fn flow(version: &str, hours: u32) -> Resource {

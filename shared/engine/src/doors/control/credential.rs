@@ -49,7 +49,7 @@ pub(super) fn active_grant(
 ) -> Result<GrantId, &'static str> {
     let state = &*context.state;
     let now = context.time_of_day();
-    if credential.revoked_at.is_some() {
+    if credential.revoked_at.is_some() || state.has_revoked_ahead(&credential.id) {
         return Err(REVOKED);
     }
     if pass_rule == Some(PassRule::LetOut) {

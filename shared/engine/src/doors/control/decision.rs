@@ -109,6 +109,10 @@ fn identify(
             if !presentation.is_exit() && blocks::find(context.state, None, card.as_deref()).is_some() {
                 return Some(Err(blocks::REASON_BLOCKED.into()));
             }
+            let holder_and_card = presentation.holder.as_deref().zip(card.as_deref());
+            if !presentation.is_exit() && holder_and_card.is_some_and(|(holder, card)| context.state.has_ended_card_ahead(holder, card)) {
+                return Some(Err(credential::REVOKED.into()));
+            }
             entitlement::of_credential(context, presentation, true, snapshot)
         }
         Identified::Person { person, badge } => {

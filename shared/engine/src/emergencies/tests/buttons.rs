@@ -94,8 +94,11 @@ fn press(building: &mut Building, button: Button) -> Option<Progress> {
                 reach: Default::default(),
             };
             let accepted = building.apply(Command::Press(Box::new(press.clone())));
-            assert_eq!(building.apply(Command::Press(Box::new(press))), accepted, "a repeated request starts nothing");
-            let Accepted::Started { instance } = accepted else { panic!("{accepted:?}") };
+            let (Accepted::Started { instance } | Accepted::PartlyStarted { instance: Some(instance), .. }) = accepted else {
+                panic!("no instance")
+            };
+            let repeated = building.apply(Command::Press(Box::new(press)));
+            assert_eq!(repeated, Accepted::Started { instance: instance.clone() }, "a repeated request starts nothing");
             instance
         }
         Choice::Only(flow) => building.start(&flow.full_name(), text),

@@ -3,6 +3,21 @@
 use super::Rules;
 
 impl Rules {
+    /// A flow of a site ends badges, and credentials of the mesh group. Before, these calls failed there.
+    pub fn sites_end_badges(self) -> bool {
+        self.0 >= 4
+    }
+
+    /// A flow of a site asks the mesh group for a pool that is not the building's own. Before, it found no pool.
+    pub fn sites_use_pools(self) -> bool {
+        self.0 >= 4
+    }
+
+    /// A sub-flow that runs in several buildings starts in that of its caller unless its input names one. Before, the task failed.
+    pub fn sub_flows_inherit_their_building(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An event of a device that arrives late starts the flows with the effect `alarm`. Before, it started no flow.
     pub fn raises_late_alarms(self) -> bool {
         self.0 >= 4

@@ -134,6 +134,8 @@ table! {
     Site [Way::Queue, Way::Copy(Subject::LostVisits)]: visits, lost_visits;
     Site [Way::Copy(Subject::Lockdowns)]: site_lockdowns;
     Site [Way::Copy(Subject::Confirmation)]: revocations;
+    // A site gets the pools that belong to it, and leases their units itself. For the others it queues its requests.
+    Mesh [Way::Copy(Subject::Declarations), Way::Queue]: pools;
     Each [Way::Merge]: blocks;
     Each [Way::Queue]: relay;
     // The mesh group follows these from the queued events of doors.
@@ -141,7 +143,7 @@ table! {
     Each [Way::Queue, Way::Copy(Subject::CaughtUp)]: anti_passback;
 
     // A gateway reads these in its replica of the mesh group.
-    Mesh []: roster, clients, secrets, pending_changes, identity, webhooks, printers, feeds, connection_alarms, pools, watch_list;
+    Mesh []: roster, clients, secrets, pending_changes, identity, webhooks, printers, feeds, connection_alarms, watch_list;
     Mesh []: declined_versions;
     // Whether the mesh group evacuates the building is reported by a task of its own, because a release must wait for no other transfer.
     Site []: door_modes;

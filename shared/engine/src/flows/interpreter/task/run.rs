@@ -41,7 +41,7 @@ impl Interpreter<'_, '_> {
             None => input.clone(),
         };
         let version = (&*run.version != "latest").then_some(&*run.version);
-        match relay::remote_group_of(self.context.state, &run.namespace, &run.name, version, &with) {
+        match relay::remote_group_of(self.context.state, &cursor.id, &run.namespace, &run.name, version, &with) {
             Ok(None) => {}
             Ok(Some(group)) => return self.run_in_group(cursor, run, group, with, depth, input),
             Err(problem) => return cursor.fail(problem),
