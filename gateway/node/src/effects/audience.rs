@@ -181,11 +181,7 @@ mod tests {
             &staff(),
             "site:hq",
             &"hq".into(),
-            &Known {
-                seen: BTreeMap::new(),
-                visits: visits.map(|(person, visit)| (PersonId::from(person), visit.into())).into(),
-                ..Known::default()
-            },
+            &Known { visits: visits.map(|(person, visit)| (PersonId::from(person), visit.into())).into(), ..Known::default() },
             Timestamp(10),
         );
         assert_eq!(list(&audience), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");

@@ -133,7 +133,7 @@ mod tests {
     fn somebody_inside_who_was_no_recipient_is_named() {
         let (mesh, roll_call, site) = (mesh_with_message(), RollCall::default(), SiteId::new("hq"));
         let inside = |name: &str| (PersonId::from(name), Visit { state: VisitState::Inside, ..Visit::new(Timestamp(0)) }.into());
-        let known = Known { seen: BTreeMap::new(), visits: ["anna", "ben", "cem"].map(inside).into(), ..Known::default() };
+        let known = Known { visits: ["anna", "ben", "cem"].map(inside).into(), ..Known::default() };
         let missed = Warning::of(&mesh, &roll_call, &site, None, SENT_AT, LogOffset::default()).missed(&mesh, &known, &site);
         assert_eq!(missed, BTreeMap::from([(PersonId::from("ben"), NOT_KNOWN), (PersonId::from("cem"), "no-address")]));
     }
