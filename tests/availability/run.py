@@ -1,209 +1,133 @@
-"""Builds layouts of gateways as the manual says, with real keepalived, and measures how long each fault stops each action at `hq`.
+"""Builds layouts of gateways with real keepalived, and measures how long each fault stops each action at the building `hq`.
 
-    sudo python3 -B tests/availability/run.py target/dist/spalla [LAYOUT ...]
+    tests/availability/run.sh PROGRAM [LAYOUT[:FAULT] ...]    prints the table, and exits with 1 if a row is not as `LAYOUTS` promises
+    tests/availability/run.sh PROGRAM --quick                 two rows; checks what happens, but not how soon
 
-Needs root, keepalived, curl and iproute2. Everything runs in network namespaces of its own, without a route to any other network.
-Prints a row for each layout and fault, and exits with 1 if one is not as `LAYOUTS` promises.
+Each layout runs in namespaces of its own, without a route to any other network. They run side by side.
 """
 
-import json
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-from device import Device
-from network import PREFIX, Machine, create_switch, run, until
+from building import REPEATED, Building
+from measure import FAULTS, Seconds, measure_fire, measure_work
+from network import build_fault_library, create_switch
 
-SITE_ADDRESS = f"{PREFIX}100"
-# Longer than every bound, so that an action which stops is not taken for one that is late.
-WATCH_S = 16
 STOPS = None
+# The seconds for which an action may be out.
+FAILURE_S = 10
+UPGRADE_S = 2
+BY_HAND_S = 60
+# In every row.
+OTHER_BOUNDS_S = {"fire, when ready": 1, "told": 60}
+COLUMNS = [*REPEATED, "lockdown", "fire", *OTHER_BOUNDS_S]
 
-# What happens to a building. The holder is the gateway that has the address.
-FAULTS = {
-    "power of the holder": lambda building: building.holder().lose_power(),
-    "crash of the holder": lambda building: building.holder().crash(),
-    "cable of the holder": lambda building: building.holder().pull_cable(),
-    "restart of the holder": lambda building: building.holder().restart(),
-    "power of a standby": lambda building: building.standby().lose_power(),
-    "power of gateway 1": lambda building: building.machines[0].lose_power(),
-    "power of gateway 2": lambda building: building.machines[1].lose_power(),
-    "the line": lambda building: building.cut_line(),
-    "promotion of gateway 2": lambda building: building.promote(),
-}
-
-# The device that asks again and again, its event, and the door that must open.
-ACTIONS = {
-    "card": ("hq/reader", ("presented", {"card": "4711"}), "hq/entrance"),
-    "exit": ("hq/exit-reader", ("presented", {"card": "4711"}), "hq/exit"),
-    "exit button": ("hq/back-door", ("exit-requested", {}), "hq/back-door"),
-}
-
-ANY_GATEWAY = {fault: 10 for fault in FAULTS if "holder" in fault or "standby" in fault}
-# The site of each gateway, and for each fault the seconds for which an action may stop. A promotion comes last, because it is final.
+ANY_LAYOUT = {"cloud": FAILURE_S, "full disk": FAILURE_S, "clock 8 h ahead": FAILURE_S}
+OUTSIDE = {"power of another building": FAILURE_S, "line": FAILURE_S}
+WITH_FAILOVER = {"upgrade": UPGRADE_S} | dict.fromkeys(["power", "crash", "cable", "defective disk", "power of a standby"], FAILURE_S)
+# The site of each gateway, and the bound for each fault. Of two buildings, `hq` is the one without a vote in the mesh.
 LAYOUTS = {
-    "one-gateway": (["hq"], {"power of gateway 1": STOPS}),
-    "two-buildings": (["hq", "clinic"], {"power of gateway 2": 10, "the line": 10}),
-    "pair": (["hq", "hq"], {"power of gateway 2": 10, "power of gateway 1": STOPS, "promotion of gateway 2": 60}),
-    "pair-with-witness": (["hq", "hq", "witness"], {**ANY_GATEWAY, "the line": 10}),
-    "three-in-one-building": (["hq", "hq", "hq"], ANY_GATEWAY),
+    "one-gateway": (["hq"], {"upgrade": FAILURE_S, "power": STOPS, **ANY_LAYOUT}),
+    "two-buildings": (["clinic", "hq"], {**OUTSIDE, "power": STOPS, **ANY_LAYOUT, "promotion": FAILURE_S}),
+    "three-buildings": (["hq", "clinic", "depot"], {**OUTSIDE, "power": STOPS, **ANY_LAYOUT}),
+    "pair": (["hq", "hq"], {"power of the spare": FAILURE_S, "power of the voter": STOPS, **ANY_LAYOUT, "promotion": BY_HAND_S}),
+    "pair-with-witness": (["hq", "hq", "witness"], {**WITH_FAILOVER, "line": FAILURE_S, **ANY_LAYOUT}),
+    "three-in-one-building": (["hq", "hq", "hq"], {**WITH_FAILOVER, **ANY_LAYOUT}),
 }
-
-# A door that is unlocked gets its next command after half of its pulse, so a long pulse would look like an outage.
-RESOURCES = """
-kind: profile
-name: quick-lock
-version: 1
-capabilities:
-  - id: lock
-    type: lock
-    fail_mode: secure
-    events:
-      exit-requested: {}
-    commands:
-      unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 400 } }, ack: done }
----
-{ kind: person, id: ida, name: Ida, cards: [ '4711' ] }
----
-{ kind: device, id: hq/entrance, profile: quick-lock, egress: mechanical }
----
-{ kind: device, id: hq/exit, profile: quick-lock, egress: mechanical }
----
-{ kind: device, id: hq/back-door, profile: quick-lock, egress: mechanical }
----
-{ kind: device, id: hq/reader, profile: card-reader, opens: hq/entrance }
----
-{ kind: device, id: hq/exit-reader, profile: card-reader, opens: hq/exit, direction: out }
----
-{ kind: access-rule, name: staff, everybody: true, doors: [ hq/entrance, hq/exit ] }
-"""
+QUICK = ["pair-with-witness:power", "two-buildings:promotion"]
 
 
-class Building:
-    """The site `hq` with its devices, and the other gateways of its mesh."""
-
-    def __init__(self, folder):
-        self.folder, self.authority = folder, folder / "mesh-ca"
-        self.machines, self.devices = [], {}
-
-    def set_up(self, sites):
-        first = self.add_machine("hq", self.folder / "hq")
-        run("spalla", "init", self.folder, "--site", f"hq={first.ip}")
-        first.start()
-        (self.folder / "resources.yaml").write_text(RESOURCES)
-        until("the declarations are accepted", lambda: first.spalla("apply", "-f", self.folder / "resources.yaml"))
-        first.spalla("mesh", "address", "hq", SITE_ADDRESS, "--ca", self.authority)
-        for site in sites[1:]:
-            machine = self.add_machine(site, self.folder / f"gateway-{len(self.machines) + 1}")
-            token = json.loads(first.spalla("mesh", "invite", "--site", site, "--json"))["token"]
-            first.spalla("mesh", "join", machine.folder, "--token", token, "--site", f"{site}={machine.ip}", "--ca", self.authority)
-        events = {sender: event for sender, event, _ in ACTIONS.values()}
-        for name in sorted({*events, *(door for _, _, door in ACTIONS.values())}):
-            password = json.loads(first.spalla("device", "add", name, "--json"))["password"]
-            self.devices[name] = Device(name, password, SITE_ADDRESS, self.authority / "devices-ca.pem", events.get(name))
-
-    def add_machine(self, site, folder):
-        self.machines.append(Machine(len(self.machines) + 1, site, folder))
-        return self.machines[-1]
-
-    def repair(self):
-        for machine in self.machines:
-            machine.start()
-        for machine in self.machines:
-            until(f"gateway {machine.node} can open doors", machine.opens_doors)
-        until("all voters vote, and one gateway has the address", self.is_settled)
-        # Keepalived has to notice that, too.
-        time.sleep(2)
-        since = time.monotonic()
-        until("all actions work", lambda: all(self.openings(action, since) for action in ACTIONS))
-
-    def is_settled(self):
-        status = json.loads(self.machines[0].spalla("mesh", "status", "--json"))["data"]
-        voters = 3 if len(self.machines) >= 3 else 1
-        groups = [group for group in status["groups"] if group["group"] in ["mesh", "site:hq"]]
-        have_voters = all(len(group["voters"]) == voters and not group["changing"] for group in groups)
-        return have_voters and sum(machine.has_address(SITE_ADDRESS) for machine in self.machines) == 1
-
-    def holder(self):
-        return next(machine for machine in self.machines if machine.has_address(SITE_ADDRESS))
-
-    def standby(self):
-        return next(machine for machine in self.machines if machine.site == "hq" and not machine.has_address(SITE_ADDRESS))
-
-    def cut_line(self):
-        for machine in self.machines:
-            if machine.site != "hq":
-                machine.pull_cable()
-
-    def promote(self):
-        self.machines[0].lose_power()
-        spare = self.machines[1]
-        until("the promotion is possible", lambda: spare.spalla("mesh", "promote"))
-        spare.spalla("mesh", "promote", "--confirm", "campus", "--reason", "test")
-
-    def openings(self, action, since):
-        return [at for at, command in self.devices[ACTIONS[action][2]].commands if at > since and command == "unlock"]
-
-    def measure(self, fault):
-        """For each action, the longest time without an opening, or STOPS if it has not come back."""
-        began = time.monotonic()
-        FAULTS[fault](self)
-        time.sleep(WATCH_S)
-        ended = time.monotonic()
-        gaps = {}
-        for action in ACTIONS:
-            times = [began, *self.openings(action, began), ended]
-            has_stopped = ended - times[-2] > WATCH_S / 2
-            gaps[action] = STOPS if has_stopped else max(later - earlier for earlier, later in zip(times, times[1:], strict=False))
-        return gaps
-
-    def remove(self):
-        for device in self.devices.values():
-            device.is_stopped = True
-        for machine in self.machines:
-            machine.remove()
+def is_kept(column: str, seconds: Seconds, bound: Seconds, is_quick: bool) -> bool:
+    if bound is STOPS and column != "told":
+        return seconds is None
+    if seconds is None:
+        return False
+    # The whole time of a fire includes that in which its panel or its door notice a dead gateway.
+    limit = OTHER_BOUNDS_S.get(column, max(bound or 0, FAILURE_S) if column in ["fire", "lockdown"] else bound)
+    return is_quick or seconds <= limit
 
 
-def check_layout(name, folder):
-    """Returns whether all promises were kept."""
-    sites, promises = LAYOUTS[name]
-    building = Building(folder)
+def measure_row(building: Building, name: str, bound: Seconds, is_quick: bool) -> dict[str, Seconds]:
+    fault = FAULTS[name]
+    goes_on = bound is not STOPS
+    building.repair()
+    print(f"{time.monotonic():.3f} {name}", file=sys.stderr)
+    results = measure_work(building, fault, goes_on)
+    # A fire opens all doors, so it gets the fault a second time. It is hardest in the first moment.
+    if goes_on and not fault.is_final and not is_quick:
+        building.repair()
+        print(f"{time.monotonic():.3f} {name}, with a fire", file=sys.stderr)
+        fault.begin(building)
+    return results | measure_fire(building, goes_on)
+
+
+def check_layout(selection: str, folder: Path, is_quick: bool) -> bool:
+    """Prints a row for each fault, and returns whether all promises were kept."""
+    layout, _, only = selection.partition(":")
+    sites, promises = LAYOUTS[layout]
+    create_switch()
+    build_fault_library(folder)
+    building = Building(folder, sites, interval_s=1 if is_quick else 0.25)
     are_kept = True
-    try:
-        building.set_up(sites)
-        for fault, bound in promises.items():
-            building.repair()
-            gaps = building.measure(fault).values()
-            is_kept = all(gap is STOPS if bound is STOPS else gap is not STOPS and gap <= bound for gap in gaps)
-            cells = ["stops" if seconds is STOPS else f"{seconds:.1f} s" for seconds in [bound, *gaps]]
-            print("|", " | ".join([name, fault, *cells]), "|" if is_kept else "| FAILED", flush=True)
-            are_kept &= is_kept
-    finally:
-        building.remove()
+    for name in only.split(",") if only else promises:
+        bound = promises[name]
+        results = measure_row(building, name, bound, is_quick)
+        missed = [column for column, seconds in results.items() if not is_kept(column, seconds, bound, is_quick)]
+        cells = {column: "stops" if seconds is None else f"{seconds:.1f}" for column, seconds in results.items()}
+        cells |= {column: f"**{cells[column]}**" for column in missed}
+        print(f"| {layout} | {name} | {bound or 'stops'} |", " | ".join(cells.get(column, "") for column in COLUMNS), "|", flush=True)
+        are_kept &= not missed
+        if building.has_spare and (layout, name) == ("pair-with-witness", "power"):
+            building.check_address_is_shown()
     return are_kept
 
 
-def main(program, names):
+def start_layout(selection: str, folder: Path, options: list[str]) -> subprocess.Popen[bytes]:
+    """With its own process ids, so that everything that it has started ends with it."""
+    folder.mkdir()
+    command = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, "-B", __file__, "--inside", folder, selection]
+    with (folder / "rows").open("w") as rows, (folder / "run.log").open("w") as log:
+        return subprocess.Popen([*command, *options], stdout=rows, stderr=log)
+
+
+def main(program: Path, selections: list[str], options: list[str]) -> bool:
     folder = Path(tempfile.mkdtemp(prefix="spalla-availability-"))
-    (folder / "spalla").symlink_to(Path(program).resolve())
+    (folder / "spalla").symlink_to(program.resolve())
     os.environ["PATH"] = f"{folder}:{os.environ['PATH']}:/usr/sbin"
-    create_switch()
-    print("|", " | ".join(["layout", "fault", "bound", *ACTIONS]), "|")
-    print(f"The logs are in {folder}, which stays after a failure.", file=sys.stderr)
-    results = [check_layout(name, folder / name) for name in names]
-    if not all(results):
-        sys.exit(1)
+    print(f"The logs are in {folder}, which stays after a failure. Times are in seconds; those in bold miss their bound.", file=sys.stderr)
+    print("| layout | fault | bound |", " | ".join(COLUMNS), "|")
+    print("|---" * (3 + len(COLUMNS)) + "|", flush=True)
+    layouts = [start_layout(selection, folder / str(number), options) for number, selection in enumerate(selections)]
+    try:
+        for number, layout in enumerate(layouts):
+            layout.wait()
+            print((folder / str(number) / "rows").read_text(), end="", flush=True)
+            if layout.returncode != 0:
+                print((folder / str(number) / "run.log").read_text(), file=sys.stderr)
+    finally:
+        for layout in layouts:
+            layout.kill()
+    if any(layout.returncode != 0 for layout in layouts):
+        return False
     shutil.rmtree(folder)
+    return True
+
+
+def is_selection(text: str) -> bool:
+    layout, _, only = text.partition(":")
+    return layout in LAYOUTS and (not only or set(only.split(",")) <= set(LAYOUTS[layout][1]))
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(LAYOUTS):
-        sys.exit(f"{__doc__}\nLayouts: {', '.join(LAYOUTS)}")
-    if os.environ.get("AVAILABILITY_PID") != str(os.getpid()):
-        # The same process goes on in a new network namespace, so that nothing touches the network of this machine.
-        os.environ["AVAILABILITY_PID"] = str(os.getpid())
-        os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
-    main(sys.argv[1], sys.argv[2:] or list(LAYOUTS))
+    is_quick = "--quick" in sys.argv
+    arguments = [argument for argument in sys.argv[1:] if argument != "--quick"]
+    if arguments[:1] == ["--inside"]:
+        sys.exit(not check_layout(arguments[2], Path(arguments[1]), is_quick))
+    if not arguments or not Path(arguments[0]).is_file() or not all(map(is_selection, arguments[1:])):
+        sys.exit(__doc__ + "".join(f"\n{layout}: {', '.join(promises)}" for layout, (_, promises) in LAYOUTS.items()))
+    sys.exit(not main(Path(arguments[0]), arguments[1:] or (QUICK if is_quick else list(LAYOUTS)), ["--quick"] if is_quick else []))
