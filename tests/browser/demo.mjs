@@ -145,12 +145,6 @@ export class Demo {
     return this.api("/apply", yaml, "application/yaml");
   }
 
-  // Whether a building has its copy of all that was declared.
-  async isMirrored(site) {
-    const group = async (name, at) => (await this.api("/status", undefined, undefined, at)).data.groups.find(({ group }) => group === name);
-    return (await group("mesh")).declared_index <= (await group(`site:${site}`, [site])).mirrored_index;
-  }
-
   // A request to the first gateway that runs, for what the tests need besides the pages. Each one has a token of its own.
   async api(path, body, type = "application/json", sites = ["hq", "plant", "depot"]) {
     const text = typeof body === "string" ? body : body && JSON.stringify(body);

@@ -47,7 +47,6 @@ before(async () => {
   const end = Date.now() + 60_000;
   const closing = new Date(end + 60_000).toLocaleTimeString("en-GB", { timeZone: "Europe/Berlin", timeStyle: "short" });
   await demo.declare(`{ kind: settings, flow: spalla/visitor, site: depot, values: { entrances: [ depot/turnstile-1 ], car_park: [], closing_time: "${closing}" } }`);
-  await until("the depot has its closing time", () => demo.isMirrored("depot"), WAIT_TIME_MAX);
   missed = await demo.invite("Mia Missed", { site: "depot", until: new Date(end).toISOString() });
 });
 after(() => demo?.stop());

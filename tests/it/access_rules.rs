@@ -48,7 +48,6 @@ async fn cards_open_by_rule_and_every_answer_has_names() {
 
     let (mut lock, reader) = (Device::connect(&lock, Version::V5).await, Device::connect(&reader, Version::V5).await);
     lock.subscribe_to_commands().await.expect("the subscription is granted");
-    crate::isolated_site::wait_mirrored(&mesh, "hq", &[0]).await;
     for (id, card) in [("1", "1002"), ("2", "1001"), ("3", "9999")] {
         reader.publish_event("presented", &json!({ "id": id, "card": card })).await.expect("acknowledged");
     }
@@ -129,7 +128,6 @@ async fn every_use_of_a_card_is_found_by_its_number(mesh: &Mesh, reader: &Device
     api.declare(&format!("{{ kind: profile, name: own, version: 1, capabilities: [ {{ id: reader, type: reader, events: {events} }} ] }}"))
         .await;
     let login = mesh.add_device(0, "store", "own").await;
-    crate::isolated_site::wait_mirrored(mesh, "hq", &[0]).await;
     let controller = Device::connect(&login, Version::V5).await;
     for (device, event, data) in [
         (&controller, "admitted", json!({ "card": "1002" })),

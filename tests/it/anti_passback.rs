@@ -6,9 +6,7 @@
 //! | after the partition, a person who entered during it is admitted a second time | the same |
 //! | the area stays marked as partitioned and admits no one | [`replacing_the_gateway_of_a_site_ends_the_partition_of_its_areas`] |
 
-use crate::isolated_site::{
-    access_decisions, apply, apply_profiles, declare_device, issue_credential, linked_mesh, wait_device_online, wait_mirrored,
-};
+use crate::isolated_site::{access_decisions, apply, apply_profiles, declare_device, issue_credential, linked_mesh, wait_device_online};
 use crate::{ADMIT_FLOW, PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -86,8 +84,6 @@ async fn anti_passback_during_and_after_a_partition() {
         .await;
     apply(hq, "kind: area\nname: gates\ndoors: [hq/gate, plant/gate]\n").await;
     let token = issue_credential(hq).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
-    wait_mirrored(&mesh, "plant", &[1]).await;
     for (node, entrance) in [(hq, &at_hq), (plant, &at_plant)] {
         for group in ["mesh".to_owned(), format!("site:{}", entrance.site)] {
             wait_device_online(node, &group, &entrance.gate).await;

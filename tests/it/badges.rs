@@ -1,7 +1,7 @@
 //! The cards, PINs and short codes that people have open doors, and stop doing so when they end.
 
 use crate::PROGRAM;
-use crate::isolated_site::{access_decisions, command_name, declare_device, linked_mesh, wait_device_online, wait_mirrored};
+use crate::isolated_site::{access_decisions, command_name, declare_device, linked_mesh, wait_device_online};
 use crate::pages::{Browser, between};
 use serde_json::{Value, json};
 use spalla_api::access::badges::{NewPin, SetPin};
@@ -52,7 +52,6 @@ impl Entrance {
     async fn connect(node: &Node, logins: (Login, Login)) -> Self {
         let (reader, gate) = (Device::connect(&logins.0, Version::V5).await, Device::connect(&logins.1, Version::V5).await);
         gate.subscribe_to_commands().await.expect("the subscription is granted");
-        wait_device_online(node, "site:hq", &logins.1).await;
         Self { logins, reader, gate }
     }
 
@@ -109,7 +108,6 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
         .expect("a file");
     let import = ["person", "import", sheet.to_str().expect("a path")];
     run(hq, &import).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let (old, new) = ([json!({ "bits": "2F623AE", "length": 26 })], [json!({ "card": "8065500" })]);
     assert_eq!(entrance.present(hq, &old).await, "granted");
     entrance.opens_for("123-4567").await;
@@ -122,7 +120,6 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
     run(hq, &["flow", "settings", "spalla/lost-badge", "--on"]).await;
     hq.api.start_flow("spalla/lost-badge", &json!({ "person": "anna@example.com", "card": "123-4567" })).await;
     run(hq, &import).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     assert_eq!(entrance.present(hq, &old).await, "badge-lost");
 
     let olga = Browser::log_in(&hq.api, "olga").await;
@@ -144,18 +141,15 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
     }
     assert!(olga.submit(anna, give, &[("number", "123-4568")]).await.text.contains("Ben Berg has this number"));
     assert!(olga.submit(anna, give, &[("number", "123-4572"), ("until", "2099-01-31")]).await.text.contains("The badge was added"));
-    wait_mirrored(&mesh, "hq", &[0]).await;
     assert_eq!(entrance.present(hq, &new).await, "granted");
     entrance.opens_for("123-4572").await;
     run(hq, &["badge", "suspend", "anna@example.com", "123-4572"]).await;
     assert!(run(hq, &["badge", "list", "anna@example.com"]).await.contains("suspended"));
-    wait_mirrored(&mesh, "hq", &[0]).await;
     assert_eq!(entrance.present(hq, &new).await, "badge-suspended");
     assert!(!hq.cli_async(&["badge", "activate", "anna@example.com", "123-4567"]).await.status.success(), "it was lost");
 
     let drawn = olga.submit(anna, &format!("{anna}/pin"), &[("pin", ""), ("alone", "yes")]).await.text;
     let pin = between(&drawn, r#"<h2 class="number">"#, "<");
-    wait_mirrored(&mesh, "hq", &[0]).await;
     assert_eq!(entrance.present(hq, &[json!({ "pin": pin })]).await, "granted");
 
     a_short_code_opens_until_its_flow_ends(hq, &entrance).await;
@@ -230,7 +224,6 @@ async fn a_pin_works_in_a_cut_off_building_after_a_restart_and_is_stored_nowhere
     let keypad = "{ kind: device, id: hq/reader, profile: card-reader, opens: hq/gate, requires_pin: true }";
     mesh.nodes[1].api.declare(&format!("{keypad}\n---\n{{ kind: person, id: anna, cards: [ 123-4567, 123-4568 ] }}")).await;
     mesh.nodes[1].api.expect(|| SetPin { person: "anna".into(), body: NewPin { pin: Some(PIN.into()), alone: false } }).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let with_pin = |pin: &str| [json!({ "card": "8065495" }), json!({ "pin": pin })];
     // The key may be encrypted for this gateway a moment later.
     let other_card = [json!({ "card": "8065496", "pin": PIN })];

@@ -285,7 +285,6 @@ async fn with_a_witness_a_dead_gateway_is_replaced_without_recovery_and_keeps_it
     let mut mesh = Mesh::start(PROGRAM, &["leeds", "pune", "witness"]).await;
     let mut logins = declare_entrances(&mesh, &[0, 1]).await.remove(1);
     mesh.nodes[0].api.declare(&format!("{}\n---\n{}", card_holder("anna", 1001), card_holder("ben", 1002))).await;
-    wait_mirrored(&mesh, "pune", &[1]).await;
     json_output(&mesh.nodes[1].cli_async(&["block", "add", "--card", "1002", "--reason", "lost", "--json"]).await);
     until("both buildings have confirmed; the witness has no doors", async || {
         (unconfirmed(&mesh.nodes[0]).await == [[""; 0]]).then_some(())

@@ -1,6 +1,6 @@
 //! Disaster recovery: restoring a mesh from a backup, and recovering it from its last remaining gateway.
 
-use crate::isolated_site::{wait_mirrored, wait_replicas_equal};
+use crate::isolated_site::wait_replicas_equal;
 use crate::membership::{apply_note_flow, mesh_status, write_note};
 use crate::site_groups::{GO_FLOW, STAY_FLOW, wait_instance_completed, wait_leader};
 use crate::{LEAVE_FLOW, PROGRAM, SITES};
@@ -23,7 +23,6 @@ async fn a_new_mesh_continues_from_a_backup() {
         assert_eq!(mesh.nodes[0].api.apply(flow).await.status, 200);
     }
     let waiting = mesh.nodes[0].api.start_flow("it/wait", &json!({})).await;
-    wait_mirrored(&mesh, "plant", &[1]).await;
     let at_plant = mesh.nodes[1].api.start_flow("it/stay", &json!({})).await;
     until("every replica of the site group has the instance", async || {
         let listed = futures::future::join_all(mesh.nodes.iter().map(|node| node.api.try_get("/instances?group=site:plant"))).await;

@@ -164,11 +164,7 @@ async fn leave_traces(mesh: &Mesh, workbooks: &Workbooks) {
     let text = |key: &str| client[key].as_str().expect("a text").to_owned();
     let board = Device::connect(&Login { id: text("username"), password: text("password"), port: node.devices_port }, Version::V5).await;
     for (number, name) in ["Zora Quarz", "Yorick Xander", "Ravi Rao"].into_iter().enumerate() {
-        until("the site has the flow", async || {
-            let started = node.api.post("/instances", &json!({ "flow": "it/note", "input": { "name": name } })).await;
-            (started.status < 300).then_some(())
-        })
-        .await;
+        node.api.start_flow("it/note", &json!({ "name": name })).await;
         board.publish(&format!("house/door-{number}"), format!("Welcome, {name}").as_bytes(), true).await.expect("is retained");
         let appended = workbooks.append("keys", None, &Value::object([("name", Value::from(name))]), name).await;
         assert!(matches!(appended, Outcome::Done { .. }), "{appended:?}");

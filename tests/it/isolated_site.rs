@@ -247,7 +247,8 @@ pub async fn get_instance(node: &Node, instance: &str) -> Value {
     node.api.get(&format!("/instances/{instance}")).await.data().clone()
 }
 
-/// Waits until the site group has mirrored all current declarations of the mesh group, at the given gateways.
+/// Waits until the site group has mirrored all current declarations of the mesh group, at the given gateways, and has its
+/// offline lease. A declaration waits for that by itself: this is for new gateways, the default flows, large imports, and before an outage.
 pub async fn wait_mirrored(mesh: &Mesh, site: &str, gateways: &[usize]) {
     let mut declared_index = 0;
     for node in &mesh.nodes {

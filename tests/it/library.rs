@@ -169,12 +169,9 @@ async fn each_building_runs_a_flow_with_its_own_settings() {
     assert_eq!(ada.get("/resources/settings/it%2Fgate@leeds").await.status, 403);
 
     for (node, expected) in mesh.nodes.iter().zip([json!(["leeds", "leeds/gate", 7]), json!(["pune", "pune/gate", 9])]) {
-        until("the site group has the settings", async || {
-            let started = node.api.post("/instances", &json!({ "flow": "it/gate" })).await;
-            let instance = node.api.get(&format!("/instances/{}", started.data()["instance"].as_str()?)).await;
-            (instance.data()["output"] == expected).then_some(())
-        })
-        .await;
+        let address = format!("/instances/{}", node.api.start_flow("it/gate", &json!({})).await);
+        let output = async || Some(node.api.get(&address).await.data()["output"].clone()).filter(|output| !output.is_null());
+        assert_eq!(until("the flow has ended", output).await, expected);
     }
     assert!(refusal(node, "delete device pune/gate").contains("`door` of the settings it/gate@pune names it"));
     let exported = node.api.get("/resources/settings/it%2Fgate@pune").await.data().clone();

@@ -1,7 +1,7 @@
 //! Settings of the whole mesh are entered once, and hold at every gateway: the organisation, its buildings, and the mail server.
 
 use crate::PROGRAM;
-use crate::isolated_site::{linked_mesh, wait_mirrored};
+use crate::isolated_site::linked_mesh;
 use serde_json::{Value, json};
 use spalla_tests::ApiResponse;
 use spalla_tests::mesh::json_output;
@@ -24,7 +24,6 @@ async fn a_building_that_is_cut_off_sends_mail() {
     assert!(status_text(&mesh.nodes[0]).await.contains("no mail server, so no mail is sent"));
     assert_eq!(set_server(&mesh.nodes[1], server.port, Some(PASSWORD)).await.status, 200);
     assert_eq!(mesh.nodes[0].api.apply(MAIL_FLOW).await.status, 200);
-    wait_mirrored(&mesh, "plant", &[1]).await;
     wait_sources(&mesh.nodes[0], &["mesh"; 3]).await;
     assert!(!status_text(&mesh.nodes[0]).await.contains("mail"));
 

@@ -1,7 +1,6 @@
 //! Policies and four-eyes control, with real gateways.
 
 use crate::PROGRAM;
-use crate::isolated_site::wait_mirrored;
 use crate::pages::Browser;
 use serde_json::{Value, json};
 use spalla_tests::api::Api;
@@ -48,7 +47,6 @@ async fn a_policy_is_tested_then_enforced_in_the_mesh_and_at_the_site() {
     assert_eq!(api.apply(&policy).await.status, 200);
     let denied = start(api, "it/send", "2").await;
     assert!(denied["incident"].to_string().contains("policy `messages`"), "{denied}");
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let denied = start(api, "it/send-here", "3").await;
     assert!(denied["incident"].to_string().contains("policy `messages`"), "{denied}");
     until("the decisions are counted", async || {

@@ -72,7 +72,6 @@ async fn access_ends_on_time_without_a_gateway_at_a_controller_in_another_time_z
     api.declare(&format!("{{ kind: person, id: p1 }}\n---\n{{ kind: badge, holder: p1, card: '1', valid_until: '{end}' }}")).await;
     lobby::wait_for(&api, 1, Confirmed).await;
     api.declare("{ kind: badge, holder: p1, card: '2', state: lost }").await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let record = controller.state().cards["1"].clone();
     controller.state().cards.insert("2".into(), record);
     api.post("/access-systems/lobby/comparison", &json!({})).await;

@@ -54,7 +54,6 @@ async fn after_a_restore_a_reader_with_tls_opens_its_door_and_no_leaver_returns_
     let people = [card_holder("anna", 1001), card_holder("ben", 1002), card_holder("cem", 1003), HRMS.replace("ADDRESS", &address)];
     node.api.declare(&people.join("\n---\n")).await;
     wait_for(&node.api, "/resources/person/tom", |tom| tom["id"] == "tom").await;
-    wait_mirrored(&old, "hq", &[0]).await;
     let [backup, newer] = ["mesh.backup", "newer.backup"].map(|name| old.ca_folder().with_file_name(name).display().to_string());
     json_output(&node.cli_async(&["backup", "--out", &backup, "--json"]).await);
     node.api.declare("{ kind: person, id: ben, active: false }").await;
@@ -173,7 +172,6 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ] } }";
     mesh.nodes[1].api.declare(&format!("{}\n---\n{settings}", card_holder("anna", 1001))).await;
     let visitor = json!({ "visitor": { "name": "Vera" }, "host": "anna", "check_in": true, "id_checked": true });
-    wait_mirrored(&mesh, "plant", &[1]).await;
     let entered = mesh.nodes[1].api.post_with_retry("/visits", &visitor).await;
     let visit = format!("/visits/{}", entered.data()["id"].as_str().expect("an id"));
     admit(&mesh.nodes[1].api).await;

@@ -22,7 +22,7 @@
 //! | ten concurrent commands open ten times | [`concurrent_openings_are_executed_once`], `conventions::locks` (Shelly) |
 //! | an upgrade moves a door | [`crate::rolling_upgrade`] |
 
-use crate::isolated_site::{declare_device, wait_mirrored};
+use crate::isolated_site::declare_device;
 use crate::{ADMIT_FLOW, PROGRAM};
 use futures::future::join_all;
 use serde_json::{Value, json};
@@ -175,7 +175,6 @@ async fn a_lockdown_waits_for_an_offline_door_and_a_grant_does_not() {
     for (level, clean) in SESSIONS {
         let gate = declare_gate(node, &format!("gate-{level}-{clean}")).await;
         assign_reader(node, &reader, &gate).await;
-        wait_mirrored(&mesh, "hq", &[0]).await;
         drop(connect_device(node, &gate, level, clean).await);
         node.wait_device_offline(&gate.id).await;
         let lockdown = send_command(node, &gate, "lockdown").await;
@@ -223,7 +222,6 @@ async fn old_credential_events_open_nothing() {
     let gate = declare_gate(node, "gate").await;
     let reader = add_reader(node, "gate").await;
     let token = issue_credential(node, &["gate".to_owned()]).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let reader_device = json!({ "id": "kept", "token": token }).to_string();
     let mut raw = connect_device(node, &gate, 4, false).await;
 

@@ -1,7 +1,7 @@
 //! Security is asked about a listed or blocked visitor, whichever comes first: the visit, or the news.
 
 use crate::SITES;
-use crate::isolated_site::{linked_mesh, wait_mirrored};
+use crate::isolated_site::linked_mesh;
 use serde_json::{Value, json};
 use spalla_tests::entrance::{card_holder, declare_entrances};
 use spalla_tests::{Api, until};
@@ -27,10 +27,9 @@ async fn visitors_of_a_cut_off_building_are_screened_when_it_returns() {
     until("the mesh has its ready flows", async || hq.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
     declare_entrances(&mesh, &[0, 1]).await;
     hq.declare(&card_holder("anna", 1001)).await;
-    for (index, site) in ["hq", "plant"].into_iter().enumerate() {
+    for site in ["hq", "plant"] {
         let values = json!({ "entrances": [format!("{site}/entrance")], "approval": "never" });
         hq.declare(&json!({ "kind": "settings", "flow": "spalla/visitor", "site": site, "values": values }).to_string()).await;
-        wait_mirrored(&mesh, site, &[index]).await;
     }
     let thief = check_in(hq, &json!({ "name": "Tom Tamm", "email": "tom@example.org" })).await;
     wait_for(hq, &thief, "/data/credential").await;

@@ -36,7 +36,6 @@ async fn a_site_group_survives_the_replacement_of_its_only_gateway() {
     }
     let gate = declare_device(hq, json!({ "id": "plant/gate", "profile": "turnstile" })).await;
     let reader = declare_device(hq, json!({ "id": "plant/reader", "profile": "qr-reader", "opens": "plant/gate" })).await;
-    wait_mirrored(&mesh, "plant", &[1]).await;
     let instance = mesh.nodes[1].api.start_flow("it/stay", &json!({})).await;
     until("a replica at another site has the instance", async || {
         let listed = mesh.nodes[0].api.try_get("/instances?group=site:plant").await?;
@@ -110,7 +109,6 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
     for flow in [STAY_FLOW, GO_FLOW] {
         apply(&mesh.nodes[0], flow).await;
     }
-    wait_mirrored(&mesh, "plant", &[1]).await;
     until("the group has two replicas at other sites", async || {
         (group_members(&mesh.nodes[1], "site:plant").await?.len() == 3).then_some(())
     })
@@ -152,7 +150,6 @@ async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of
     wait_for_default_flows(&mesh.nodes[0].api).await;
     mesh.nodes[0].api.declare("{ kind: person, id: gus, name: Gus Guard, roles: [ guard ] }").await;
     declare_device(&mesh.nodes[0], json!({ "id": "hq/gate", "profile": "turnstile" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let [outdated, stand_in]: [usize; 2] = until("the group has two replicas at other sites", async || {
         let learners = group_members(&mesh.nodes[0], "site:hq").await?.into_iter().filter(|(_, voter)| !voter);
         learners.map(|(node, _)| node as usize - 1).collect::<Vec<_>>().try_into().ok()

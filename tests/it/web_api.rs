@@ -1,6 +1,5 @@
 //! What the web interface is built on: visits, the change stream, pages of lists, and links to work items.
 
-use crate::isolated_site::wait_mirrored;
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -324,7 +323,6 @@ async fn an_alarm_is_acknowledged_and_a_floor_plan_is_kept() {
     assert_eq!(api.apply("{ kind: person, id: gus, name: Gus, roles: [ guard ] }").await.status, 200);
     let gus = api.log_in("gus").await;
     let login = mesh.add_device(0, "contact", "door-contact").await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let contact = Device::connect(&login, Version::V5).await;
     contact.publish_event("forced", &json!({ "id": "1" })).await.expect("acknowledged");
     let alarm = until("the guard has the alarm", async || gus.get("/work-items?form=alarm&site=hq").await.data().get(0).cloned()).await;

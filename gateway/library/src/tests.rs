@@ -55,7 +55,7 @@ const OF_SEVERAL_BUILDINGS: [(&str, &str); 8] = [
     ("employee-change", "it only reports to `employee`"),
     ("evacuate-building", "it releases the doors of a building whose own group has no majority"),
     ("evacuation", "a fire can evacuate several buildings; `fire-release` and `evacuation-message` do the work of each"),
-    ("group-visit", "it books visits, which the mesh group does for all buildings; each visit then runs in its own"),
+    ("group-visit", "its guests need `invitation`, which answers the bookings of the mesh group; each visit then runs in its building"),
     ("invitation", "it writes to the guest also while the building of the visit is out of reach"),
 ];
 

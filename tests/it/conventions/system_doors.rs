@@ -109,7 +109,6 @@ do:
     let mesh = start(&controller).await;
     let node = &mesh.nodes[0];
     node.api.declare(&GRANTING.replace("URL", &controller.url())).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let outcome = wait_outcome(node, &node.api.start_flow("it/granting", &json!({})).await).await;
     assert_eq!(outcome["unconfirmed"], json!(["hq/side"]), "it has no level: {outcome}");
 }

@@ -1,7 +1,7 @@
 //! Two buildings. Everything of the plant that is more than an id has the word [`SECRET`] in it.
 
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
+use crate::isolated_site::{declare_device, wait_device_online};
 use crate::pages::wait_for_default_flows;
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -104,8 +104,6 @@ impl Company {
         let visitor = std::fs::read_to_string(config_folder().join("flows/visitor.yaml")).expect("a flow");
         let documents = [RESOURCES.to_owned(), visitor].into_iter().chain(people).collect::<Vec<_>>().join("\n---\n");
         api.declare(&documents).await;
-        wait_mirrored(&mesh, "hq", &[0]).await;
-        wait_mirrored(&mesh, "plant", &[1]).await;
         let mut devices = Vec::new();
         for login in &logins {
             devices.push(Device::connect(login, Version::V5).await);

@@ -2,7 +2,6 @@
 
 use super::{Browser, between, more};
 use crate::PROGRAM;
-use crate::isolated_site::wait_mirrored;
 use spalla_api::access::door_control::{HoldDoor, NewHold};
 use spalla_api::access::rules::{AccessRuleQuery, ListAccessRules};
 use spalla_tests::{Api, Mesh};
@@ -28,7 +27,6 @@ async fn rules_are_saved_only_as_previewed_and_nothing_typed_is_lost() {
     super::wait_for_default_flows(api).await;
     let people: String = (0..120).map(|number| format!("---\n{{ kind: person, id: p{number}, name: Person {number:03} }}\n")).collect();
     api.declare(&format!("{RESOURCES}{people}")).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let olga = Browser::log_in(api, "olga").await;
     let send = async |page: &str, fields: &[(&str, &str)]| olga.submit(page, page, fields).await;
 

@@ -67,7 +67,6 @@ async fn an_alarm_is_the_same_here_and_in_its_building(olga: &Browser, mesh: &Me
     )
     .await;
     let gate = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
-    crate::isolated_site::wait_device_online(node, "site:hq", &login).await;
     for id in ["f1", "f2", "f3"] {
         gate.publish_event("forced", &serde_json::json!({ "id": id })).await.expect("acknowledged");
     }
@@ -103,7 +102,6 @@ async fn every_figure_is_that_of_the_gateway(olga: &Browser, mesh: &Mesh) {
     node.api.apply(&format!("{{ kind: profile, name: controller, version: 1, title: Controller, capabilities: {capabilities} }}")).await;
     let login = crate::isolated_site::declare_device(node, json!({ "id": "hq/reader", "profile": "controller", "opens": "hq/gate" })).await;
     let reader = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
-    crate::isolated_site::wait_device_online(node, "site:hq", &login).await;
     for (event, card) in [("admitted", "7701"), ("admitted", "7702"), ("refused", "7709")] {
         reader.publish_event(event, &json!({ "id": card, "card": card, "direction": "in" })).await.expect("acknowledged");
     }

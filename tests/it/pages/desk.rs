@@ -1,7 +1,7 @@
 //! The equipment of a front desk: a scanner for documents, a label printer and a service for text messages.
 
 use super::{Browser, between};
-use crate::isolated_site::{declare_device, wait_mirrored};
+use crate::isolated_site::declare_device;
 use crate::{PROGRAM, stub_system};
 use serde_json::{Value, json};
 use spalla_tests::{Api, Mesh, until};
@@ -105,7 +105,6 @@ impl Desk {
         declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
         let flows = ["flows/visitor.yaml", "flows/invitation.yaml"].map(|file| contents(&spalla_tests::mesh::config_folder().join(file)));
         node.api.declare(&format!("{}\n---{resources}", flows.join("\n---\n"))).await;
-        wait_mirrored(&mesh, "hq", &[0]).await;
         Self { rita: Browser::log_in(&node.api, "rita").await, mesh, texts, labels, is_empty }
     }
 
@@ -138,7 +137,6 @@ impl Desk {
         let arrival = self.rita.api.post("/kiosk/check-in", &json!({ "code": self.visit(&id).await["journey"]["code"] })).await;
         let address = format!("/guests/{}", spalla_api::segment(arrival.data()["token"].as_str().expect("a token")));
         self.api().declare("{ kind: settings, flow: spalla/fire-release }").await;
-        wait_mirrored(&self.mesh, "hq", &[0]).await;
         let started = self.api().post("/instances?site=hq", &json!({ "flow": "spalla/fire-release", "input": {} })).await;
         assert!(started.status < 300, "{}", started.text);
         self.wait_for(&id, "let no one in").await;

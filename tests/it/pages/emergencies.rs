@@ -2,7 +2,7 @@
 
 use super::{Browser, between, more, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
+use crate::isolated_site::{declare_device, wait_device_online};
 use serde_json::json;
 use spalla_broker::client::Version;
 use spalla_shared::time::Timestamp;
@@ -39,7 +39,6 @@ async fn pages_say_which_doors_are_confirmed_and_who_was_not_reached() {
     node.api.declare(RESOURCES).await;
     let login = declare_device(node, json!({ "id": "hq/front", "profile": "room-lock", "title": "Front door" })).await;
     node.api.declare("{ kind: area, name: lobby, doors: [ hq/front ] }").await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     let mut front = Device::connect(&login, Version::V5).await;
     front.subscribe_to_commands().await.expect("the subscription is granted");
     wait_device_online(node, "site:hq", &login).await;

@@ -3,7 +3,7 @@
 use super::emergencies::wait_for;
 use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_mirrored};
+use crate::isolated_site::declare_device;
 use serde_json::json;
 use spalla_broker::client::Version;
 use spalla_tests::{Device, Mesh, Node, baseline, until};
@@ -29,7 +29,6 @@ async fn two_buildings() -> Mesh {
     let api = &mesh.nodes[0].api;
     wait_for_default_flows(api).await;
     api.declare(RESOURCES).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     mesh
 }
 
@@ -138,7 +137,6 @@ async fn an_open_fire_alarm_says_whether_its_doors_are_released() {
     let pages = ["/doors?site=hq", "/alarms?site=hq", &alarm];
 
     node.api.declare("{ kind: settings, flow: spalla/fire-release, enabled: true }").await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
     for address in pages {
         assert!(gus.page(address).await.contains(NOT_RELEASED), "{address}");
     }

@@ -2,7 +2,7 @@
 
 use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online};
+use crate::isolated_site::declare_device;
 use axum::extract::State;
 use serde_json::json;
 use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAlarmQuery};
@@ -29,7 +29,6 @@ async fn an_alarm_interrupts_until_a_guard_takes_it_and_ends_with_an_outcome() {
     let login = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     node.api.declare("{ kind: device, id: hq/gate, profile: turnstile, title: Yard gate, watched_by: hq/camera }").await;
     let gate = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, "site:hq", &login).await;
     let (gus, gwen) = (Browser::log_in(&node.api, "gus").await, Browser::log_in(&node.api, "gwen").await);
     let bar = async |guard: &Browser| between(&guard.page("/my-work").await, "id=\"alarm-notice\"", "class=\"top-bar\"").to_owned();
 

@@ -69,7 +69,6 @@ async fn each_row_of_a_list_is_one_visit_however_often_it_is_sent() {
                      document: { dsl: '1.0.3', namespace: it, name: visit, version: '1.0.0', tags: { form: visit }, metadata: { spalla/scope: site } }\n\
                      do: [ open: { call: visit.open, with: { visit: '${ .visit }' } }, stay: { call: visit.wait, with: { for: [ end ] } } ]";
     node.api.declare(resources).await;
-    crate::isolated_site::wait_mirrored(&mesh, "hq", &[0]).await;
     let day = spalla_broker::clock::wall_now().plus(3 * 86_400_000).to_rfc3339()[..10].to_owned();
     let row = |name: &str, host: &str, rest: &str| format!("{name};030 123456 ext. 12;{host};{day};22:00;{rest}\n");
     let list = |rows: &[String]| format!("Name;Phone;Host;Date;From;Until;Remark\n{}", rows.concat());

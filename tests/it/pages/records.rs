@@ -2,7 +2,7 @@
 
 use super::{Browser, between, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online};
+use crate::isolated_site::declare_device;
 use serde_json::json;
 use spalla_broker::client::Version;
 use spalla_systems::mail::ServerInFile;
@@ -39,7 +39,6 @@ async fn wardens_and_auditors_find_what_they_need() {
     node.api.declare(RESOURCES).await;
     let login = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile", "title": "Main gate" })).await;
     let gate = Device::connect(&login, Version::V5).await;
-    wait_device_online(node, "site:hq", &login).await;
     for person in ["anna@example.com", "ben"] {
         gate.publish_event("passed", &json!({ "id": person, "direction": "in", "holder": person })).await.expect("acknowledged");
     }

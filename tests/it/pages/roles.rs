@@ -3,7 +3,7 @@
 
 use super::{Browser, Shown, wait_for_default_flows};
 use crate::PROGRAM;
-use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
+use crate::isolated_site::{declare_device, wait_device_online};
 use parking_lot::Mutex;
 use scraper::{ElementRef, Html, Selector};
 use serde_json::json;
@@ -170,8 +170,7 @@ impl Company {
         let person = |role| format!("---\n{{ kind: person, id: tower-{role}, name: Tower {role}, roles: [ {role}@tower ] }}\n");
         api.declare(&format!("{RESOURCES}{}", ROLES.map(person).concat())).await;
         let openings = Arc::<Mutex<Vec<String>>>::default();
-        for (index, (node, login)) in mesh.nodes.iter().zip(&doors).enumerate() {
-            wait_mirrored(&mesh, &node.site, &[index]).await;
+        for (node, login) in mesh.nodes.iter().zip(&doors) {
             let door = Device::connect(login, Version::V5).await;
             door.subscribe_to_commands().await.expect("the subscription is granted");
             tokio::spawn(record_openings(door, openings.clone()));

@@ -160,7 +160,6 @@ impl Building {
 
     async fn a_pass_with_a_short_code_opens_and_is_scanned(&self) {
         self.api().declare("{ kind: settings, flow: spalla/visitor, values: { short_codes: true, approval: never } }").await;
-        wait_mirrored(&self.mesh, "hq", &[0]).await;
         let sam = self.walk_in("Sam Short").await;
         let code = until("the pass has its short code", async || {
             let pass = self.rita.api.post(&format!("{sam}/pass"), &json!({})).await;
