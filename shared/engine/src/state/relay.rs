@@ -286,7 +286,7 @@ impl RelayPayload {
         !self.is_droppable() && !matches!(self, Self::StartFlow(_))
     }
 
-    fn is_droppable(&self) -> bool {
+    pub(crate) fn is_droppable(&self) -> bool {
         matches!(self, Self::FlowEvent { .. } | Self::DeviceEvent { .. } | Self::AreaQuestion(_) | Self::AreaAnswer { .. })
     }
 }

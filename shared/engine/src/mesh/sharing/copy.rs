@@ -11,7 +11,7 @@ use spalla_shared::id::GroupId;
 
 /// How often the site group records that the mesh is reachable. The offline lease may be shorter by up to this time.
 const LEASE_RENEWAL_MS: u64 = 5 * 60 * 1000;
-/// A site whose queued items are all younger than this has caught up. The queue of a busy site is never empty.
+/// A site whose undelivered items are all younger than this has caught up. The queue of a busy site is never empty.
 const BACKLOG_AGE_MAX_MS: u64 = 1_000;
 
 pub(super) fn plan_lost_visits(groups: &Groups<impl Replica>) -> Plan {
@@ -73,9 +73,12 @@ pub(super) fn plan_caught_up(groups: &Groups<impl Replica>) -> Plan {
         return Plan::default();
     }
     let now = groups.site.now();
+    let group = GroupId::of_site(&groups.site_id);
+    let received_seq = groups.mesh.read(|mesh| mesh.relay.received.get(&group).copied().unwrap_or(0));
     let has_backlog = groups.site.read(|site| {
         let Some(outbox) = site.relay.outboxes.get(&GroupId::mesh()) else { return false };
-        !outbox.packs.is_empty() || outbox.items.front().is_some_and(|oldest| now.since(oldest.at) > BACKLOG_AGE_MAX_MS)
+        let oldest = outbox.items.iter().find(|item| item.seq > received_seq);
+        !outbox.packs.is_empty() || oldest.is_some_and(|oldest| now.since(oldest.at) > BACKLOG_AGE_MAX_MS)
     });
     if has_backlog {
         return Plan::default();
