@@ -6,6 +6,7 @@ mod halt;
 mod incarnation;
 mod membership;
 mod planning;
+mod readers;
 
 use crate::fatal_error::Failure;
 use crate::log_store::LogStore;

@@ -96,6 +96,18 @@ async fn a_presentation_that_both_groups_grant_opens_once_and_the_next_one_opens
 }
 
 #[tokio::test]
+async fn a_door_opens_while_pages_read_both_states() {
+    let building = Building::new([1, 1]);
+    building.groups.iter().for_each(|group| group.change(|state| state.semantics = 2));
+    let token = building.groups[0].change(issue_pass);
+    *building.groups[0].replies_to_lose.lock() = 1;
+    let pages = building.groups.each_ref().map(|group| group.state().read());
+    building.present("e1", &token).await;
+    assert!(building.sends(0).await);
+    assert!(pages.iter().all(|page| page.effects.is_empty()));
+}
+
+#[tokio::test]
 async fn a_door_of_an_interlock_is_unlocked_for_as_long_as_the_log_of_its_group_says() {
     for (own, hours_ahead) in [(0, [1, 2]), (0, [2, 1]), (1, [1, 2]), (1, [2, 1])] {
         for unlocked_ms in [0, 3_000] {
