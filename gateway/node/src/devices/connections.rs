@@ -190,8 +190,9 @@ impl ConnectionReporter {
             let count = *change_count.borrow_and_update();
             let (index, is_unchanged) = {
                 let state = group.state().read();
-                let has_same_devices =
-                    |index| state.declarations_index() <= index && state.changed_topics().since(index).all(|topic| topic != Topic::Devices);
+                let has_same_devices = |index| {
+                    state.equipment_changed_index() <= index && state.changed_topics().since(index).all(|topic| topic != Topic::Devices)
+                };
                 (state.applied_index(), agreed_at.is_some_and(|(agreed_count, index)| agreed_count == count && has_same_devices(index)))
             };
             let differences = if is_unchanged { Vec::new() } else { self.differences(group) };
@@ -204,7 +205,7 @@ impl ConnectionReporter {
             // Do not flood a group without quorum with proposals.
             tokio::time::sleep(CHECK_INTERVAL_MIN).await;
             // A device can connect before its site has its declaration.
-            let has_news = || awaits_node_up || group.state().read().declarations_index() > index;
+            let has_news = || awaits_node_up || group.state().read().equipment_changed_index() > index;
             let news = async {
                 while applied.changed().await.is_err() || !has_news() {
                     tokio::time::sleep(CHECK_INTERVAL_MIN).await

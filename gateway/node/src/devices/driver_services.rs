@@ -84,5 +84,5 @@ pub(super) fn revision(ingress: &Ingress) -> u64 {
     let owned = [Owner::First, Owner::Leader].map(|owner| is_owner(ingress, owner));
     let mesh = ingress.mesh.state().read();
     let secrets = mesh.newest_secret_version();
-    BuildHasherDefault::<DefaultHasher>::default().hash_one((owned, mesh.declarations_index(), mesh.count_devices(), secrets))
+    BuildHasherDefault::<DefaultHasher>::default().hash_one((owned, mesh.equipment_changed_index(), mesh.count_devices(), secrets))
 }

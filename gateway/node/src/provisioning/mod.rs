@@ -45,7 +45,8 @@ async fn lead(groups: &Groups, outside: &Arc<dyn Outside>, term: u64) {
         applied.borrow_and_update();
         let names = {
             let state = groups.site.state().read();
-            (declared_index.replace(state.declarations_index()) != Some(state.declarations_index())).then(|| System::names(&state))
+            (declared_index.replace(state.equipment_changed_index()) != Some(state.equipment_changed_index()))
+                .then(|| System::names(&state))
         };
         if let Some(names) = names {
             running.iter().filter(|(name, _)| !names.contains(*name)).for_each(|(_, task)| task.abort());

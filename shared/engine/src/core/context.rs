@@ -164,6 +164,12 @@ impl<'a> ApplyContext<'a> {
 
     /// This entry has changed a declaration other than a person. The groups of the sites get a copy, and cards wait for it.
     pub fn configuration_changed(&mut self) {
+        self.badges_changed();
+        self.state.equipment_index = self.index;
+    }
+
+    /// As [`Self::configuration_changed`], if the entry has changed only badges.
+    pub(crate) fn badges_changed(&mut self) {
         (self.state.declared_index, self.state.configured_index) = (self.index, self.index);
         self.outdates_plans = true;
     }

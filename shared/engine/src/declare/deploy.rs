@@ -50,6 +50,7 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
             changed.push(Arc::from(format!("{kind} {name}")));
             match resource {
                 Resource::Person(_) => context.state.declared_index = context.index,
+                Resource::Badge(_) => context.badges_changed(),
                 _ => context.configuration_changed(),
             }
         }

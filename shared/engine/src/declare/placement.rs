@@ -9,10 +9,14 @@ use std::cmp::Reverse;
 
 /// What the site does not have as the mesh declares it, each after the resources that it needs.
 pub fn missing_resources(mesh: &State, site: &State) -> Vec<Resource> {
+    missing_among(&ResourceKind::ALL, mesh, site)
+}
+
+/// As [`missing_resources`], for these kinds and the flows.
+pub(crate) fn missing_among(kinds: &[ResourceKind], mesh: &State, site: &State) -> Vec<Resource> {
     let Some(id) = site.group.site() else { return Vec::new() };
     let mirror = Mirror { mesh, site, id };
-    let mut missing: Vec<Resource> =
-        ResourceKind::ALL.into_iter().flat_map(|kind| with_kind!(kind, K => missing_of::<K>(&mirror))).collect();
+    let mut missing: Vec<Resource> = kinds.iter().copied().flat_map(|kind| with_kind!(kind, K => missing_of::<K>(&mirror))).collect();
     missing.sort_by_key(|resource| deployable(resource).stage());
     // Last, so that no flow starts without its policies, or with other settings than it has in the mesh.
     let flows = site_flows(mesh, &mirror.id).into_iter().filter(|(key, _)| !site.flows.contains_key(key));
@@ -23,7 +27,12 @@ pub fn missing_resources(mesh: &State, site: &State) -> Vec<Resource> {
 
 /// What the site has and the mesh has deleted, except for what is still in use there: a later mirror deletes it.
 pub fn deleted_resources(mesh: &State, site: &State) -> Vec<ResourceKey> {
-    let mut deleted: Vec<_> = ResourceKind::ALL.into_iter().flat_map(|kind| with_kind!(kind, K => deleted_of::<K>(mesh, site))).collect();
+    deleted_among(&ResourceKind::ALL, mesh, site)
+}
+
+/// As [`deleted_resources`], for these kinds.
+pub(crate) fn deleted_among(kinds: &[ResourceKind], mesh: &State, site: &State) -> Vec<ResourceKey> {
+    let mut deleted: Vec<_> = kinds.iter().copied().flat_map(|kind| with_kind!(kind, K => deleted_of::<K>(mesh, site))).collect();
     deleted.sort_by_key(|(stage, _)| Reverse(*stage));
     deleted.into_iter().map(|(_, resource)| resource).collect()
 }
@@ -37,7 +46,7 @@ pub fn site_flows(mesh: &State, id: &SiteId) -> Vec<(FlowKey, bool)> {
 fn missing_of<K: Kind>(mirror: &Mirror) -> Vec<Resource> {
     let placed = match K::PLACEMENT {
         Placement::NoSite => Vec::new(),
-        Placement::AllSites => K::all(mirror.mesh).collect(),
+        Placement::AllSites => K::unlike(mirror.mesh, mirror.site).collect(),
         Placement::OwnSites(select) => select(mirror),
     };
     let copies = placed.into_iter().map(|declared| declared.copy_for_site(mirror));
@@ -45,7 +54,7 @@ fn missing_of<K: Kind>(mirror: &Mirror) -> Vec<Resource> {
 }
 
 fn deleted_of<K: Kind>(mesh: &State, site: &State) -> Vec<(Stage, ResourceKey)> {
-    let deleted = K::all(site).filter(|copy| K::find(mesh, &copy.resource_name()).is_none());
+    let deleted = K::unlike(site, mesh).filter(|copy| K::find(mesh, &copy.resource_name()).is_none());
     let deleted = deleted.map(|copy| (copy.stage(), ResourceKey::new(K::KIND, copy.resource_name())));
     deleted.filter(|(_, resource)| K::running_users(site, &resource.name).is_empty()).collect()
 }

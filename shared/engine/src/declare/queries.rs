@@ -20,6 +20,11 @@ impl State {
         self.declared_index
     }
 
+    /// As [`Self::declarations_index`], without changes of people and their badges. It can also rise when a snapshot is loaded.
+    pub fn equipment_changed_index(&self) -> u64 {
+        self.equipment_index
+    }
+
     /// The newest version of an item of the library that an operator has decided not to use.
     pub fn declined_version(&self, name: &str) -> Option<&str> {
         self.declined_versions.get(name).map(AsRef::as_ref)

@@ -106,8 +106,12 @@ fn mirror(
             flow.enabled = mirrored.get(key).copied().unwrap_or(false);
         }
     }
-    schedule::refresh(context);
-    door_control::refresh(context);
+    let is_personal = |resource: &Resource| matches!(resource, Resource::Person(_) | Resource::Badge(_));
+    let has_only_people = !resources.is_empty() && resources.iter().all(is_personal) && deleted.is_empty() && flows.is_none();
+    if !has_only_people || !context.state.rules().mirrors_people_alone() {
+        schedule::refresh(context);
+        door_control::refresh(context);
+    }
     if let Some(upto) = upto {
         context.state.mesh_mirror.get_or_insert_default().mirrored_index = upto;
     }

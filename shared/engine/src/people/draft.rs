@@ -255,7 +255,7 @@ impl Draft {
         if self.before.as_ref().is_some_and(|before| !before.is_active() || !self.person.is_active()) {
             for id in passed_cards::declared_for(context.state, &self.person.id) {
                 badges::remove(context.state, &id);
-                context.configuration_changed();
+                context.badges_changed();
             }
         }
     }

@@ -109,16 +109,8 @@ impl DeclaredPeople {
     }
 
     /// The people whom `other` lacks or may have differently. Groups share equal people, so this compares only addresses for most.
-    pub(crate) fn unshared_with<'a>(&'a self, other: &Self) -> impl Iterator<Item = &'a Person> + use<'a> {
-        let mut others = other.by_id.iter().peekable();
-        let mut unshared = Vec::new();
-        for (id, person) in &self.by_id {
-            while others.next_if(|(other_id, other)| !Arc::ptr_eq(other, person) && *other_id < id).is_some() {}
-            if others.next_if(|(_, other)| Arc::ptr_eq(other, person)).is_none() {
-                unshared.push(&**person);
-            }
-        }
-        unshared.into_iter()
+    pub(crate) fn unshared_with<'a>(&'a self, other: &Self) -> impl Iterator<Item = &'a Person> {
+        self.by_id.unmatched(&other.by_id, Arc::ptr_eq).into_iter().map(Arc::as_ref)
     }
 
     pub fn insert(&mut self, id: PersonId, person: Person) {

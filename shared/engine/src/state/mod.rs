@@ -328,6 +328,9 @@ pub struct State {
     /// As `declared_index`, without changes of people alone. Not stored, so it can be higher after a restart; `apply` never reads it.
     #[serde(skip)]
     pub(crate) configured_index: u64,
+    /// As `configured_index`, also without changes of badges.
+    #[serde(skip)]
+    pub equipment_index: u64,
     /// Items relayed between this group and others.
     #[serde(default, skip_serializing_if = "RelayState::is_empty")]
     pub relay: RelayState,
@@ -500,6 +503,7 @@ impl State {
             skipped_entries: BTreeSet::new(),
             declared_index: 0,
             configured_index: 0,
+            equipment_index: 0,
             relay: RelayState::default(),
             mesh_mirror: None,
             remote_flows: Arc::default(),
@@ -514,6 +518,7 @@ impl State {
         self.index = Index::build(self);
         self.changes = Changes::all_at(self.applied);
         self.configured_index = self.declared_index;
+        self.equipment_index = self.declared_index;
         self.refresh_flows();
         Ok(())
     }

@@ -128,6 +128,19 @@ impl<K, V> SharedMap<K, V> {
 }
 
 impl<K: Clone + Ord, V: Clone> SharedMap<K, V> {
+    /// The values for which `other` has none that `is_same` accepts. It must accept only values with the same key: keys are not compared then.
+    pub(crate) fn unmatched<'a>(&'a self, other: &Self, is_same: impl Fn(&V, &V) -> bool) -> Vec<&'a V> {
+        let mut others = other.entries().peekable();
+        let mut unmatched = Vec::new();
+        for (key, value) in self.entries() {
+            while others.next_if(|entry| !is_same(&entry.1, value) && entry.0 < *key).is_some() {}
+            if others.next_if(|entry| is_same(&entry.1, value)).is_none() {
+                unmatched.push(value);
+            }
+        }
+        unmatched
+    }
+
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,

@@ -205,7 +205,7 @@ pub(super) async fn publish_birth_messages(mesh: GroupRef, broker: Arc<Broker>) 
     loop {
         {
             let state = mesh.state().read();
-            let revision = (state.declarations_index(), state.count_devices());
+            let revision = (state.equipment_changed_index(), state.count_devices());
             if counted_at.replace(revision) != Some(revision) {
                 prefixes = state.discovery_prefixes();
             }

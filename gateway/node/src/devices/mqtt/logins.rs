@@ -122,7 +122,7 @@ struct Inner {
     checked: BTreeMap<(String, Arc<str>), SessionCredentials>,
     /// The credentials of each open session, by principal.
     open: BTreeMap<Arc<str>, BTreeMap<u64, SessionCredentials>>,
-    /// The `declared_index` with which all open sessions were compared.
+    /// The `equipment_index` with which all open sessions were compared.
     compared_at: Option<u64>,
 }
 
@@ -156,7 +156,7 @@ impl LoginSessions {
     fn remove_outdated(&self, state: &State) -> Vec<Arc<str>> {
         let mut inner = self.inner.lock();
         // Comparing thousands of sessions after each log entry would delay doors.
-        if inner.compared_at.replace(state.declarations_index()) == Some(state.declarations_index()) {
+        if inner.compared_at.replace(state.equipment_changed_index()) == Some(state.equipment_changed_index()) {
             return Vec::new();
         }
         let is_outdated = |principal: &str, open: &BTreeMap<u64, SessionCredentials>| {
@@ -330,7 +330,7 @@ mod tests {
         sessions.disconnected(&who, 1);
         assert!(sessions.remove_outdated(&state).is_empty());
         state.clients.insert("board".into(), Client { password_hash: Some("another".into()), ..board });
-        state.declared_index += 1;
+        state.equipment_index += 1;
         assert_eq!(sessions.remove_outdated(&state), std::slice::from_ref(&who));
         assert!(sessions.remove_outdated(&state).is_empty());
         // A login that was checked before the change, and connects only now.

@@ -69,6 +69,10 @@ impl Kind for Badge {
         state.badges.declared.values()
     }
 
+    fn unlike<'a>(state: &'a State, other: &'a State) -> impl Iterator<Item = &'a Self> {
+        state.badges.declared.unmatched(&other.badges.declared, |own, other| own == other).into_iter()
+    }
+
     fn find<'a>(state: &'a State, name: &str) -> Option<&'a Self> {
         state.badges.declared.get(name)
     }

@@ -169,6 +169,11 @@ pub(crate) trait Kind: Variant + Deployable + 'static {
     /// In the order of their names.
     fn all(state: &State) -> impl Iterator<Item = &Self>;
 
+    /// As [`Self::all`]. A kind that has many leaves out those that the other state has too.
+    fn unlike<'a>(state: &'a State, _other: &'a State) -> impl Iterator<Item = &'a Self> {
+        Self::all(state)
+    }
+
     fn find<'a>(state: &'a State, name: &str) -> Option<&'a Self>;
 
     /// What somebody needs to read its document. `None`: only what the endpoint requires for all kinds.

@@ -68,6 +68,10 @@ impl Kind for Person {
         state.people.values()
     }
 
+    fn unlike<'a>(state: &'a State, other: &'a State) -> impl Iterator<Item = &'a Self> {
+        state.people.unshared_with(&other.people)
+    }
+
     fn find<'a>(state: &'a State, name: &str) -> Option<&'a Self> {
         state.people.get(name)
     }

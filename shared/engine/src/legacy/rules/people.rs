@@ -38,6 +38,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// A copy of people and badges changes nothing else at a site. Before, it also went through all doors and schedules.
+    pub fn mirrors_people_alone(self) -> bool {
+        self.0 >= 4
+    }
+
     /// No connector reports a department as a group. Before, a department gave the roles of a group with its name.
     pub fn roles_need_their_source(self) -> bool {
         self.0 >= 4

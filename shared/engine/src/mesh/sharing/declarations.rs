@@ -6,12 +6,13 @@ use super::table::Side;
 use crate::command::SiteCommand;
 use crate::core::semantics;
 use crate::declare::deploy::RESOURCES_MAX;
-use crate::declare::placement::{deleted_resources, missing_resources, site_flows};
+use crate::declare::placement::{deleted_among, missing_among, site_flows};
 use crate::{Command, State};
 use spalla_shared::envelope;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::resource::{Resource, ResourceKind};
+use spalla_shared::time::Timestamp;
 
 /// Largest command, bytes: well below the limit of one log entry.
 const COMMAND_SIZE_MAX: usize = 256 * 1024;
@@ -23,6 +24,8 @@ pub const PEOPLE_LEN_MAX: usize = 50;
 const LAST_DELETIONS_MAX: usize = 1_000;
 /// Erasures in a command, times the people of the site. Each erasure searches the whole state, and cards wait for the command.
 const SEARCHED_PEOPLE_MAX: usize = 2_000;
+/// How often all kinds are compared without a change. This deletes what was still in use at the site during the last comparison.
+const FULL_COMPARISON_INTERVAL_MS: u64 = 60 * 60 * 1000;
 
 /// The declarations of the mesh group at one time. What a site gets of them depends on the semantics version.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,6 +38,8 @@ struct Version {
 #[derive(Default)]
 pub(super) struct Comparison {
     ended_at: Option<Version>,
+    /// By the clock of the site group.
+    full_comparison_due: Timestamp,
     /// The mesh group when its erasures were copied. A comparison with a later state would take a later erasure for a deletion.
     snapshot: Option<Box<State>>,
 }
@@ -42,8 +47,9 @@ pub(super) struct Comparison {
 impl Comparison {
     pub fn is_due(&self, groups: &Groups<impl Replica>) -> bool {
         let version = groups.mesh.read(|mesh| Version { declared_index: mesh.declared_index, semantics: mesh.semantics });
+        let is_outdated = self.ended_at != Some(version) || self.full_comparison_due <= groups.site.now();
         // The site group must support all that the mesh group has accepted.
-        self.ended_at != Some(version) && groups.site.read(|site| semantics::require(site, version.semantics).is_ok())
+        is_outdated && groups.site.read(|site| semantics::require(site, version.semantics).is_ok())
     }
 
     pub fn has_ended_once(&self) -> bool {
@@ -68,7 +74,6 @@ impl Comparison {
     /// Plans nothing unless the same pass has copied the erasures.
     pub fn plan_declarations(&mut self, groups: &Groups<impl Replica>) -> Plan {
         let Some(mesh) = self.snapshot.take() else { return Plan::default() };
-        // Comparing all people takes long, and each card needs the replica.
         let site = groups.site.read(State::snapshot);
         let mirrored = site.mesh_mirror.as_ref().map_or(0, |mirror| mirror.mirrored_index);
         // This gateway's replica of the mesh group may be older than that of the previous leader. What it lacks must stay at the site.
@@ -76,12 +81,25 @@ impl Comparison {
             return Plan::default();
         }
         let milestone = Some(Milestone::Declarations { declared_index: mesh.declared_index, semantics: mesh.semantics });
-        let commands = mirror_commands(&mesh, &site);
+        let commands = mirror_commands(self.select_kinds(&mesh, mirrored, groups.site.now()), &mesh, &site);
         if mesh.declared_index <= mirrored && are_no_ops(&commands) {
             return Plan { milestone, ..Plan::default() };
         }
         let pace = Pace::of(&mesh, &site, &commands);
         Plan { proposals: stage_resources(&mesh, commands), pace, milestone, has_more: false }
+    }
+
+    /// The kinds of which the mesh group can have changed a resource after its entry `mirrored`.
+    fn select_kinds(&mut self, mesh: &State, mirrored: u64, now: Timestamp) -> &'static [ResourceKind] {
+        let has_same_semantics = self.ended_at.is_some_and(|version| version.semantics == mesh.semantics);
+        if !has_same_semantics || mirrored < mesh.equipment_index || self.full_comparison_due <= now {
+            self.full_comparison_due = now.plus(FULL_COMPARISON_INTERVAL_MS);
+            &ResourceKind::ALL
+        } else if mirrored < mesh.configured_index {
+            &[ResourceKind::Person, ResourceKind::Badge]
+        } else {
+            &[ResourceKind::Person]
+        }
     }
 }
 
@@ -102,11 +120,11 @@ fn erasure_commands(mesh: &State, site: &State) -> Vec<SiteCommand> {
 
 /// The commands in the order in which they must be applied; the last one marks the end. It also has the deletions: between a denial
 /// and the one that replaces it, a door must not be without both.
-fn mirror_commands(mesh: &State, site: &State) -> Vec<SiteCommand> {
+fn mirror_commands(kinds: &[ResourceKind], mesh: &State, site: &State) -> Vec<SiteCommand> {
     let Some(id) = site.group.site() else { return Vec::new() };
     let mut commands = Vec::new();
     let (mut resources, mut size) = (Vec::new(), 0);
-    let mut missing = missing_resources(mesh, site);
+    let mut missing = missing_among(kinds, mesh, site);
     let has_only_people = missing.iter().all(|resource| matches!(resource, Resource::Person(_)));
     if has_only_people {
         // A leaver must not wait for the new telephone numbers of everybody else.
@@ -133,7 +151,7 @@ fn mirror_commands(mesh: &State, site: &State) -> Vec<SiteCommand> {
     let present: Vec<(FlowKey, bool)> = site.flows.iter().map(|(key, flow)| (key.clone(), flow.enabled)).collect();
     let mirrored = site.mesh_mirror.as_ref().map_or(0, |mirror| mirror.mirrored_index);
     let flows = (declared != present).then_some(declared);
-    let mut earlier = deleted_resources(mesh, site);
+    let mut earlier = deleted_among(kinds, mesh, site);
     // If they do not all fit, people and their badges go first: without them, no door opens for more.
     earlier.sort_by_key(|resource| (resource.kind != ResourceKind::Person, resource.kind != ResourceKind::Badge));
     let deleted = earlier.split_off(earlier.len().saturating_sub(LAST_DELETIONS_MAX));

@@ -9,7 +9,7 @@ use spalla_shared::time::Timestamp;
 
 /// A gateway's replica of a group.
 pub trait Replica {
-    /// The replica applies no entry meanwhile. To rule out a deadlock, `query` must not read the other replica.
+    /// `query` sees one version of the state. The next call can see a newer one.
     fn read<T>(&self, query: impl FnOnce(&State) -> T) -> T;
     /// The current time of the group's log.
     fn now(&self) -> Timestamp;

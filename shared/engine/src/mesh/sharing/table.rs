@@ -54,7 +54,7 @@ pub enum Need {
     Contact,
     /// Its replica of the mesh group has caught up.
     CurrentReplica,
-    /// The declarations have changed since the gateway last compared them.
+    /// The declarations have changed since the gateway last compared them, or that was an hour ago.
     NewDeclarations,
     /// The gateway has copied the declarations since it leads the site group.
     ComparedDeclarations,
@@ -161,7 +161,7 @@ table! {
         instances, effects, calls, timers, work_items, approval_uses, visit_waits, roll_call, presence_full_at, watched_readings, ready,
         listeners, partial_matches, early_events, dedupe_entries;
     // These are not stored, but derived from the others.
-    Each []: plans, current_flows, interests, index, changes, current_work, configured_index, remote_flows;
+    Each []: plans, current_flows, interests, index, changes, current_work, configured_index, equipment_index, remote_flows;
 }
 
 impl Side {

@@ -62,7 +62,7 @@ fn empty_site() -> State {
 }
 
 fn sync(mesh: &State, site: &mut State) -> usize {
-    let commands = mirror_commands(mesh, site);
+    let commands = mirror_commands(&ResourceKind::ALL, mesh, site);
     let count = commands.len();
     commands.into_iter().for_each(|command| apply_command(site, Command::Site(command)));
     assert_eq!(site.mesh_mirror.as_ref().unwrap().mirrored_index, mesh.declared_index);
@@ -81,7 +81,7 @@ fn a_site_receives_only_what_it_needs_and_only_once() {
     assert!(!site.areas.is_empty() && site.areas.values().flat_map(|area| &area.doors).all(|door| door.site().as_str() == "hq"));
     assert_eq!(site.flows.keys().map(|key| &*key.name).collect::<Vec<_>>(), ["all"]);
 
-    let again = mirror_commands(&mesh, &site);
+    let again = mirror_commands(&ResourceKind::ALL, &mesh, &site);
     assert!(are_no_ops(&again), "{again:?}");
 
     let flow = site.flows.keys().next().unwrap().clone();
@@ -103,7 +103,7 @@ fn a_site_deletes_what_the_mesh_has_deleted() {
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.declared(&person).is_none());
-    assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    assert!(are_no_ops(&mirror_commands(&ResourceKind::ALL, &mesh, &site)));
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn a_denial_that_is_replaced_by_another_leaves_no_gap() {
     let old = ResourceKey::new(ResourceKind::AccessRule, "old");
     let command = crate::declare::references::deletion(&mesh, &old, Actor::system()).unwrap();
     apply_command(&mut mesh, command);
-    for command in mirror_commands(&mesh, &site) {
+    for command in mirror_commands(&ResourceKind::ALL, &mesh, &site) {
         apply_command(&mut site, Command::Site(command));
         let decision = rules::decide(&site, "zoe", &DeviceId::new("hq/turnstile-1"), Timestamp(1));
         assert!(matches!(decision, Decision::Denied { .. }), "{decision:?}");
@@ -139,7 +139,7 @@ fn a_site_has_its_own_settings_and_those_for_all_buildings() {
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(!site.is_switched_on(site.current_flow("it/all").unwrap(), Some(&"hq".into())));
-    assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    assert!(are_no_ops(&mirror_commands(&ResourceKind::ALL, &mesh, &site)));
 }
 
 /// Regression: the site kept the doors of the area, and its flows kept granting them.
@@ -153,7 +153,7 @@ fn an_area_without_doors_at_the_site_loses_them_there() {
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert_eq!(site.areas[&name].doors, []);
-    assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    assert!(are_no_ops(&mirror_commands(&ResourceKind::ALL, &mesh, &site)));
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn a_site_knows_the_time_zones_of_all_sites() {
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.sites == mesh.sites && site.sites.len() == 2);
-    assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    assert!(are_no_ops(&mirror_commands(&ResourceKind::ALL, &mesh, &site)));
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn a_site_has_the_policies_of_the_mesh() {
     apply_command(&mut mesh, command);
     sync(&mesh, &mut site);
     assert!(site.policies == mesh.policies && !site.policies.is_empty());
-    assert!(are_no_ops(&mirror_commands(&mesh, &site)));
+    assert!(are_no_ops(&mirror_commands(&ResourceKind::ALL, &mesh, &site)));
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn people_arrive_in_small_steps_unless_something_else_changes_with_them() {
         let resources = resource::read(&(people.join("\n---\n") + more)).unwrap();
         let command = crate::declare::validation::deploy(&mesh, resources, Actor::system()).unwrap();
         apply_command(&mut mesh, command);
-        assert_eq!(stage_resources(&mesh, mirror_commands(&mesh, &site)).len(), steps, "{more}");
+        assert_eq!(stage_resources(&mesh, mirror_commands(&ResourceKind::ALL, &mesh, &site)).len(), steps, "{more}");
     }
 }
 
@@ -271,7 +271,7 @@ fn a_leaver_overtakes_the_rest_of_an_import() {
     let (mut mesh, mut site) = with_zoe();
     let others: String = (0..3 * PEOPLE_LEN_MAX).map(|number| format!("{{ kind: person, id: p{number} }}\n---\n")).collect();
     declare(&mut mesh, &(others + "{ kind: person, id: zoe, active: false }"));
-    let first = mirror_commands(&mesh, &site).remove(0);
+    let first = mirror_commands(&ResourceKind::ALL, &mesh, &site).remove(0);
     apply_command(&mut site, Command::Site(first));
     assert!(!site.people["zoe"].is_active() && site.people.len() < mesh.people.len());
 }
@@ -281,7 +281,7 @@ fn an_import_pauses_only_while_no_access_ends_and_nothing_waits_for_it() {
     let (mut mesh, site) = with_zoe();
     declare(&mut mesh, "{ kind: person, id: new }\n---\n{ kind: person, id: zoe, cards: [ '4711' ], name: Zoe Berg }");
     mesh.revocations.reported.insert("hq".into(), mesh.revocations.newest);
-    let pace_of = |mesh: &State| Pace::of(mesh, &site, &mirror_commands(mesh, &site));
+    let pace_of = |mesh: &State| Pace::of(mesh, &site, &mirror_commands(&ResourceKind::ALL, mesh, &site));
     let (pace, time) = (pace_of(&mesh).unwrap(), Duration::from_millis(2));
     assert_eq!(pace.pause(&mesh, time), Some(3 * time));
 

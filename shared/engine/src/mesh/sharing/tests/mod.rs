@@ -1,5 +1,6 @@
 //! One property for each way, through lost proposals, new gateways and restores.
 
+mod saved_work;
 mod world;
 
 use super::table::{FIELDS, LANES, Owner, Side, Subject, Way};
