@@ -112,6 +112,13 @@ impl Node {
         self.spawn(command);
     }
 
+    /// Starts the gateway in a cgroup that exists.
+    pub fn start_in_cgroup(&mut self, cgroup: &Path) {
+        let mut command = Command::new("sh");
+        command.arg("-c").arg("echo $$ > \"$CGROUP/cgroup.procs\" && exec \"$0\" \"$@\"").arg(&self.program).env("CGROUP", cgroup);
+        self.spawn(command);
+    }
+
     fn spawn(&mut self, mut command: Command) {
         assert!(self.child.is_none(), "the gateway of {} is already running", self.site);
         let log = OpenOptions::new().create(true).append(true).open(&self.log).expect("the log opens");
@@ -163,6 +170,11 @@ impl Node {
     /// Resident memory of the gateway.
     pub fn resident_kib(&self) -> u64 {
         resident_kib(self.process())
+    }
+
+    /// Resident memory of the gateway without its program and other files.
+    pub fn anonymous_kib(&self) -> u64 {
+        status_kib(self.process(), "RssAnon:")
     }
 
     /// The highest resident memory of the gateway since its start.

@@ -24,7 +24,7 @@ const REPORT_PERIODS: i32 = 90;
 
 pub async fn measure(program: &str, campus: &Campus, devices: &mut Devices, floor: &LatencySummary, report: &mut Report) -> Result<()> {
     let (node, folder) = (&campus.mesh.nodes[0], campus.mesh.folder.path());
-    let lists = [write_list(folder, 30)?, write_list(folder, 40)?];
+    let lists = [write_list(folder, PEOPLE, 30)?, write_list(folder, PEOPLE, 40)?];
     let presentations = campus.company.presentations(CARDS);
     let is_done = Cell::new(false);
     let present = async {
@@ -44,9 +44,9 @@ pub async fn measure(program: &str, campus: &Campus, devices: &mut Devices, floo
 }
 
 /// A list that gives every person another telephone number, and leaves their access as it is.
-fn write_list(folder: &Path, area_code: u8) -> Result<PathBuf> {
+pub fn write_list(folder: &Path, people: usize, area_code: u8) -> Result<PathBuf> {
     let row = |person: usize| format!("{},Employee {person},+49 {area_code} 55{person:05}", Company::person_id(person));
-    let rows: Vec<String> = (0..PEOPLE).map(row).collect();
+    let rows: Vec<String> = (0..people).map(row).collect();
     let file = folder.join(format!("people-{area_code}.csv"));
     std::fs::write(&file, format!("Email,Name,Phone\n{}\n", rows.join("\n")))?;
     Ok(file)

@@ -1,5 +1,6 @@
 //! Flows in a second: `spalla demo --measure` against the script in `tests/restate`.
 
+use super::comparison::Programs;
 use super::{output_of, repository};
 use crate::tools::report::Report;
 use anyhow::{Context, Result};
@@ -10,24 +11,32 @@ use std::process::Command;
 const ROUNDS: usize = 3;
 const RATIO_GOAL: f64 = 5.0;
 
-pub fn measure(program: &str, report: &mut Report) -> Result<()> {
+pub fn measure(programs: &Programs<'_>, report: &mut Report) -> Result<()> {
     let folder = tempfile::tempdir()?;
     install_restate(folder.path())?;
-    let (mut spalla, mut restate) = (Vec::new(), Vec::new());
+    let rate_of_demo = |program: &str| rate_of(Command::new(program).args(["demo", "--measure", "cpu", "--timing", "lan"]));
+    let mut spalla = Vec::new();
+    let mut beside = Vec::new();
+    let mut restate = Vec::new();
     for _ in 0..ROUNDS {
-        spalla.push(rate_of(Command::new(program).args(["demo", "--measure", "cpu", "--timing", "lan"]))?);
+        spalla.push(rate_of_demo(programs.own)?);
+        beside.extend(programs.beside.map(rate_of_demo).transpose()?);
         restate.push(rate_of(Command::new("node").args(["measure.mjs", "--flows", "1000"]).current_dir(folder.path()))?);
-        eprintln!("flows/s: Spalla {spalla:?}, Restate {restate:?}");
+        eprintln!("flows/s: Spalla {spalla:?}, beside it {beside:?}, Restate {restate:?}");
     }
-    let [spalla, restate] = [spalla, restate].map(|mut rates: Vec<f64>| {
-        rates.sort_by(f64::total_cmp);
-        rates[ROUNDS / 2]
-    });
+    let spalla = median(spalla).context("no round has run")?;
+    let restate = median(restate).context("no round has run")?;
+    let other = median(beside).map(|rate| format!("; beside it: {rate:.0}")).unwrap_or_default();
     let ratio = spalla / restate;
-    let measured = format!("{ratio:.2} times ({spalla:.0} against {restate:.0} flows/s)");
+    let measured = format!("{ratio:.2} times ({spalla:.0} against {restate:.0} flows/s{other})");
     let goal = format!("at least {RATIO_GOAL} times");
     report.add_goal("flows of 10 device commands, 64 in flight, against Restate", &measured, &goal, ratio >= RATIO_GOAL);
     Ok(())
+}
+
+fn median(mut rates: Vec<f64>) -> Option<f64> {
+    rates.sort_by(f64::total_cmp);
+    rates.get(rates.len() / 2).copied()
 }
 
 fn install_restate(folder: &Path) -> Result<()> {

@@ -2,17 +2,21 @@
 
 mod campus;
 mod cards;
+mod comparison;
 mod first_build;
 mod floor;
 mod flows;
 mod many_sites;
+mod memory;
 mod outages;
+mod waits;
 
-use super::program::Program;
+use super::program::{Program, find_file};
 use super::{block_on, block_on_one_thread};
 use crate::tools::report::Report;
 use anyhow::{Context, Result, ensure};
 use campus::Campus;
+use comparison::Programs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -25,6 +29,18 @@ pub struct Args {
     only: Vec<Row>,
     #[command(flatten)]
     program: Program,
+    /// An earlier release, which the rows `flows`, `waits` and `memory` measure in the same run.
+    #[arg(long, value_name = "FILE", value_parser = find_file)]
+    beside: Option<String>,
+    /// Size of the company in the row `waits`.
+    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(1_000..=50_000))]
+    people: u32,
+    /// Ended visits in the row `waits`.
+    #[arg(long, default_value_t = 3_000, value_parser = clap::value_parser!(u32).range(..=100_000))]
+    visits: u32,
+    /// An empty cgroup with a memory controller. With it, the row `memory` also opens doors within a limit.
+    #[arg(long, value_name = "FOLDER")]
+    cgroup: Option<PathBuf>,
     /// Size of the large mesh in the row `sites`.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u16).range(11..=128))]
     sites: u16,
@@ -33,6 +49,8 @@ pub struct Args {
 #[derive(Clone, Copy, PartialEq, clap::ValueEnum)]
 enum Row {
     Flows,
+    Waits,
+    Memory,
     Idle,
     Cards,
     Restart,
@@ -52,8 +70,20 @@ pub fn run(args: Args, report: &mut Report) {
         return report.refuse(&format!("{error}, or select other rows with --only"));
     }
     let program = args.program.path();
+    let programs = Programs { own: &program, beside: args.beside.as_deref() };
     if args.wants(Row::Flows) {
-        attempt(report, "flows", |report| flows::measure(&program, report));
+        attempt(report, "flows", |report| flows::measure(&programs, report));
+    }
+    if args.wants(Row::Waits) {
+        let people = args.people as usize;
+        let visits = args.visits as usize;
+        attempt(report, "waits", |report| block_on_one_thread(comparison::compare_waits(&programs, people, visits, report)));
+    }
+    if args.wants(Row::Memory) {
+        attempt(report, "memory", |report| block_on_one_thread(comparison::compare_data(&programs, report)));
+        if let Some(cgroup) = &args.cgroup {
+            attempt(report, "memory limit", |report| block_on_one_thread(comparison::compare_limit(&programs, cgroup, report)));
+        }
     }
     if [Row::Idle, Row::Cards, Row::Restart, Row::Failover].into_iter().any(|row| args.wants(row)) {
         attempt(report, "remaining rows of the large company", |report| block_on_one_thread(measure_company(&program, &args, report)));
