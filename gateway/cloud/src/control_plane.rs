@@ -14,8 +14,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// Gateways return within this time after a restart of the control plane: they try every five minutes at the latest.
-const RETURN_TIME_MAX_MS: i64 = 6 * 60_000;
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(60);
 const SILENCE_INTERVAL: Duration = Duration::from_secs(5);
 const ERASURE_PAUSE_MIN: Duration = Duration::from_secs(5);
@@ -127,10 +125,7 @@ async fn watch_silences(store: Store, stored: watch::Sender<u64>) {
     let started_at = wall_now();
     loop {
         tokio::time::sleep(SILENCE_INTERVAL).await;
-        let now = wall_now();
-        // At first, gateways need time to return to this process.
-        let lost_after = if now.0 - started_at.0 > RETURN_TIME_MAX_MS { Timestamp(0) } else { started_at };
-        match store.watch_silences(lost_after, now).await {
+        match store.watch_silences(started_at, wall_now()).await {
             Ok(true) => stored.send_modify(|count| *count += 1),
             Ok(false) => {}
             Err(error) => tracing::error!(%error, "cannot check which buildings are silent; it will be retried"),

@@ -325,9 +325,9 @@ impl Cloud {
     }
 }
 
-/// With many buildings, a cloud that comes back must not receive all connections at the same moment.
+/// A control plane that comes back must not receive all connections at the same moment, but within a minute it must know which are missing.
 fn reconnect_max_s() -> NonZeroU16 {
-    const { NonZeroU16::new(300).expect("not zero") }
+    const { NonZeroU16::new(30).expect("not zero") }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -15,6 +15,10 @@ pub const MESH_SILENT: &str = "spalla.mesh.silent";
 /// A restart fits into this. The broker notices a dead line within 15 seconds, and two tasks each run every 5, which leaves a quarter of
 /// the minute within which a person is to know.
 const PATIENCE_MS: u64 = 20_000;
+/// After a start of the control plane, gateways return within this time: they try every 30 seconds at the latest.
+const RETURN_TIME_MS: u64 = 40_000;
+/// Gateways up to release 0.2.0 try every five minutes.
+const OLD_RETURN_TIME_MS: u64 = 6 * 60_000;
 /// The other buildings of a mesh report a silent one too, with this type of event and this beginning of its subject.
 const PROBLEM_RAISED: &str = "spalla.problem.raised";
 const SEEN_BY_OTHERS: &str = "building-silent/";
@@ -26,19 +30,21 @@ struct Contact {
     is_silent: bool,
     /// When one of its gateways has last connected or disconnected.
     changed_at: Timestamp,
+    /// Its summary has no list of problems, so it runs release 0.2.0 or an earlier one.
+    is_old: bool,
 }
 
 impl Store {
     /// Raises and ends the alarms, and returns whether it has changed any. Of several processes, one raises each. A connection that ended
-    /// before `lost_after` raises none yet: the control plane itself was away then.
-    pub async fn watch_silences(&self, lost_after: Timestamp, now: Timestamp) -> Result<bool> {
+    /// before this process `started_at` first gets the time to return.
+    pub async fn watch_silences(&self, started_at: Timestamp, now: Timestamp) -> Result<bool> {
         let read = move |connection: &mut Connection| Ok((read_contacts(connection, now)?, read_raised(connection)?));
         let (contacts, raised) = self.read(move |connection| connection.transaction(Access::Read, read)).await?;
         let mut wanted = BTreeMap::new();
         for (mesh, contacts) in &contacts {
             let is_raised = |building: i64| raised.contains(&(*mesh, building));
             wanted.extend(
-                select_silences(contacts, is_raised, lost_after, now).into_iter().map(|(building, since)| ((*mesh, building), since)),
+                select_silences(contacts, is_raised, started_at, now).into_iter().map(|(building, since)| ((*mesh, building), since)),
             );
         }
         let ended: Vec<(i64, i64)> = raised.iter().filter(|place| !wanted.contains_key(*place)).copied().collect();
@@ -68,9 +74,11 @@ pub fn is_raised_here(connection: &mut Connection, mesh: i64, building: i64, eve
 }
 
 /// The buildings of one mesh that are to have an alarm, each with the beginning of its silence.
-fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, lost_after: Timestamp, now: Timestamp) -> Vec<(i64, Timestamp)> {
+fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, started_at: Timestamp, now: Timestamp) -> Vec<(i64, Timestamp)> {
     let has_lasted = |contact: &Contact| now.since(contact.changed_at) >= PATIENCE_MS;
-    let is_due = |contact: &&Contact| contact.is_silent && has_lasted(contact) && contact.changed_at >= lost_after;
+    let could_return = |contact: &Contact| now.since(started_at) >= if contact.is_old { OLD_RETURN_TIME_MS } else { RETURN_TIME_MS };
+    let is_due =
+        |contact: &&Contact| contact.is_silent && has_lasted(contact) && (contact.changed_at >= started_at || could_return(contact));
     let silent = || contacts.iter().filter(|contact| contact.is_silent);
     let known = silent().filter(|contact| is_raised(contact.building));
     let mut silences: Vec<(i64, Timestamp)> = known.map(|contact| (contact.building, contact.changed_at)).collect();
@@ -90,14 +98,20 @@ fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, lost_a
 
 /// By mesh. One whose login was revoked is silent on purpose.
 fn read_contacts(connection: &mut Connection, now: Timestamp) -> Result<BTreeMap<i64, Vec<Contact>>> {
-    let sql = "SELECT mesh, buildings.id, summary_received_at, max(online), max(changed_at) FROM buildings \
+    let sql = "SELECT mesh, buildings.id, summary_received_at, max(online), max(changed_at), \
+        CASE WHEN buildings.summary NOT LIKE '%\"problems\":[%' THEN 1 ELSE 0 END FROM buildings \
         JOIN gateways ON gateways.building = buildings.id JOIN meshes ON meshes.id = buildings.mesh \
         WHERE password IS NOT NULL OR revoked_at IS NULL GROUP BY mesh, buildings.id, summary_received_at";
     let mut contacts: BTreeMap<i64, Vec<Contact>> = BTreeMap::new();
     for row in connection.query(sql, &[])? {
         let changed_at = Timestamp(row.number(4));
         let is_silent = row.number(3) == 0 && fleet::Connection::after_loss(changed_at, row.time(2), now) == fleet::Connection::Unreachable;
-        contacts.entry(row.number(0)).or_default().push(Contact { building: row.number(1), is_silent, changed_at });
+        contacts.entry(row.number(0)).or_default().push(Contact {
+            building: row.number(1),
+            is_silent,
+            changed_at,
+            is_old: row.number(5) == 1,
+        });
     }
     Ok(contacts)
 }
