@@ -4,11 +4,13 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: guard-tour
-  version: '2.0.0'
+  version: '2.1.0'
   title: Guard tour
   summary: A guard walks from checkpoint to checkpoint, and help is sent if they do not answer.
   metadata:
     spalla/scope: site
+    # After an outage, no one is to be searched for on a tour that was due hours ago.
+    spalla/start-within: PT1H
     spalla/singleton: '"tour"'
     # A tag from an earlier tour does not count.
     spalla/event-ttl: PT0S

@@ -4,11 +4,13 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: shift-handover
-  version: '2.0.0'
+  version: '2.1.0'
   title: Handover between two shifts
   summary: A guard writes down what is open, and the next guard takes over.
   metadata:
     spalla/scope: site
+    # After an outage, the shift that was to hand over has left.
+    spalla/start-within: PT1H
     spalla/settings:
       required: [ starts, guards, managers ]
       properties:
