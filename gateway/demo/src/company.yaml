@@ -1,6 +1,9 @@
 # What the demo adds to `config/` when a person tries it.
 { kind: organisation, title: Halden Optics }
 ---
+# Releases the doors of a building also while it is cut off from the others.
+{ kind: settings, flow: spalla/fire-release, values: { fire_chiefs: fire-chief } }
+---
 { kind: site, name: hq, title: Headquarters, time_zone: Europe/Berlin, address: "Linsenstraße 12\n10115 Berlin" }
 ---
 kind: site
