@@ -79,5 +79,7 @@ pub struct WorkDraft<'a> {
     pub is_change: bool,
     /// It is about this problem, which has texts in each language.
     pub problem: Option<&'a spalla_shared::health::Problem>,
+    /// It is an alarm that was reported so much later than it happened.
+    pub late_minutes: Option<u64>,
     pub link: &'a str,
 }

@@ -17,6 +17,11 @@ const REPORTED_MAX: usize = 100;
 /// Characters of a text that a flow has written.
 const TEXT_LEN_MAX: usize = 200;
 
+/// An alarm that took longer to arrive is shown with both times.
+const REPORT_DELAY_MAX_MS: u64 = 10_000;
+/// The longest snooze, and a minute for clocks that differ.
+const SNOOZE_MAX_MS: u64 = 61 * 60_000;
+
 /// The open work items of `flows`, which have the tag `form: alarm`, each with its building.
 pub fn in_state<'a>(state: &'a State, flows: &'a BTreeSet<FlowKey>) -> impl Iterator<Item = (SiteId, &'a WorkItem)> {
     let alarms = state.open_work_items().filter(move |item| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
@@ -26,6 +31,17 @@ pub fn in_state<'a>(state: &'a State, flows: &'a BTreeSet<FlowKey>) -> impl Iter
 /// A text that sorts dangers to life first, then the newest.
 pub fn position(item: &WorkItem) -> String {
     format!("{:03},{:020},{}", u8::MAX - danger_to_life(kind_of(item)), i64::MAX.abs_diff(item.created_at.millis()), item.id)
+}
+
+/// When it happened, if it was reported late.
+pub fn happened_at(item: &WorkItem) -> Option<Timestamp> {
+    let at = Timestamp::parse_rfc3339(item.data.get("at")?.as_str()?)?;
+    (kind_of(item).is_some() && item.created_at.since(at) > REPORT_DELAY_MAX_MS).then_some(at)
+}
+
+/// `now`: the time of day. An end that is further away than any snooze is from a clock that was ahead, and must not hide the alarm.
+pub fn snoozed_until(item: &WorkItem, now: Timestamp) -> Option<Timestamp> {
+    item.handling.snoozed_until.filter(|until| (1..=SNOOZE_MAX_MS).contains(&until.since(now)))
 }
 
 pub fn kind_of(item: &WorkItem) -> Option<&str> {
@@ -79,7 +95,7 @@ fn describe(mesh: &State, item: &WorkItem, now: Timestamp) -> ReportedAlarm {
         repeated_at: item.handling.repeated_at,
         taken_by: item.claimed_by.as_ref().map(holder),
         forwarded_to: item.handling.forwarded_to.as_ref().map(holder),
-        snoozed_until: item.handling.snoozed_until.filter(|until| now < *until),
+        snoozed_until: snoozed_until(item, now),
         has_picture: camera.is_some_and(|camera| is_open_to_cloud(mesh, &camera, now)),
     }
 }

@@ -17,6 +17,10 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         None if draft.is_change => (say("work-mail-change"), say("work-mail-hint"), say("work-mail-link")),
         None => (work_titles::translate(language, draft.title), say("work-mail-hint"), say("work-mail-link")),
     };
+    let title = match draft.late_minutes {
+        Some(minutes) => format!("{title} ({})", words(language, "alarm-late-by", &[("minutes", minutes.to_string())])),
+        None => title,
+    };
     let subject = words(language, "work-mail-subject", &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();

@@ -34,9 +34,7 @@ mod timers;
 mod visits;
 pub mod work_item_mail;
 
-pub use connection::{
-    Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways, watch_connections,
-};
+pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways};
 pub use context::{ExecutorContext, ExecutorDeps, ExecutorOptions};
 pub use dispatcher::{ConcurrencyLimits, Dispatcher};
 pub use timers::drive_timers;

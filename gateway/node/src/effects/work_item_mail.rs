@@ -65,8 +65,10 @@ impl WorkItemMail {
                     terms.remove(group.id());
                     continue;
                 }
-                let since = Timestamp(group.now().millis() - TAKEOVER_MS);
-                let due = terms.entry(group.id().clone()).or_insert_with(|| Term { since, handled: BTreeSet::new() }).take_due(&group);
+                let due = terms
+                    .entry(group.id().clone())
+                    .or_insert_with(|| Term { since: Timestamp::MAX, handled: BTreeSet::new() })
+                    .take_due(&group);
                 for (item, site) in due.iter().filter(|_| mailer.is_some()) {
                     letters.extend(self.letters(&group, item, site.as_ref()));
                 }
@@ -135,6 +137,7 @@ impl WorkItemMail {
             title: &title,
             is_change,
             problem,
+            late_minutes: crate::open_alarms::happened_at(item).map(|at| item.created_at.since(at).div_ceil(60_000)),
             link,
         });
         let letter = || Letter {
@@ -151,11 +154,15 @@ impl WorkItemMail {
 impl Term {
     /// The work items to mail now, with their buildings.
     fn take_due(&mut self, group: &GroupRef) -> Vec<(WorkItem, Option<SiteId>)> {
-        let now = group.now();
+        let log_time = group.now();
         let state = group.state().read();
+        let now = state.time_of_day_at(log_time);
+        // The time of day can go back, and what is created then must still be mailed.
+        self.since = self.since.min(Timestamp(now.millis() - TAKEOVER_MS));
         self.handled.retain(|id| state.is_work_item_open(id));
-        let is_due =
-            |item: &&WorkItem| item.created_at >= self.since && now.since(item.created_at) >= DELAY_MS && !self.handled.contains(&item.id);
+        let is_due = |item: &&WorkItem| {
+            item.created_at >= self.since && now.millis().abs_diff(item.created_at.millis()) >= DELAY_MS && !self.handled.contains(&item.id)
+        };
         let due: Vec<&WorkItem> = state.open_work_items().filter(is_due).take(ITEMS_MAX).collect();
         self.handled.extend(due.iter().map(|item| item.id.clone()));
         due.into_iter()

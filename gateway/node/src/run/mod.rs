@@ -259,7 +259,6 @@ async fn serve(
     }
     mesh.register(CONNECTIONS_PREFIX, Arc::new(ConnectionService { connections: connections.clone(), group: group.clone() }));
     tasks.spawn("feeds", read_feeds(group.clone(), connections.clone()));
-    tasks.spawn("alarms of connections", crate::effects::watch_connections(group.clone(), connections.clone()));
     let workbooks = config.workbooks.clone().map(Workbooks::new);
     let eraser = Eraser { mesh: Arc::downgrade(&mesh), history: history.clone(), broker: broker.clone(), workbooks: workbooks.clone() };
     tasks.spawn("erasure", eraser.run());

@@ -24,6 +24,7 @@ use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use spalla_api::PageQuery;
+use spalla_api::access::areas::{ConfirmAreaRule, ListAreas};
 use spalla_api::people::single_sign_on::StartSignOn;
 use spalla_api::resources::policies::ListPolicies;
 use spalla_api::systems::service_clients::{ChangeServiceClientLogin, ListServiceClients};
@@ -53,6 +54,7 @@ pub fn routes() -> Router<Ui> {
         .route(&Subject::SingleSignOn.address(), edit(Subject::SingleSignOn))
         .route(&Subject::Backups.address(), edit(Subject::Backups))
         .route("/settings/single-sign-on/test", post(test_provider))
+        .route("/settings/areas/confirm", post(confirm_rule))
         .route("/settings/clients/password", post(new_password))
         .route("/settings/connections/export", get(|client| export(Subject::Connections, client)));
     for subject in Subject::LISTED {
@@ -82,7 +84,13 @@ async fn list(subject: Subject, client: Client) -> Result<Response, PageError> {
     rows.sort_by_cached_key(|row| row["title"].as_str().map(str::to_lowercase));
     let doors = if subject.kind() == "area" { layout::doors(&client).await? } else { Vec::new() };
     let doors: Map<_, _> = doors.iter().map(|door| (door.id.to_string(), json!(layout::door_title(door)))).collect();
-    let values = json!({ "subject": subject, "list": subject.address(), "rows": rows, "doors": doors, "permission": subject.permission() });
+    let areas =
+        if matches!(subject, Subject::Areas) { client.all(|after| ListAreas { query: query(after) }).await?.data } else { Vec::new() };
+    let unconfirmed: Vec<String> = areas.into_iter().filter(|area| area.awaits_confirmation).map(|area| area.name).collect();
+    let values = json!({
+        "subject": subject, "list": subject.address(), "rows": rows, "doors": doors, "permission": subject.permission(),
+        "unconfirmed": unconfirmed,
+    });
     client.page("pages/resources.html", values).await
 }
 
@@ -121,6 +129,11 @@ async fn save(subject: Subject, client: Client, Query(chosen): Query<Chosen>, Fo
 async fn test_provider(client: Client) -> Result<Response, PageError> {
     client.call(StartSignOn {}).await?;
     Ok(Redirect::to("/settings/single-sign-on?done=provider-reached").into_response())
+}
+
+async fn confirm_rule(client: Client, Form(typed): Form<Typed>) -> Result<Response, PageError> {
+    client.call(ConfirmAreaRule { name: typed.text("name") }).await?;
+    Ok(Redirect::to("/settings/areas?done=passback-enforced").into_response())
 }
 
 async fn new_password(client: Client, Form(typed): Form<Typed>) -> Result<Response, PageError> {

@@ -32,7 +32,7 @@ pub(crate) fn open_without_flow(context: &mut ApplyContext, to: Arc<str>, kind: 
     };
     let record = WorkItemData { kind: Some(name.into()), to: Some(to.clone()), text: Some(text), ..WorkItemData::default() };
     context.audit(Actor::system(), AuditAction::WorkItemCreated, id.as_str(), record.to_value());
-    open(context, WorkItem::new(id.clone(), Owner::Detached, to, kind, data, context.now));
+    open(context, WorkItem::new(id.clone(), Owner::Detached, to, kind, data, context.time_of_day()));
     id
 }
 

@@ -179,7 +179,7 @@ pub(crate) fn decide(
     work_items::check_comment(comment)?;
     check_vote(state, item, pending, by, choice)?;
     let (change, pending) = (change.clone(), pending.clone());
-    let vote = Vote { by: by.clone(), choice: choice.clone(), comment: comment.cloned(), at: context.now, via: Via::default() };
+    let vote = Vote { by: by.clone(), choice: choice.clone(), comment: comment.cloned(), at: context.time_of_day(), via: Via::default() };
     let reply = count(context, (&change, &pending), id, &vote, checked)?;
     dedupe::insert(context, key, None);
     Ok(reply)

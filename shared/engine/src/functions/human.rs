@@ -86,7 +86,7 @@ fn create_work_item(
     let instance = Some(caller.instance.as_str().into());
     let data = WorkItemData { kind: Some(action.into()), to: Some(to.clone()), text: Some(text), instance, ..WorkItemData::default() };
     context.audit(Actor::flow(&caller.instance), AuditAction::WorkItemCreated, id.as_str(), data.to_value());
-    let mut item = WorkItem::new(id, owner, to, kind, with.value("data"), context.now);
+    let mut item = WorkItem::new(id, owner, to, kind, with.value("data"), context.time_of_day());
     all_clear::fit(context.state, &mut item);
     work_items::open(context, item);
     Ok(CallOutcome::Waiting("work-item"))

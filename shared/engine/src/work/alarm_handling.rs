@@ -22,7 +22,7 @@ const RECORDED_REPEATS_MAX: u32 = 20;
 pub(super) fn handle(context: &mut ApplyContext, id: &WorkItemId, action: &AlarmAction, by: &Actor) -> Reply {
     // `Command::check_in_force` cannot do this: releases have refused a wrong work item or person first.
     semantics::require(context.state, DOORS)?;
-    let now = context.now;
+    let now = context.time_of_day();
     let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
     let (record, data) = match action {
         AlarmAction::Take if item.claimed_by.as_ref().is_some_and(|other| other != by) => {
@@ -67,7 +67,8 @@ pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
     for id in ids {
         let Some(item) = context.state.work_items.get_mut(&id) else { continue };
         let handling = &mut item.handling;
-        (handling.repeats, handling.repeated_at, handling.snoozed_until) = (handling.repeats.saturating_add(1), Some(context.now), None);
+        (handling.repeats, handling.repeated_at, handling.snoozed_until) =
+            (handling.repeats.saturating_add(1), Some(context.time_of_day()), None);
         if handling.repeats <= RECORDED_REPEATS_MAX {
             let data = Value::object(["alarm", "device"].into_iter().filter_map(|key| Some((key, item.data.get(key)?.clone()))));
             context.audit(Actor::system(), AuditAction::WorkItemRepeated, id.as_str(), data);

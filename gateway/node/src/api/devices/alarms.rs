@@ -21,7 +21,6 @@ use spalla_engine::core::permission::Place;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, SiteId, WorkItemId};
-use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -30,8 +29,6 @@ use tokio::task::JoinSet;
 const COLLEAGUES_MAX: usize = 100;
 /// A picture that is read later, for example after a restart, does not show the moment of the alarm.
 const PICTURE_DELAY_MAX_MS: u64 = 5_000;
-/// An alarm that took longer to arrive is shown with both times.
-const REPORT_DELAY_MAX_MS: u64 = 10_000;
 /// Between two searches for new alarms.
 const PICTURE_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -141,9 +138,10 @@ fn is_recent(item: &WorkItem) -> bool {
 /// Of the alarms that the caller sees, the newest that no one has taken or snoozed; else the newest. Own ones come before those of others,
 /// then those about a danger to life.
 pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm> {
-    let (now, mut urgent) = (wall_now(), None);
+    let now = app.group.time_of_day().now;
+    let mut urgent = None;
     for_each(app, |state, site, item| {
-        let is_waiting = item.claimed_by.is_none() && item.handling.snoozed_until.is_none_or(|until| until <= now);
+        let is_waiting = item.claimed_by.is_none() && open_alarms::snoozed_until(item, now).is_none();
         let danger = severity(kind_of(item));
         let rank = (is_waiting, sight.may_answer(state, item, Some(site)), danger, item.handling.repeated_at.unwrap_or(item.created_at));
         if sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
@@ -212,14 +210,13 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     let (device, watched_by) = (device_of(item), camera_of(&mesh, item));
     let named = |actor: &Actor| Titled { id: actor.to_string(), title: open_alarms::name_of(&mesh, actor).to_owned() };
     let picture = app.alarm_pictures.get(&item.id);
-    let happened_at = item.data.get("at").and_then(|at| Timestamp::parse_rfc3339(at.as_str()?));
     OpenAlarm {
         id: item.id.clone(),
         to: item.to.to_string(),
         may_answer: Some(may_answer),
         person: person.filter(|_| may_answer || sight.sees_data(Some(site), &Actor::system())),
         at: item.created_at.into(),
-        happened_at: happened_at.filter(|at| item.created_at.since(*at) > REPORT_DELAY_MAX_MS).map(Into::into),
+        happened_at: open_alarms::happened_at(item).map(Into::into),
         text: text.to_string(),
         alarm: item.data.get("alarm").and_then(|alarm| alarm.as_str()).map(str::to_owned),
         title: device.as_ref().and_then(|id| mesh.device_state(id)).map(|entry| entry.device.title.to_string()),
@@ -234,6 +231,6 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         repeated_at: item.handling.repeated_at.map(Into::into),
         taken_by: item.claimed_by.as_ref().map(named),
         forwarded_to: item.handling.forwarded_to.as_ref().map(named),
-        snoozed_until: item.handling.snoozed_until.filter(|until| wall_now() < *until).map(Into::into),
+        snoozed_until: open_alarms::snoozed_until(item, app.group.time_of_day().now).map(Into::into),
     }
 }

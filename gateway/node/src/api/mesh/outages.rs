@@ -1,4 +1,4 @@
-//! What has failed, for the line that every page shows. Asks no gateway itself, so it is quick also in an outage.
+//! What has failed, for the line that every page shows. It draws the latest list of problems, so it is quick also in an outage.
 
 use crate::api::App;
 use spalla_api::mesh::overview::Outages;
@@ -6,8 +6,8 @@ use spalla_engine::State;
 use spalla_engine::core::permission::Sites;
 use spalla_shared::flow::plan::{Plan, Scope};
 use spalla_shared::flow::settings::Reference;
-use spalla_shared::id::{GroupId, SiteId};
-use std::collections::BTreeMap;
+use spalla_shared::id::SiteId;
+use std::collections::BTreeSet;
 
 const STOPPED_FLOWS_MAX: usize = 50;
 
@@ -15,33 +15,26 @@ const STOPPED_FLOWS_MAX: usize = 50;
 pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let own = &app.config.site;
     let is_cut_off = app.group.freshness().stale;
-    let silent = if is_cut_off { Default::default() } else { app.members.silent_gateways() };
-    let has_no_leader = app.local_group(&GroupId::of_site(own)).is_ok_and(|group| group.state_freshness().stale);
-    // A replacement answers, but its building decides nothing while the dead gateway or a silent stand-in has the vote.
-    let leaderless = app.local_groups().into_iter().filter(|group| {
-        group.freshness().leader.is_some_and(|node| silent.contains(&node)) || !is_cut_off && app.members.has_lost_leader(group)
-    });
-    let halted: Vec<SiteId> = leaderless.filter_map(|group| group.id().site()).filter(|site| site != own).collect();
-    let is_cloud_lost = app.gauges.is_cloud_connected() == Some(false);
-    let mesh = app.group.state().read();
-    // By site: its gateways that are silent, and all of them.
-    let mut counts: BTreeMap<&SiteId, (usize, usize)> = BTreeMap::new();
-    for (node, member) in mesh.mesh_members().filter(|(_, member)| sites.contains(Some(&member.site))) {
-        let (without_answer, all) = counts.entry(&member.site).or_default();
-        *without_answer += usize::from(silent.contains(node));
-        *all += 1;
-    }
-    let (mut buildings, mut gateways) = (Vec::new(), 0);
-    for (site, (without_answer, all)) in counts {
-        if (without_answer == all || halted.contains(site)) && !mesh.is_witness(site.as_str()) {
-            buildings.push(site.clone());
-        } else {
-            gateways += without_answer;
+    let mut buildings = BTreeSet::new();
+    let mut gateways = 0;
+    let mut is_building_halted = false;
+    let mut is_cloud_lost = false;
+    for problem in app.problems.latest().unwrap_or_default() {
+        is_cloud_lost |= problem.kind == "cloud-unreachable" && problem.gateway == Some(app.config.node);
+        if !sites.contains(problem.site.as_ref()) {
+            continue;
+        }
+        match (problem.kind.as_str(), problem.site) {
+            ("no-decider" | "group-halted", Some(site)) if site == *own => is_building_halted = true,
+            _ if is_cut_off => {}
+            ("no-decider" | "group-halted" | "building-silent", Some(site)) if site != *own => buildings.extend([site]),
+            ("gateway-silent" | "witness-silent", _) => gateways += 1,
+            _ => {}
         }
     }
-    let is_building_halted = has_no_leader && sites.contains(Some(own)) && !mesh.is_witness(own.as_str());
+    let buildings = Vec::from_iter(buildings);
     let has_failed = is_building_halted || is_cut_off || !buildings.is_empty() || gateways > 0 || is_cloud_lost;
-    let stopped_flows = if is_cut_off { list_mesh_flows(&mesh, own) } else { Vec::new() };
+    let stopped_flows = if is_cut_off { list_mesh_flows(&app.group.state().read(), own) } else { Vec::new() };
     has_failed.then(|| Outages { site: own.clone(), is_building_halted, is_cut_off, stopped_flows, buildings, gateways, is_cloud_lost })
 }
 

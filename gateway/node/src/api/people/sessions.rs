@@ -77,7 +77,6 @@ async fn logout(app: App, principal: Principal, LogOut { query }: LogOut) -> Res
 
 async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller>, ApiError> {
     let (sight, own_sites) = (Sight::of(&app, &principal), own_sites(&app, &principal));
-    app.members.refresh_silent_gateways().await;
     let outages = crate::api::mesh::outages::of(&app, &own_sites);
     let mut door_modes = door_modes(&app);
     let mut lockdowns = lockdowns_of(&app, &door_modes);

@@ -55,11 +55,11 @@ impl Service for ProblemService {
 /// The current list.
 pub async fn ask_all(app: &App) -> Vec<Problem> {
     let asked = futures::future::join_all(list_members(app).into_iter().map(|(node, site)| ask(app, node, site)));
-    let (answers, connections) = tokio::join!(asked, connections::list_rows(app));
+    let (answers, (connections, refused_logins)) = tokio::join!(asked, connections::survey(app));
     let (gateways, of_gateways): (Vec<AskedGateway>, Vec<Vec<Problem>>) = answers.into_iter().unzip();
     let mut found: Vec<Problem> = of_gateways.into_iter().flatten().collect();
     let unheard: Vec<NodeId> = gateways.iter().filter(|one| one.answer != Answer::Listed).map(|one| one.node).collect();
-    let survey = Survey { app: app.clone(), gateways, connections };
+    let survey = Survey { app: app.clone(), gateways, connections, refused_logins };
     found.extend(run_blocking(move || find_in_mesh(&survey)).await);
     add_raised(app, &mut found, &unheard);
     app.problems.replace(found, app.group.time_of_day().now)

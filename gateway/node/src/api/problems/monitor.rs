@@ -4,13 +4,40 @@ use super::gather;
 use super::reporting::Reporter;
 use crate::api::App;
 use crate::effects::work_item_mail::WorkItemMail;
+use spalla_shared::id::{GroupId, NodeId};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tokio::time::Instant;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+/// Every page shows a lost or restored contact, so the next check follows it this soon.
+const CONTACT_INTERVAL: Duration = Duration::from_millis(500);
 /// The size of the history changes slowly, and takes queries to find.
-const CHECKS_PER_HISTORY_CHECK: u64 = 12;
+const HISTORY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Whom this gateway reaches, as far as it knows without asking.
+#[derive(PartialEq)]
+struct Contacts {
+    has_mesh_leader: bool,
+    has_site_leader: bool,
+    is_cloud_connected: Option<bool>,
+    /// Only at the leader.
+    silent: BTreeSet<NodeId>,
+}
+
+impl Contacts {
+    fn of(app: &App) -> Self {
+        let site = app.local_group(&GroupId::of_site(&app.config.site));
+        Self {
+            has_mesh_leader: !app.group.freshness().stale,
+            has_site_leader: site.is_ok_and(|group| group.is_loaded() && !group.freshness().stale),
+            is_cloud_connected: app.gauges.is_cloud_connected(),
+            silent: if app.group.current_leadership().is_self { app.members.silent_gateways() } else { BTreeSet::new() },
+        }
+    }
+}
 
 /// Runs until dropped.
 pub async fn watch_problems(app: App, mail: WorkItemMail) {
@@ -19,14 +46,25 @@ pub async fn watch_problems(app: App, mail: WorkItemMail) {
         mesh.register(gather::PREFIX, Arc::new(gather::ProblemService(Arc::downgrade(&app))));
     }
     let mut reporter = Reporter::new(mail);
-    for check in 0..u64::MAX {
-        tokio::time::sleep(CHECK_INTERVAL).await;
-        if check.is_multiple_of(CHECKS_PER_HISTORY_CHECK)
-            && let Ok(stored) = app.history.status(app.config.history.clone()).await
-        {
-            app.observations.needs_export.store(stored.kinds.iter().any(|kind| kind.needs_export), Ordering::Relaxed);
+    let mut contacts = Contacts::of(&app);
+    let mut history_due = Instant::now();
+    loop {
+        let check_due = Instant::now() + CHECK_INTERVAL;
+        let mut has_changed = false;
+        while !has_changed && Instant::now() < check_due {
+            tokio::time::sleep(CONTACT_INTERVAL).await;
+            let before = std::mem::replace(&mut contacts, Contacts::of(&app));
+            has_changed = before != contacts;
         }
-        let problems = match gather::copy_from_leader(&app).await {
+        if history_due <= Instant::now() {
+            history_due = Instant::now() + HISTORY_INTERVAL;
+            if let Ok(stored) = app.history.status(app.config.history.clone()).await {
+                app.observations.needs_export.store(stored.kinds.iter().any(|kind| kind.needs_export), Ordering::Relaxed);
+            }
+        }
+        // The list of the leader does not have the change yet.
+        let copied = if has_changed { None } else { gather::copy_from_leader(&app).await };
+        let problems = match copied {
             Some(problems) => problems,
             None => gather::ask_all(&app).await,
         };

@@ -6,6 +6,7 @@
 //! | knows no leader of the mesh, and leads its building | those of its building | work items of the building's group |
 //! | knows no leader of either, or the log refuses | the same | mails without a work item |
 
+use super::sources::connections;
 use crate::api::App;
 use crate::effects::work_item_mail::WorkItemMail;
 use spalla_consensus::GroupRef;
@@ -65,6 +66,7 @@ impl Reporter {
             }
         }
         let log = if is_led_here(&app.group) {
+            report_connections(&app.group, problems).await;
             Some(&app.group)
         } else if app.group.freshness().stale {
             due.retain(|problem| problem.site.as_ref() == Some(&app.config.site));
@@ -99,6 +101,16 @@ impl Reporter {
 
 fn is_led_here(group: &GroupRef) -> bool {
     group.current_leadership().is_self && !group.freshness().stale
+}
+
+async fn report_connections(mesh: &GroupRef, problems: &[Problem]) {
+    let commands = connections::alarm_commands(&mesh.state().read(), problems);
+    for command in commands {
+        // The next round tries again.
+        if mesh.propose(command).await.is_err() {
+            break;
+        }
+    }
 }
 
 async fn end_missing(group: &GroupRef, raised: &[Problem], listed: &BTreeSet<String>) {

@@ -4,6 +4,8 @@ use crate::api::App;
 use spalla_api::systems::connections::ConnectionRow;
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::{NodeId, SiteId};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Says what is wrong now. It remembers nothing: a problem ends when its source no longer returns it. It runs every few seconds, on a thread
 /// that may block, and must lock the state of one group at a time.
@@ -25,6 +27,7 @@ pub struct Survey {
     /// All members of the mesh, also this gateway.
     pub gateways: Vec<AskedGateway>,
     pub connections: Vec<ConnectionRow>,
+    pub refused_logins: BTreeMap<Arc<str>, bool>,
 }
 
 #[derive(Clone, Debug)]

@@ -64,18 +64,23 @@ fn problem_of(ledger: &Ledger) -> Option<Arc<str>> {
     ledger.comparison.as_ref()?.problem.clone()
 }
 
+/// By connection: whether its system has refused the login when any gateway last used it.
+pub(in crate::api) type RefusedLogins = BTreeMap<Arc<str>, bool>;
+
 /// All connections. Asks the other gateways only if there are any.
-pub(in crate::api) async fn list_rows(app: &App) -> Vec<ConnectionRow> {
+pub(in crate::api) async fn survey(app: &App) -> (Vec<ConnectionRow>, RefusedLogins) {
     if app.group.state().read().all_connections().next().is_none() {
-        return Vec::new();
+        return Default::default();
     }
     let seen = Seen::of(app).await;
+    let logins = seen.activity.iter().filter_map(|(name, activity)| Some((name.clone(), activity.login?.1))).collect();
     let state = app.group.state().read();
-    state.all_connections().map(|connection| summary(&state, connection, &seen)).collect()
+    (state.all_connections().map(|connection| summary(&state, connection, &seen)).collect(), logins)
 }
 
 async fn list(app: App, ListConnections { query }: ListConnections) -> Result<Page<ConnectionRow>, ApiError> {
-    let rows = list_rows(&app).await.into_iter().map(|row| (row.name.clone(), row)).collect();
+    let (rows, _) = survey(&app).await;
+    let rows = rows.into_iter().map(|row| (row.name.clone(), row)).collect();
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 

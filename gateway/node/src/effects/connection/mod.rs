@@ -7,14 +7,12 @@
 //! ```
 
 mod activity;
-mod alarms;
 mod check;
 mod controllers;
 mod gate;
 mod remote;
 
 pub use activity::Activity;
-pub use alarms::watch_connections;
 pub use remote::{ConnectionService, MeshGateways, PREFIX, RemoteGateways, SendRequest};
 
 use crate::mesh::secrets::EnteredSecrets;

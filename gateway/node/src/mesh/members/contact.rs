@@ -2,7 +2,7 @@
 
 use super::status::ListMembers;
 use super::{Members, is_reachable};
-use spalla_consensus::{GroupRef, Member};
+use spalla_consensus::Member;
 use spalla_shared::id::NodeId;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -14,8 +14,6 @@ const ASK_TIMEOUT: Duration = Duration::from_millis(1_500);
 const ANSWER_AGE_MAX: Duration = Duration::from_secs(10);
 /// How long a page waits for an answer if there is no recent one. A later one reaches it through its change stream.
 const PAGE_WAIT_MAX: Duration = Duration::from_millis(50);
-/// Longer than an election, and than three heartbeats of a site with one gateway.
-const LEADERLESS_TIME_MAX: Duration = Duration::from_secs(16);
 
 #[derive(Default)]
 pub(super) struct Contact {
@@ -40,12 +38,6 @@ impl Members {
         {
             drop(tokio::time::timeout(PAGE_WAIT_MAX, request).await);
         }
-    }
-
-    /// Whether the replica here has had no leader for longer than an election or a start explains.
-    pub fn has_lost_leader(&self, group: &GroupRef) -> bool {
-        let freshness = group.freshness();
-        freshness.stale && freshness.leader_seen_ms.map_or_else(|| self.started.elapsed(), Duration::from_millis) > LEADERLESS_TIME_MAX
     }
 
     fn recent_answer(&self) -> Option<BTreeSet<NodeId>> {

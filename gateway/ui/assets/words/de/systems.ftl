@@ -71,6 +71,7 @@ visit-next-let-through = { $name } ist eingelassen und braucht jemanden, der die
 alarm-ended-access = Zutritt trotz beendeter Berechtigung
 event-spalla-device-ended-access = Zutritt trotz beendeter Berechtigung
 passage-why-ended-access = Eingelassen, obwohl diese Berechtigung beendet ist. War die Tür nicht verbunden, lag der Zutritt vielleicht davor.
+alarm-late-by = { $minutes } Min. verspätet gemeldet
 alarm-reported-late = verspätet gemeldet ({ $time })
 alarm-maybe-before-end = Die Berechtigung endete vielleicht erst nach diesem Zutritt.
 alarm-who-entered = Nachsehen, wer eingetreten ist

@@ -71,6 +71,7 @@ visit-next-let-through = { $name } is admitted, and needs somebody to open the d
 alarm-ended-access = Entry with access that has ended
 event-spalla-device-ended-access = Entry with access that has ended
 passage-why-ended-access = Let in although this access has ended. If the door was offline, the entry may have come first.
+alarm-late-by = reported { $minutes } min late
 alarm-reported-late = reported late ({ $time })
 alarm-maybe-before-end = The access may have ended only after this entry.
 alarm-who-entered = See who entered

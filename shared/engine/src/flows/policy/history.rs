@@ -117,7 +117,7 @@ pub(crate) fn record_decision(context: &mut ApplyContext, item: &WorkItem, choic
         role: item.to.strip_prefix("role:").map(|role| (role.into(), state.building_of_work_item(item))),
         choice: choice.clone(),
         votes: item.votes.iter().filter(|vote| vote.choice == *choice).map(approval).collect(),
-        asked_at: item.created_at,
+        asked_at: state.civil_clock.log_time(item.created_at),
         decided_at: now,
         expires_at: approvals::expiry(state.policies.values().map(AsRef::as_ref), now),
         covers: approvals::covers(&item.data),

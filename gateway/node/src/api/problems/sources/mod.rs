@@ -2,7 +2,7 @@
 
 mod buildings;
 mod clock;
-mod connections;
+pub(super) mod connections;
 mod disk;
 mod fire_release;
 mod gateways;

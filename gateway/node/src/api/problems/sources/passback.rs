@@ -4,8 +4,7 @@ use crate::api::problems::source::{Find, Source, Survey};
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::verb::Verb;
 
-const HELP: &str = "/help/reference/sites#rules-from-before-the-upgrade";
-const UNCONFIRMED: ProblemKind = ProblemKind::warning("passback-unconfirmed", Verb::Devices, HELP);
+const UNCONFIRMED: ProblemKind = ProblemKind::warning("passback-unconfirmed", Verb::Devices, "/settings/areas");
 
 pub const SOURCE: Source = Source { kinds: &[UNCONFIRMED], find: Find::InMesh(find) };
 
