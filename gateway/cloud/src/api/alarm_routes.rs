@@ -120,9 +120,10 @@ async fn send_mail(mailer: Option<&Mailer>, id: &str, address: &str, notice: &No
 fn describe(notice: &Notice) -> String {
     let Notice { organisation, mesh, site, kind, subject, at, .. } = notice;
     let site = site.as_deref().unwrap_or_default();
-    let what = match kind.as_str() {
-        MESH_SILENT => format!("Alarm in {organisation}/{mesh}: the gateways of all buildings are silent"),
-        BUILDING_SILENT => {
+    let what = match (kind.as_str(), &notice.problem) {
+        (_, Some(problem)) => format!("Problem in {organisation}/{mesh}: {problem}"),
+        (MESH_SILENT, _) => format!("Alarm in {organisation}/{mesh}: the gateways of all buildings are silent"),
+        (BUILDING_SILENT, _) => {
             format!("Alarm in {site} ({organisation}/{mesh}): the gateways of the building are silent")
         }
         _ => format!("Alarm in {site} ({organisation}/{mesh}): {subject} {}", kind.rsplit('.').next().unwrap_or(kind)),

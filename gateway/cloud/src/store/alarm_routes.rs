@@ -5,6 +5,7 @@ use super::sql::Access;
 use super::value::{Result, Row, values};
 use super::{Store, VISIBLE, has_label};
 use serde::Serialize;
+use spalla_shared::event::OwnEvent;
 use spalla_shared::time::Timestamp;
 
 /// Notices that are taken at a time.
@@ -37,6 +38,15 @@ pub struct Notice {
     pub kind: String,
     pub subject: String,
     pub at: Timestamp,
+    /// What is wrong, if the alarm is about a problem. Its subject is only a key.
+    pub problem: Option<String>,
+}
+
+fn read_problem(kind: &str, event: Option<serde_json::Value>) -> Option<String> {
+    if kind != OwnEvent::ProblemRaised.as_str() {
+        return None;
+    }
+    event?["data"]["text"].as_str().map(str::to_owned)
 }
 
 impl Store {
@@ -79,7 +89,7 @@ impl Store {
         let has_label = has_label("label");
         // `earlier`: a restored mesh sends old alarms again, in a new stream.
         let sql = format!(
-            "SELECT events.id, alarm_routes.id, url, meshes.organisation, name, site, kind, subject, at FROM events INDEX \
+            "SELECT events.id, alarm_routes.id, url, meshes.organisation, name, site, kind, subject, at, body FROM events INDEX \
             JOIN meshes ON meshes.id = events.mesh JOIN alarm_routes ON alarm_routes.organisation = meshes.organisation \
             LEFT JOIN buildings ON buildings.id = events.building \
             WHERE open = 1 AND at >= created_at AND at <= $1 - after_minutes * 60000 \
@@ -100,6 +110,7 @@ impl Store {
             kind: row.text(6),
             subject: row.text(7),
             at: Timestamp(row.number(8)),
+            problem: read_problem(&row.text(6), row.json(9)),
         };
         self.change(move |connection| {
             let mut taken = Vec::new();
