@@ -31,6 +31,8 @@ pub enum PolicyCommand {
 }
 
 pub async fn run(client: &Client, command: PolicyCommand, json: bool) -> Result<ExitCode> {
+    // Each group records the decisions of its own flows.
+    output::warn_of_sites_elsewhere(&client.sites_elsewhere(None).await, "decisions of policies");
     match command {
         PolicyCommand::List => {
             let columns: [Column<PolicyRow>; 7] = [

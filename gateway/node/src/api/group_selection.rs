@@ -111,7 +111,12 @@ impl App {
 
     /// For `without_sites` of a list that reads all groups unless `query` names one. No state may be locked.
     pub(super) fn sites_missing_in_list(&self, query: &GroupQuery, is_seen: impl Fn(&SiteId) -> bool) -> Vec<SiteId> {
-        self.sites_elsewhere(|site| query.is_empty() && is_seen(site)).into_iter().map(|site| site.name).collect()
+        self.sites_missing(|site| query.is_empty() && is_seen(site))
+    }
+
+    /// For `without_sites` of a list that reads all groups of this gateway. No state may be locked.
+    pub(super) fn sites_missing(&self, is_seen: impl Fn(&SiteId) -> bool) -> Vec<SiteId> {
+        self.sites_elsewhere(is_seen).into_iter().map(|site| site.name).collect()
     }
 
     /// The buildings without a current replica here that have reported a lockdown of the whole building. No state may be locked.

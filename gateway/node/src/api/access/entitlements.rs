@@ -61,7 +61,8 @@ async fn people_of_door(
             rows.extend(find(&passes, (person, &door), decision, at, || titles::person(&mesh, person)));
         }
         name_visitors(&app, &principal, rows.iter_mut().map(|row| &mut row.listed).collect());
-        page(&app, rows, &query, |row| Entitlement { person: row.listed.clone(), ..describe(&mesh, row) })
+        let listed = page(&app, rows, &query, |row| Entitlement { person: row.listed.clone(), ..describe(&mesh, row) })?;
+        Ok(Page { without_sites: app.sites_missing(|site| *site == door.site()), ..listed })
     })
     .await
 }
@@ -86,7 +87,9 @@ async fn doors_of_person(
             rows.extend(find(&passes, (&person.id, door), decision, at, || titles::door(&mesh, door)));
         }
     }
-    page(&app, rows, &query, |row| describe(&app.group.state().read(), row))
+    let listed = page(&app, rows, &query, |row| describe(&app.group.state().read(), row))?;
+    let viewed = principal.sites(&app.group.state().read(), Verb::View);
+    Ok(Page { without_sites: app.sites_missing(|site| viewed.contains(Some(site))), ..listed })
 }
 
 fn time(app: &App, mesh: &State, query: &EntitlementQuery, door: &DeviceId) -> Result<Timestamp, ApiError> {

@@ -8,6 +8,7 @@ elsewhere-work = In anderen Gebäuden können weitere Aufgaben warten.
 elsewhere-work-none = An diesem Gateway ist nichts zu tun.
 elsewhere-pass = Dieser Ausweis wurde entzogen, oder ein anderes Gebäude hat ihn ausgestellt.
 elsewhere-own-pass = Diese Seite kann nicht prüfen, ob Ihr Ausweis noch gilt. Das wird an der Tür geprüft.
+elsewhere-policies = Entscheidungen in anderen Gebäuden sind hier nicht mitgezählt.
 elsewhere-passes = Ausweise, die in anderen Gebäuden ausgestellt wurden, fehlen hier.
 elsewhere-visit = Offene Fragen, Codes anderer Systeme und ein Entzug des Ausweises sind hier nicht bekannt.
 elsewhere-visit-locked = Das Gebäude ist abgeriegelt. Der Besuch kann nicht hinein.

@@ -8,6 +8,7 @@ elsewhere-work = More work may be waiting in other buildings.
 elsewhere-work-none = Nothing to do at this gateway.
 elsewhere-pass = This pass was withdrawn, or another building has issued it.
 elsewhere-own-pass = This page cannot check whether your pass is still valid. The door checks it.
+elsewhere-policies = Decisions in other buildings are not counted here.
 elsewhere-passes = Passes that were issued in other buildings are missing here.
 elsewhere-visit = Open questions, the codes of other systems, and whether the pass was withdrawn are not known here.
 elsewhere-visit-locked = The building is locked down. The visitor cannot come in.
