@@ -1,11 +1,14 @@
 //! The one list of problems.
 
+mod kinds;
+
 use crate::PROGRAM;
 use crate::pages::{Browser, between};
 use serde_json::json;
 use spalla_shared::health::Problem;
 use spalla_shared::semantics::VERSION;
 use spalla_systems::mail::ServerInFile;
+use spalla_tests::chaos::machine::Machine;
 use spalla_tests::smtp_server::SmtpServer;
 use spalla_tests::{Api, Mesh, STEP_TIMEOUT, stub_system, until, until_within};
 use std::sync::Arc;
@@ -15,6 +18,16 @@ const OPERATOR: &str = "{ kind: person, id: olga, roles: [ operator ], contact: 
 
 fn server_in_file(mail: &SmtpServer) -> Option<ServerInFile> {
     Some(ServerInFile { server: format!("smtp://127.0.0.1:{}", mail.port), from: "a@example.com".into(), login: None })
+}
+
+/// From their next start, the gateways run on a machine whose disk is half free, whatever the real one has.
+pub fn simulate_machine(mesh: &mut Mesh) -> Machine {
+    let machine = Machine::new(mesh.folder.path(), "machine", &Machine::build_library(mesh.folder.path()));
+    machine.set_free_percent(50);
+    for node in &mut mesh.nodes {
+        node.set_env(&machine.env());
+    }
+    machine
 }
 
 #[test]

@@ -54,6 +54,12 @@ impl SmtpServer {
         self.received.lock().expect("not poisoned").has_deferred
     }
 
+    /// All messages so far, decoded as by [`Self::message_to`].
+    pub fn messages(&self) -> Vec<String> {
+        let received = self.received.lock().expect("not poisoned");
+        received.messages.iter().map(|(_, message)| message.replace("=\n", "").replace("=3D", "=")).collect()
+    }
+
     /// Waits for a message to this address. Returns it with its headers; soft line breaks and `=3D` of quoted-printable are decoded.
     pub async fn message_to(&self, address: &str) -> String {
         let find = async || self.received.lock().expect("not poisoned").messages.iter().rev().find(|(to, _)| to == address).cloned();

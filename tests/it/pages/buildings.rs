@@ -18,7 +18,10 @@ do: [ { ask: { call: human.approval, with: { to: 'role:guard', question: Alarm, 
 
 #[tokio::test]
 async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good() {
-    let mut mesh = Mesh::start(PROGRAM, &SITES).await;
+    let mut mesh = Mesh::init(PROGRAM, &SITES);
+    crate::problems::simulate_machine(&mut mesh);
+    mesh.start_all();
+    mesh.wait_ready().await;
     let (here, there) = gateway_and_unknown_site(&mesh).await;
     let (own, other) = (SITES[here], SITES[there]);
     let (api, other_api) = (mesh.nodes[here].api.clone(), mesh.nodes[there].api.clone());
@@ -32,9 +35,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
         })
         .await
     };
-    // The disk of the machine that runs this test can be a problem too.
-    let calm = if api.get("/problems").await.text.contains("\"disk-") { "Needs attention" } else { "All good" };
-    wait_for(other, calm).await;
+    wait_for(other, "All good").await;
 
     // Numbers name nothing that the test of roles in other buildings could find.
     api.declare(&format!("{{ kind: person, id: ida, roles: [ guard@{own} ] }}")).await;
@@ -53,7 +54,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     let page = wait_for("R&amp;D", "One alarm").await;
     assert_eq!(between(&page, "<h2>", "</h2>"), "R&amp;D", "problems first");
     assert_eq!(page.matches("One alarm").count(), 2, "on top of every page, and at its building");
-    wait_for(other, calm).await;
+    wait_for(other, "All good").await;
 
     other_api.start_flow("it/alarm", &json!({})).await;
     let page = wait_for(other, "One alarm").await;

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/time.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -24,6 +25,9 @@ struct machine {
     /* Written by this library: the log file of the last write, and how many of its bytes a successful fsync covers. */
     volatile uint64_t log_inode;
     volatile uint64_t log_durable;
+    /* Written by the test: time that all clocks have skipped; the free share of the disk, or 0 for the real one. */
+    volatile int64_t skipped_s;
+    volatile uint64_t free_percent;
 };
 
 static struct machine without_faults;
@@ -50,6 +54,9 @@ int clock_gettime(clockid_t clock, struct timespec *at) {
     REAL("clock_gettime", int(clockid_t, struct timespec *));
     int result = real(clock, at);
     int64_t off = machine->clock_offset_ms;
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_MONOTONIC)) {
+        at->tv_sec += machine->skipped_s;
+    }
     if (result == 0 && off != 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) {
         int64_t nanos = at->tv_nsec + (off % 1000) * 1000000;
         at->tv_sec += off / 1000 + (nanos < 0 ? -1 : nanos / 1000000000);
@@ -75,6 +82,15 @@ time_t time(time_t *at) {
 }
 
 /* -- disk -- */
+
+/* The size changes and the free space stays, because the gateway checks whether what it writes will fit. */
+int statvfs(const char *restrict path, struct statvfs *restrict about) {
+    REAL("statvfs", int(const char *, struct statvfs *));
+    int result = real(path, about);
+    uint64_t percent = machine->free_percent;
+    if (result == 0 && percent != 0) about->f_blocks = about->f_bavail * 100 / percent;
+    return result;
+}
 
 /* By descriptor: it is a file of the history. SQLite writes each page by itself, too often to look up the path each time. */
 static volatile char is_history[4096];

@@ -16,7 +16,9 @@ const DISK_FULL: u64 = 8;
 const FSYNC_FAILING: u64 = 12;
 const LOG_INODE: u64 = 16;
 const LOG_DURABLE: u64 = 24;
-const LEN: u64 = 32;
+const SKIPPED: u64 = 32;
+const FREE_PERCENT: u64 = 40;
+const LEN: u64 = 48;
 
 pub struct Machine {
     library: PathBuf,
@@ -50,6 +52,17 @@ impl Machine {
     /// Offset of the wall clock; negative values set it back.
     pub fn set_clock_offset_ms(&self, offset: i64) {
         self.write(CLOCK_OFFSET, &offset.to_ne_bytes());
+    }
+
+    /// Advances the wall clock and the monotonic clock to this much after the real ones, as if the time had passed. A thread that waits with
+    /// a timeout outside Tokio then waits that much longer.
+    pub fn set_skipped_s(&self, seconds: i64) {
+        self.write(SKIPPED, &seconds.to_ne_bytes());
+    }
+
+    /// The share of the disk that appears to be free, whatever the disk of the real machine has.
+    pub fn set_free_percent(&self, percent: u64) {
+        self.write(FREE_PERCENT, &percent.to_ne_bytes());
     }
 
     /// While set, every write fails with ENOSPC.

@@ -1,5 +1,8 @@
 //! One door with the ready profiles, in an area with a hard rule. Its events take the route that a gateway gives them.
 
+mod figures;
+mod wrong_clock;
+
 use super::contact::SETTLE_MS;
 use super::*;
 use crate::command::{AntiPassbackCommand, Command, SiteCommand, VisitCommand};
@@ -155,7 +158,7 @@ impl Building {
     fn in_use(door: Door, contact: Contact, is_visitor: bool) -> Self {
         let mut building = Self::new(door, contact, VERSION);
         if is_visitor {
-            building.receive_visitor();
+            building.receive_visitor_for(2 * HOUR);
         }
         for direction in ["in", "out", "in", "out"] {
             building.walk(direction);
@@ -170,15 +173,16 @@ impl Building {
         Self { groups, person: self.person.clone(), medium: self.medium.clone(), answer: self.answer.clone(), ..*self }
     }
 
-    fn receive_visitor(&mut self) {
+    fn receive_visitor_for(&mut self, millis: u64) {
         let site = &mut self.groups.site;
+        let from = site.state.time_of_day_at(site.at);
         let booking = Booking {
             site: Some("hq".into()),
             flow: "test/receive".into(),
             kind: VisitKind::WalkIn,
             visitor: Visitor { name: "Vera".into(), ..Visitor::default() },
             host: Some("anna".into()),
-            terms: Terms { from: site.at, until: site.at.plus(2 * HOUR), ..Terms::default() },
+            terms: Terms { from, until: from.plus(millis), ..Terms::default() },
             ..Booking::default()
         };
         let command = VisitCommand::WalkIn { id: "v".into(), booking, proof: Proof::Staff, is_id_checked: false, by: Actor::user("rita") };

@@ -50,3 +50,33 @@ fn judge_backups(stored: &StoredBackups, now: Timestamp) -> Option<ProblemKind> 
     let is_old = stored.newest_at.is_none_or(|newest| now.since(newest.0) > BACKUP_AGE_MAX_MS);
     (stored.is_due && is_old).then_some(BACKUP_OVERDUE)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_api::Time;
+
+    #[test]
+    fn a_backup_is_overdue_only_if_one_is_due_and_the_newest_is_older_than_a_day() {
+        let now = Timestamp(0).plus(100 * HOUR_MS);
+        for (is_due, age_hours, has_failed, expected) in [
+            (true, None, false, Some("backup-overdue")),
+            (true, Some(27), false, Some("backup-overdue")),
+            (true, Some(25), false, None),
+            (false, Some(99), false, None),
+            (true, Some(1), true, Some("backup-failed")),
+        ] {
+            let stored = StoredBackups {
+                folder: String::new(),
+                is_in_data_folder: true,
+                is_encrypted: false,
+                count: 1,
+                newest_at: age_hours.map(|hours: u64| Time(Timestamp(0).plus((100 - hours) * HOUR_MS))),
+                newest_size: None,
+                is_due,
+                problem: has_failed.then(|| "no space".into()),
+            };
+            assert_eq!(judge_backups(&stored, now).map(|kind| kind.code), expected, "{is_due} {age_hours:?}");
+        }
+    }
+}
