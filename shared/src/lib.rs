@@ -22,6 +22,7 @@ pub mod health;
 pub mod id;
 pub mod json_pointer;
 pub mod moment;
+pub mod names;
 pub mod outside_text;
 pub mod problem;
 pub mod resource;
