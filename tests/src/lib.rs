@@ -11,6 +11,7 @@ pub mod device;
 pub mod entrance;
 pub mod failover;
 pub mod idle;
+pub mod kept_visits;
 pub mod latency;
 pub mod lobby;
 pub mod mesh;

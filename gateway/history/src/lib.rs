@@ -42,6 +42,7 @@ mod sizes;
 mod status;
 mod trace_lines;
 mod verify;
+mod visits;
 mod write_error;
 mod writer;
 

@@ -480,7 +480,7 @@ fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record, added
             })
             .map_err(WriteError::from),
         // Together with the others of the entry: [`trace_lines::rows_of`].
-        RecordBody::Task(_) => Ok(0),
+        RecordBody::Task(_) | RecordBody::VisitsEnded { .. } => Ok(0),
     }
     .map(|_rows| ())
 }

@@ -38,6 +38,11 @@ pub enum RecordBody {
     },
     /// One entry in the trace of an instance.
     Task(TaskRecord),
+    /// Visits that have left the state, each as `Visit::to_line` writes it.
+    VisitsEnded {
+        batch: u64,
+        lines: Vec<String>,
+    },
 }
 
 /// One record of the audit chain: `hash = SHA-256(previous ‖ canonical JSON of {seq, at, actor, action, subject, data})`.

@@ -47,7 +47,7 @@ fn cron(out: &mut String) {
 
 fn names(out: &mut String) {
     let all: String = ('\u{80}'..='\u{ffff}').flat_map(|letter| [letter, ' ']).collect();
-    let key = spalla_engine::state::visit::name_key(&all);
+    let key = spalla_shared::names::name_key(&all);
     writeln!(out, "letters of names: {}", hex::encode(Sha256::digest(key))).unwrap();
 }
 

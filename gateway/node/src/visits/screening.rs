@@ -47,8 +47,8 @@ impl BlockedVisitor {
     pub fn of(state: &State, block: &Block) -> Option<Self> {
         let BlockTarget::Person(id) = &block.target else { return None };
         let mut blocked = Self { id: id.clone(), name_keys: BTreeSet::new(), emails: BTreeSet::new() };
-        for (_, visit, journey) in state.journeys_of(id) {
-            blocked.name_keys.insert(journey.name_key.clone());
+        for visit in state.kept_journeys(id, |_, journey| journey.visitor_id == *id) {
+            blocked.name_keys.extend(visit.journey.as_ref().map(|journey| journey.name_key.clone()));
             blocked.emails.extend(visit.visitor.email.as_deref().map(str::to_lowercase));
         }
         (!blocked.name_keys.is_empty()).then_some(blocked)

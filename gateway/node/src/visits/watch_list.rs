@@ -2,8 +2,8 @@
 
 use spalla_engine::State;
 use spalla_engine::state::visit::Visitor;
-use spalla_engine::state::visit::name_key;
 use spalla_engine::state::watch_list::WatchEntry;
+use spalla_shared::names::name_key;
 use std::sync::Arc;
 
 /// Jaro-Winkler similarity from which two words count as the same.

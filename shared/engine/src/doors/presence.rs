@@ -217,7 +217,7 @@ pub(crate) fn person(context: &ApplyContext, data: &Value, received: Option<&Cre
     };
     let holder = text("credentialId").map(|id| CredentialId::new(&*id)).and_then(|id| {
         let own = context.state.credentials.get(&id);
-        let of_building = || Some(context.state.visit_of_pass(&id)?.1.journey.as_ref()?.visitor_id.clone());
+        let of_building = || Some(context.state.kept_visit_of_pass(&id)?.journey.as_ref()?.visitor_id.clone());
         own.or(received.filter(|credential| credential.id == id)).map(|credential| credential.holder.clone()).or_else(of_building)
     });
     let fits = |name: &Arc<str>| !name.is_empty() && name.len() <= NAME_LEN_MAX;

@@ -317,14 +317,15 @@ fn restart(context: &mut ApplyContext) {
 /// By visitor: the visit for which they have come last, so that their mark is among its records.
 type LastVisits = BTreeMap<PersonId, InstanceId>;
 
-/// Reads the visits once for all `people`: an emergency waits for it.
 fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a PersonId>) -> LastVisits {
     let visitors: BTreeSet<&PersonId> = people.into_iter().filter(|person| !state.people.contains_key(*person)).collect();
     if !state.rules().roll_calls_mark_visits() || visitors.is_empty() {
         return LastVisits::new();
     }
-    let all = state.visits.iter().filter_map(|(id, visit)| Some((&visit.journey.as_ref()?.visitor_id, id, visit)));
-    let mut own: Vec<_> = all.filter(|(visitor, ..)| visitors.contains(visitor)).collect();
+    let mut own = Vec::new();
+    for visitor in visitors {
+        own.extend(state.journeys_of(visitor).map(|(id, visit, _)| (visitor, id, visit)));
+    }
     own.sort_by_key(|(_, _, visit)| (visit.state.is_present(), visit.arrived_at));
     let mut last = LastVisits::new();
     last.extend(own.into_iter().map(|(visitor, id, _)| (visitor.clone(), id.clone())));

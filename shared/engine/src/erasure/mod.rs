@@ -13,6 +13,8 @@ pub mod retention;
 pub(crate) mod scrub;
 pub mod subject;
 
+pub use scrub::erase_visit;
+
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;

@@ -263,8 +263,8 @@ fn sharing<'t>(groups: Groups, subject: &Subject, texts: &BTreeSet<&'t str>) -> 
     for (id, badge) in groups.mesh.badges.declared.iter().filter(|(_, badge)| !badge.holder.is_empty() && badge.holder != subject.id) {
         badge.number().into_iter().chain([id]).for_each(|text| note(text, Use::Detail, &|| badge.holder.to_string()));
     }
-    for (id, visit) in groups.visits().filter(|(id, _)| !subject.visits.contains(*id)) {
-        let owner = || format!("{} ({})", visit.visitor.name, visit.visitor_id(id));
+    for (id, visit) in groups.kept_visits().filter(|(id, _)| !subject.visits.contains(id)) {
+        let owner = || format!("{} ({})", visit.visitor.name, visit.visitor_id(&id));
         note(&visit.visitor.name, Use::Name, &owner);
         for text in visit.visitor.details() {
             // Staff enter their own address for a visitor who has none.

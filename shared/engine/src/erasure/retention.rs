@@ -13,6 +13,7 @@ use crate::people::credentials;
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::retention::DAY_MS;
+use crate::visits;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::{Erasure, forms_of_id};
 use spalla_shared::id::Actor;
@@ -27,7 +28,8 @@ const INSIDE_KEPT_MIN_MS: u64 = 7 * DAY_MS;
 
 pub fn is_sweep_due(state: &State, now: Timestamp) -> bool {
     let retention = &state.retention;
-    state.rules().expires_personal_data() && (now.since(retention.swept_at) >= SWEEP_INTERVAL_MS || !retention.earlier_erasures.is_empty())
+    let has_backlog = || !retention.earlier_erasures.is_empty() || visits::ended::has_backlog(state, state.time_of_day_at(now));
+    state.rules().expires_personal_data() && (now.since(retention.swept_at) >= SWEEP_INTERVAL_MS || has_backlog())
 }
 
 /// Handles `Command::Sweep`.
@@ -38,6 +40,7 @@ pub(crate) fn sweep(context: &mut ApplyContext) -> Reply {
     {
         erasure::erase_outside(context, &earlier, earlier.at);
     }
+    visits::ended::sweep(context);
     if remove_expired(context.state, now) {
         context.state.retention.has_removed = true;
         context.changed(Topic::Areas);

@@ -69,10 +69,9 @@ pub(crate) fn erase_relayed(payload: &mut RelayPayload, erasure: &Erasure) -> bo
 fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> {
     let (mut removed, mut passes) = (Vec::new(), BTreeSet::new());
     let mut filter = NameFilter::new([erasure]);
-    for (id, visit) in state.visits.iter_mut() {
+    state.visits.change_each(|id, visit| {
         if !is_visitor(id, visit, erasure) {
-            erase_visit_with(visit, false, erasure, |text| filter.matches_text(text));
-            continue;
+            return erase_visit_with(visit, false, erasure, |text| filter.matches_text(text));
         }
         state.index.visits.remove(id, visit);
         erase_visit(id, visit, erasure);
@@ -82,12 +81,24 @@ fn erase_visits(state: &mut State, erasure: &Erasure) -> BTreeSet<CredentialId> 
         if !is_open && visit.state != VisitState::Inside && !state.instances.contains_key(id) {
             removed.push(id.clone());
         }
-    }
+    });
     removed.iter().for_each(|id| register::remove(state, id));
+    for batch in state.ended_visits.clone().batches() {
+        let before = batch.stubs();
+        let (own, mut others): (Vec<_>, Vec<_>) = before.iter().cloned().partition(|stub| is_visitor(&stub.id, &stub.visit, erasure));
+        passes.extend(own.iter().flat_map(|stub| stub.visit.passes()).map(CredentialId::new));
+        for stub in &mut others {
+            erase_visit_with(&mut stub.visit, false, erasure, |text| filter.matches_text(text));
+        }
+        if others != before {
+            state.ended_visits.set(batch.id, batch.at, &others);
+        }
+    }
     passes
 }
 
-fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) {
+/// Puts the pseudonym in the place of the person, whether they are the visitor, the host, or have recorded a step.
+pub fn erase_visit(id: &InstanceId, visit: &mut Visit, erasure: &Erasure) {
     let is_visitor = is_visitor(id, visit, erasure);
     erase_visit_with(visit, is_visitor, erasure, |_| true);
 }
@@ -288,6 +299,7 @@ mod tests {
         let journey = Journey { steps: vec![step.clone(), step], ..Journey::default() };
         state.visits.insert(id.clone(), Visit { journey: Some(Box::new(journey)), ..Visit::new(at) });
         let copy = state.snapshot();
+        erase_visits(&mut state, &Erasure::new("erased-2", "salt", at, "kai", ["Kai Berg"]));
         assert!(std::ptr::eq(&state.visits[&id], &copy.visits[&id]));
         erase_visits(&mut state, &Erasure::new("erased-1", "salt", at, "vera", ["Vera Lind"]));
         assert_eq!([&state, &copy].map(|state| format!("{:?}", state.visits).to_lowercase().matches("vera").count()), [0, 4]);

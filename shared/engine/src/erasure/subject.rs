@@ -4,13 +4,15 @@ use super::clues::Clues;
 use crate::people::badges::lookup;
 use crate::people::lifecycle::has_left;
 use crate::state::State;
-use crate::state::visit::name_key;
+use crate::state::ended_visits::Stub;
 use crate::state::visit::{Visit, Visitor};
 use spalla_shared::card_format::{normalise_number, normalise_plate};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{InstanceId, PersonId};
+use spalla_shared::names::{includes, name_key};
 use spalla_shared::resource::{BadgeKind, Person};
 use spalla_shared::time::Timestamp;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -54,8 +56,24 @@ impl<'a> Groups<'a> {
         std::iter::once(self.mesh).chain(self.sites)
     }
 
+    /// Without those that have left the state.
     pub fn visits(self) -> impl Iterator<Item = (&'a InstanceId, &'a Visit)> {
         self.all().flat_map(|state| state.visits.iter())
+    }
+
+    /// With all stubs.
+    pub fn kept_visits(self) -> impl Iterator<Item = (InstanceId, Cow<'a, Visit>)> {
+        self.visits_and(self.mesh.ended_visits.iter())
+    }
+
+    /// With the stubs that have one of these [keys](Stub::keys).
+    fn visits_with(self, keys: &[&str]) -> impl Iterator<Item = (InstanceId, Cow<'a, Visit>)> + use<'a> {
+        self.visits_and(self.mesh.ended_visits.find(keys).into_iter())
+    }
+
+    fn visits_and(self, stubs: impl Iterator<Item = Stub>) -> impl Iterator<Item = (InstanceId, Cow<'a, Visit>)> {
+        let whole = self.visits().map(|(id, visit)| (id.clone(), Cow::Borrowed(visit)));
+        whole.chain(stubs.map(|stub| (stub.id, Cow::Owned(stub.visit))))
     }
 }
 
@@ -64,11 +82,11 @@ pub fn find(groups: Groups, text: &str) -> Result<Subject, Vec<Subject>> {
     if let Some(person) = groups.mesh.people.get(text) {
         return Ok(of_person(groups, person));
     }
-    if groups.visits().any(|(id, visit)| *visit.visitor_id(id) == *text) {
+    if groups.visits_with(&[text]).any(|(id, visit)| *visit.visitor_id(&id) == *text) {
         return Ok(of_visitor(groups, text.into()));
     }
     let is_deleted = has_left(groups.mesh, text) && !groups.mesh.people.contains_key(text.to_ascii_lowercase().as_str());
-    if is_deleted || groups.visits().any(|(_, visit)| visit.host.as_deref() == Some(text)) {
+    if is_deleted || groups.visits_with(&[text]).any(|(_, visit)| visit.host.as_deref() == Some(text)) {
         return Ok(Subject::new(SubjectKind::Former, text.into()));
     }
     let matches = search(groups, text);
@@ -91,10 +109,10 @@ fn search(groups: Groups, text: &str) -> Vec<Subject> {
     };
     let mut matches: Vec<Subject> =
         groups.mesh.people.values().filter(has_text).take(MATCHES_MAX).map(|person| of_person(groups, person)).collect();
-    for (id, visit) in groups.visits() {
+    for (id, visit) in groups.kept_visits() {
         let is_match = wanted.is_person(&visit.visitor.name) || visit.visitor.details().any(|text| wanted.is_person(text));
-        if is_match && matches.len() < MATCHES_MAX && !matches.iter().any(|known| known.visits.contains(id)) {
-            matches.push(of_visitor(groups, visit.visitor_id(id)));
+        if is_match && matches.len() < MATCHES_MAX && !matches.iter().any(|known| known.visits.contains(&id)) {
+            matches.push(of_visitor(groups, visit.visitor_id(&id)));
         }
     }
     matches
@@ -117,7 +135,8 @@ fn of_person(groups: Groups, person: &Person) -> Subject {
 }
 
 fn of_visitor(groups: Groups, id: PersonId) -> Subject {
-    let visitors = groups.visits().filter(|(own, visit)| visit.visitor_id(own) == id).map(|(_, visit)| &visit.visitor);
+    let visits: Vec<_> = groups.visits_with(&[id.as_str()]).filter(|(own, visit)| visit.visitor_id(own) == id).collect();
+    let visitors = visits.iter().map(|(_, visit)| &visit.visitor);
     let addresses = visitors.flat_map(|visitor| addresses(visitor).map(|address| (&*visitor.name, address))).collect();
     let mut subject = Subject::new(SubjectKind::Visitor, id);
     subject.add_visits(groups, &addresses);
@@ -143,13 +162,17 @@ impl Subject {
     fn add_visits(&mut self, groups: Groups, known: &BTreeSet<(&str, &str)>) {
         let is_same = |visitor: &Visitor| {
             let has = |name: &str, own: &str| {
-                addresses(visitor).any(|address| address.eq_ignore_ascii_case(own)) && name_key(name) == name_key(&visitor.name)
+                let has_name = || name_key(name) == name_key(&visitor.name) && includes(name, &visitor.name);
+                addresses(visitor).any(|address| address.eq_ignore_ascii_case(own)) && has_name()
             };
             known.iter().any(|(name, own)| has(name, own))
         };
-        self.ids.extend(groups.visits().filter(|(_, visit)| is_same(&visit.visitor)).map(|(id, visit)| visit.visitor_id(id)));
-        for (id, visit) in groups.visits().filter(|(id, visit)| self.ids.contains(&visit.visitor_id(id))) {
-            self.visits.insert(id.clone());
+        let names: Vec<String> = known.iter().map(|(name, _)| name_key(name)).collect();
+        let named = groups.visits_with(&Vec::from_iter(names.iter().map(String::as_str)));
+        self.ids.extend(named.filter(|(_, visit)| is_same(&visit.visitor)).map(|(id, visit)| visit.visitor_id(&id)));
+        let candidates = groups.visits_with(&Vec::from_iter(self.ids.iter().map(PersonId::as_str)));
+        for (id, visit) in candidates.filter(|(id, visit)| self.ids.contains(&visit.visitor_id(id))) {
+            self.visits.insert(id);
             self.last_visit_at = self.last_visit_at.max(Some(visit.from.unwrap_or(visit.created_at)));
             self.names.extend(visit.names().filter(|name| !name.is_empty()).cloned());
             self.details.extend(visit.details().cloned());

@@ -26,7 +26,7 @@ pub(super) fn own_visit(context: &ApplyContext, caller: &Caller) -> Result<(Inst
 
 /// The visit as the result of a call.
 pub(super) fn output(context: &ApplyContext, id: &InstanceId) -> Result<CallOutcome, Problem> {
-    let visit = context.state.visits.get(id).map(|visit| view::to_value(context.state, id, visit));
+    let visit = context.state.kept_visit(id).map(|visit| view::to_value(context.state, id, &visit));
     Ok(CallOutcome::Done(Ok(visit.unwrap_or_default())))
 }
 

@@ -74,8 +74,9 @@ pub fn find(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
     let booking = booking(context, with.inside("visit"), short_text(with, "site")?, DEFAULT_FLOW.into())?;
     let state = &*context.state;
     let reach = state.instances.get(&caller.instance).map(|instance| &instance.lineage.reach);
-    let mut visits = recognition::visits_for(state, &booking);
-    visits.retain(|(_, visit)| visit.site.as_ref().zip(reach).is_none_or(|(site, reach)| reach.includes(site)));
+    let is_reached = |visit: &Visit| visit.site.as_ref().zip(reach).is_none_or(|(site, reach)| reach.includes(site));
+    let (mut visits, stubs) = recognition::visits_for(state, &booking);
+    visits.retain(|(_, visit)| is_reached(visit));
     let open = |selects: &dyn Fn(&Visit) -> bool| {
         let found = visits.iter().find(|(_, visit)| !visit.state.has_ended() && selects(visit));
         found.map_or(Value::Null, |(id, visit)| view::to_value(state, id, visit))
@@ -83,7 +84,8 @@ pub fn find(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
     let own = open(&|visit| recognition::has_reference_of(visit, &booking));
     let other = open(&|visit| !recognition::has_reference_of(visit, &booking) && visit.host == booking.host);
     let ended = visits.iter().filter(|(_, visit)| visit.state.has_ended());
-    let newest = ended.map(|(_, visit)| (visit.created_at, !recognition::is_replaceable(visit))).max();
+    let earlier = stubs.iter().filter(|stub| is_reached(&stub.visit)).map(|stub| (stub.visit.created_at, !stub.is_replaceable));
+    let newest = ended.map(|(_, visit)| (visit.created_at, !recognition::is_replaceable(visit))).chain(earlier).max();
     let needs_decision = Value::Bool(newest.is_some_and(|(_, is_decided)| is_decided));
     Ok(CallOutcome::Done(Ok(Value::object([("own", own), ("other", other), ("needsDecision", needs_decision)]))))
 }
@@ -91,7 +93,8 @@ pub fn find(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
 /// Moves a visit, gives it another host, or cancels it. Arguments that are absent leave their fields as they are.
 pub fn change(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let id = InstanceId::new(with.text("visit")?);
-    let found = context.state.visits.get(&id).and_then(|visit| Some((visit, visit.journey.as_deref()?)));
+    let kept = context.state.kept_visit(&id);
+    let found = kept.as_deref().and_then(|visit| Some((visit, visit.journey.as_deref()?)));
     let (visit, journey) = found.ok_or_else(|| Rejection::new("not-found", format!("there is no visit `{id}`")))?;
     let action = if with.flag("cancel") {
         VisitAction::Cancel { reason: short_text(with, "reason")? }

@@ -281,7 +281,7 @@ impl State {
 
     /// The holder of a credential, also of the pass of a visit that this group has only as a copy.
     pub fn holder_of_credential(&self, id: &CredentialId) -> Option<PersonId> {
-        let of_visit = || Some(self.visit_of_pass(id)?.1.journey.as_ref()?.visitor_id.clone());
+        let of_visit = || Some(self.kept_visit_of_pass(id)?.journey.as_ref()?.visitor_id.clone());
         self.credential(id).map(|credential| credential.holder.clone()).or_else(of_visit)
     }
 

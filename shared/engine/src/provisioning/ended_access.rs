@@ -69,7 +69,7 @@ fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
     let date = state.date_of_event(event.time);
     let pass = event.data.get("credentialId").and_then(Value::as_str);
     let is_revoked = pass.map(CredentialId::new).is_some_and(|id| {
-        let visit = state.visit_of_pass(&id).map(|(_, visit)| visit).filter(|visit| visit.state.has_ended());
+        let visit = state.kept_visit_of_pass(&id).filter(|visit| visit.state.has_ended());
         let revoked_at = state.credentials.get(&id).and_then(|credential| credential.revoked_at);
         revoked_at
             .or_else(|| visit.map(|visit| state.civil_clock.log_time(visit.left_at.unwrap_or(visit.changed_at))))

@@ -23,6 +23,7 @@ pub mod device_command;
 pub mod door_control;
 pub mod door_mode;
 pub mod effect;
+pub mod ended_visits;
 pub mod ending;
 pub mod feed;
 mod flow;
@@ -85,6 +86,7 @@ use device_command::DeviceCommandState;
 use door_control::DoorControlState;
 use door_mode::{DoorModeState, Lockdowns};
 use effect::{Effect, Owner, Request};
+use ended_visits::EndedVisits;
 use feed::{FeedKey, FeedState};
 use identity::Identity;
 use incarnation::SwitchPoint;
@@ -244,6 +246,9 @@ pub struct State {
     /// By id.
     #[serde(default, skip_serializing_if = "VisitMap::is_empty")]
     pub visits: VisitMap,
+    /// Those that have left `visits`. Used in the mesh group only.
+    #[serde(default, skip_serializing_if = "EndedVisits::is_empty")]
+    pub ended_visits: EndedVisits,
     /// Tasks that wait for their visit, by instance.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub visit_waits: BTreeMap<InstanceId, Vec<(Owner, Vec<Awaited>)>>,
@@ -468,6 +473,7 @@ impl State {
             work_items: BTreeMap::new(),
             approval_uses: ApprovalUses::default(),
             visits: VisitMap::default(),
+            ended_visits: EndedVisits::default(),
             visit_waits: BTreeMap::new(),
             lost_visits: BTreeSet::new(),
             watch_list: BTreeMap::new(),

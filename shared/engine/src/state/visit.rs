@@ -165,6 +165,21 @@ impl Visit {
         }
     }
 
+    /// The booked start, by which lists are ordered.
+    pub fn start(&self) -> Timestamp {
+        self.from.unwrap_or(self.created_at)
+    }
+
+    /// The last change, or the booked end if that is later.
+    pub fn over_at(&self) -> Timestamp {
+        self.changed_at.max(self.until.unwrap_or(self.changed_at))
+    }
+
+    /// As the history stores it: the id and the visit as JSON, with a tab between them.
+    pub fn to_line(&self, id: &InstanceId) -> String {
+        format!("{}\t{}", serde_json::Value::from(id.as_str()), serde_json::to_string(self).unwrap_or_default())
+    }
+
     /// Whether the two have a time in common, between their first start and their last end.
     pub fn overlaps(&self, other: &Self) -> bool {
         self.from < other.until && other.from < self.until
@@ -235,12 +250,4 @@ impl Visit {
     pub fn is_overstayed(&self, now: Timestamp) -> bool {
         self.state == VisitState::Inside && self.until.is_some_and(|until| until < now)
     }
-}
-
-/// The words of a name in lower-case ASCII, sorted: `Müller, Anna-Lena` and `anna lena mueller` have the same key.
-pub fn name_key(name: &str) -> String {
-    let ascii = any_ascii::any_ascii(name).to_ascii_lowercase().replace('\'', "").replace("ae", "a").replace("oe", "o").replace("ue", "u");
-    let mut words: Vec<&str> = ascii.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    words.sort_unstable();
-    words.join(" ")
 }

@@ -1,15 +1,15 @@
-//! The visits of a group. Copies of the state share them: the mesh group keeps months of visits, and is copied for each snapshot.
+//! The visits of a group. Copies of the state share them: it is copied for each reader and each snapshot.
 
+use super::shared_map::SharedMap;
 use super::visit::Visit;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::InstanceId;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Behaves, and is stored, like a map of owned visits.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct VisitMap(BTreeMap<InstanceId, Arc<Visit>>);
+pub struct VisitMap(SharedMap<InstanceId, Arc<Visit>>);
 
 impl VisitMap {
     pub fn len(&self) -> usize {
@@ -46,8 +46,15 @@ impl VisitMap {
         self.0.iter()
     }
 
-    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (&InstanceId, &mut Visit)> {
-        self.0.iter_mut().map(|(id, visit)| (id, Arc::make_mut(visit)))
+    /// Applies `change` to each visit. One that it leaves as it is stays shared with the copies of the state.
+    pub(crate) fn change_each(&mut self, mut change: impl FnMut(&InstanceId, &mut Visit)) {
+        for (id, before) in self.0.clone().iter() {
+            let mut visit = Visit::clone(before);
+            change(id, &mut visit);
+            if visit != **before {
+                self.insert(id.clone(), visit);
+            }
+        }
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &InstanceId> {
@@ -58,7 +65,8 @@ impl VisitMap {
         self.0.values().map(Arc::as_ref)
     }
 
-    pub fn insert(&mut self, id: InstanceId, visit: Visit) {
+    pub fn insert(&mut self, id: InstanceId, mut visit: Visit) {
+        visit.journey.iter_mut().for_each(|journey| journey.steps.shrink_to_fit());
         self.0.insert(id, Arc::new(visit));
     }
 

@@ -1,22 +1,25 @@
 //! What people do with a visit. The mesh group applies an action to its copy at once, and sends it to the building, whose answer counts.
 
 use super::hours::{self, Hours};
+use super::recognition::{has_name, name_id};
 use super::register::{self, is_building};
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
 use crate::core::relay;
 use crate::doors::blocks;
+use crate::legacy::Rules;
 use crate::people::credentials;
 use crate::state::State;
 use crate::state::journey::{IdCheck, IdDocument, Journey, Pass, Proof, Step, StepKind, Terms, VisitAction, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
-use crate::state::visit::name_key;
 use crate::state::visit::{Visit, VisitState, Visitor};
 use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId, PersonId};
+use spalla_shared::names::name_key;
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// How long a visitor can stay who comes after the booked end or on an earlier day, unless less was booked.
@@ -28,12 +31,16 @@ const CORRECTIONS_MAX: usize = 10;
 pub(crate) fn act(context: &mut ApplyContext, ids: &[InstanceId], action: &VisitAction, by: &Actor) -> Reply {
     let mut changes = Vec::new();
     for (number, id) in ids.iter().enumerate() {
-        let visit = context.state.visits.get(id).filter(|visit| visit.journey.is_some());
-        let mut visit = visit.cloned().ok_or_else(|| Rejection::new("not-found", format!("there is no visit `{id}`")))?;
+        let visit = context.state.kept_visit(id).filter(|visit| visit.journey.is_some());
+        let mut visit = visit.map(Cow::into_owned).ok_or_else(|| Rejection::new("not-found", format!("there is no visit `{id}`")))?;
         check_room(context.state, &visit, ids.len())?;
         let request = VisitRequest { action: action.clone(), by: by.clone(), at: context.time_of_day(), is_quiet: number + 1 < ids.len() };
         let steps = perform(context.state, context.time_of_day(), &mut visit, &request)?;
         if !steps.is_empty() {
+            // A stub must not take the place of the whole visit.
+            if !context.state.visits.contains_key(id) {
+                return Err(conflict(&format!("this visit is over ({}); enter a new one", visit.state.as_str())));
+            }
             changes.push((id, visit, request, steps));
         }
     }
@@ -135,7 +142,8 @@ pub(super) fn perform(state: &State, now: Timestamp, visit: &mut Visit, request:
     }
     let Some(mut journey) = visit.journey.take() else { return Ok(Vec::new()) };
     let hours = Hours::of_parts(state, visit, Some(&journey));
-    let steps = Change { visit, journey: &mut journey, hours, request, now, is_building: is_building(state) }.perform();
+    let steps =
+        Change { visit, journey: &mut journey, hours, request, now, is_building: is_building(state), rules: state.rules() }.perform();
     visit.journey = Some(journey);
     steps
 }
@@ -154,6 +162,7 @@ struct Change<'a> {
     request: &'a VisitRequest,
     now: Timestamp,
     is_building: bool,
+    rules: Rules,
 }
 
 impl Change<'_> {
@@ -274,7 +283,7 @@ impl Change<'_> {
             }
             let key = name_key(&visitor.name);
             // What security has cleared, and the comparison with a document, were about the other name.
-            if *key != *self.journey.name_key {
+            if !has_name(self.rules, self.visit, self.journey, &name_id(self.rules, &visitor.name)) {
                 self.journey.cleared.clear();
                 self.journey.id_check.iter_mut().for_each(|check| check.document = None);
             }

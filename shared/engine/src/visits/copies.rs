@@ -7,12 +7,11 @@
 //! Steps that the mesh group learns from a copy go into its audit trail, so that one trail has the whole journey.
 
 use super::actions::{self, submit};
-use super::{namesakes, recognition, register};
+use super::{ended, namesakes, recognition, register};
 use crate::Rejection;
 use crate::core::context::ApplyContext;
 use crate::state::journey::{Step, StepKind, VisitAction, VisitKind, VisitRequest};
 use crate::state::relay::RelayPayload;
-use crate::state::visit::name_key;
 use crate::state::visit::{Booking, Visit, VisitState};
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 
@@ -87,17 +86,18 @@ fn has_walked_in(context: &ApplyContext, invited: &Visit) -> bool {
         Booking { site: invited.site.clone(), visitor: invited.visitor.clone(), host: invited.host.clone(), ..Booking::default() };
     let is_one_day = invited.from.zip(invited.until).is_some_and(|(from, until)| until.since(from) <= 24 * 60 * 60 * 1000);
     let is_walk_in = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| journey.kind == VisitKind::WalkIn);
-    let key = name_key(&invited.visitor.name);
-    let mut visits = recognition::visits_of(context.state.journeys_named(&key).map(|(id, visit, _)| (id, visit)), &booking);
+    let key = recognition::name_id(context.state.rules(), &invited.visitor.name);
+    let named = context.state.kept_journeys(&key, |visit, _| recognition::is_visit_of(context.state.rules(), visit, &booking, &key));
     // An invitation after the walk-in is for a further visit, unless it is from the host whom the visitor is with.
     let is_for = |visit: &Visit| invited.created_at <= visit.created_at || visit.host == invited.host && !visit.state.has_ended();
     is_one_day
-        && visits.any(|(_, visit)| is_walk_in(visit) && is_for(visit) && visit.overlaps(invited) && visit.state != VisitState::Refused)
+        && named.iter().any(|visit| is_walk_in(visit) && is_for(visit) && visit.overlaps(invited) && visit.state != VisitState::Refused)
 }
 
 /// In the mesh group.
 pub(crate) fn receive_copy(context: &mut ApplyContext, from: &GroupId, id: &InstanceId, visit: &Visit) {
     let Some(journey) = visit.journey.as_deref().filter(|_| visit.site == from.site()) else { return };
+    let recorded_until = ended::take_back(context.state, id).map(|stub| stub.visit.changed_at);
     let known = context.state.visits.get(id).and_then(|known| known.journey.as_deref());
     let outbox = context.state.relay.outboxes.get(from).into_iter().flat_map(|outbox| &outbox.items);
     let mut waiting = outbox.filter(|item| matches!(&item.payload, RelayPayload::VisitRequest { id: of, .. } if of == id));
@@ -105,7 +105,7 @@ pub(crate) fn receive_copy(context: &mut ApplyContext, from: &GroupId, id: &Inst
     if known.is_some_and(|known| known.requested > journey.confirmed) && waiting.next().is_some() {
         return;
     }
-    let is_new = |step: &&Step| known.is_none_or(|known| !known.steps.contains(step));
+    let is_new = |step: &&Step| known.is_none_or(|known| !known.steps.contains(step)) && recorded_until.is_none_or(|at| at < step.at);
     let steps: Vec<Step> = journey.steps.iter().filter(is_new).cloned().collect();
     let since = steps.iter().map(|step| step.at).fold(visit.changed_at, Ord::min);
     let has_new_flow_or_name = known.is_none_or(|known| known.instance != journey.instance || known.name_key != journey.name_key);

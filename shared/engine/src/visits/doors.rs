@@ -8,11 +8,11 @@ use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::credential::PassRule;
 use crate::state::journey::{Proof, Step, StepKind, VisitAction};
-use crate::state::visit::name_key;
 use crate::state::visit::{Visit, VisitState};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::event::Event;
 use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, PersonId};
+use spalla_shared::names::{includes, name_key};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
@@ -118,12 +118,14 @@ fn visit_of_document(state: &State, now: Timestamp, data: &Value) -> Option<Inst
             .find(|(id, _, journey)| id.as_str() == named || journey.reference.as_deref() == Some(named))
             .map(|(id, ..)| id.clone());
     }
-    let key = name_key(data.get("name")?.as_str()?);
+    let name = data.get("name")?.as_str()?;
+    let key = name_key(name);
     let words: BTreeSet<&str> = key.split(' ').collect();
     // Documents have all first names, invitations often only one.
     let is_named = |own: &str| *own == key || own.contains(' ') && own.split(' ').all(|word| words.contains(word));
+    let fits = |own: &str| !state.rules().compares_names_in_own_script() || includes(name, own);
     let today = || {
-        let named = state.open_journeys().filter(|(_, _, journey)| is_named(&journey.name_key));
+        let named = state.open_journeys().filter(|(_, visit, journey)| is_named(&journey.name_key) && fits(&visit.visitor.name));
         named.filter(|(_, visit, _)| Hours::of(state, visit).is_on_day_of(now))
     };
     let visitors: BTreeSet<&PersonId> = today().map(|(_, _, journey)| &journey.visitor_id).collect();

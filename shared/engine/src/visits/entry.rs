@@ -10,10 +10,10 @@ use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::journey::{Journey, Proof, Step, StepKind, Terms, VisitAction, VisitKind};
 use crate::state::provenance::has_left;
-use crate::state::visit::name_key;
 use crate::state::visit::{Booking, Visit};
 use sha2::{Digest, Sha256};
 use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::names::name_key;
 use spalla_shared::time::Timestamp;
 
 /// Visits of one invitation: every working day of a year.
@@ -30,7 +30,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &VisitCommand) -> Repl
             copies.iter().for_each(|(id, copy)| super::lost_visits::recover(context, id, copy.as_ref()));
             Ok(Accepted::Applied)
         }
-        VisitCommand::Adopt { id, .. } if context.state.visits.contains_key(id) => Ok(Accepted::Duplicate),
+        VisitCommand::Adopt { id, .. } if context.state.kept_visit(id).is_some() => Ok(Accepted::Duplicate),
         VisitCommand::Adopt { id, visit } => {
             check_building(context.state, visit)?;
             super::copies::adopt(context, id, visit);
@@ -47,7 +47,7 @@ pub(crate) fn invite(
     repeats: &[(InstanceId, Timestamp, Timestamp)],
     by: &Actor,
 ) -> Reply {
-    if context.state.visits.contains_key(id) {
+    if context.state.kept_visit(id).is_some() {
         return Ok(Accepted::Visit { id: id.clone() });
     }
     if repeats.len() >= SERIES_LEN_MAX {
@@ -81,7 +81,7 @@ pub(crate) fn invite(
 
 /// Registers a visitor and checks them in; or checks in the visit that they have today.
 fn walk_in(context: &mut ApplyContext, id: &InstanceId, booking: &Booking, (proof, is_id_checked): (Proof, bool), by: &Actor) -> Reply {
-    if context.state.visits.contains_key(id) {
+    if context.state.kept_visit(id).is_some() {
         return Ok(Accepted::Visit { id: id.clone() });
     }
     let visit = new_visit(context, id, booking, &booking.terms)?;

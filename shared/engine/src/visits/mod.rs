@@ -13,6 +13,7 @@
 //! |---|---|
 //! | `hours`, `recognition` | when a visit takes place; which visits belong to one visitor |
 //! | `register` | stores and removes visits, records steps, wakes flows |
+//! | `ended` | takes ended visits out of the mesh state |
 //! | `actions` | what people do with a visit |
 //! | `doors`, `clock` | what devices and the time do with it |
 //! | `entry` | new visits |
@@ -26,6 +27,7 @@ pub(crate) mod actions;
 pub(crate) mod clock;
 pub(crate) mod copies;
 pub mod doors;
+pub(crate) mod ended;
 pub mod entry;
 pub(crate) mod flow_start;
 pub mod hours;

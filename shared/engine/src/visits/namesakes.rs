@@ -31,7 +31,8 @@ pub(crate) fn handle_blocks(context: &mut ApplyContext, command: &BlockCommand) 
         // An erasure may have changed it.
         let Some(block) = context.state.blocks.get(&sent.id).cloned() else { continue };
         let BlockTarget::Person(visitor) = &block.target else { continue };
-        let names: BTreeSet<Arc<str>> = context.state.journeys_of(visitor).map(|(.., journey)| journey.name_key.clone()).collect();
+        let visits = context.state.kept_journeys(visitor, |_, journey| journey.visitor_id == *visitor);
+        let names: BTreeSet<Arc<str>> = visits.iter().filter_map(|visit| Some(visit.journey.as_ref()?.name_key.clone())).collect();
         for name in names {
             screen_again(context, &name, &block);
         }
@@ -43,7 +44,11 @@ pub(crate) fn handle_blocks(context: &mut ApplyContext, command: &BlockCommand) 
 pub(super) fn catch_up(context: &mut ApplyContext, name: &str, since: Timestamp) {
     let state = &*context.state;
     let is_late = context.time_of_day().since(since) > blocks::LATE_AFTER_MS;
-    let found = state.journeys_named(name).filter_map(|(.., journey)| blocks::find(state, Some(&journey.visitor_id), None));
+    if state.blocks.iter().next().is_none() {
+        return;
+    }
+    let namesakes = state.kept_journeys(name, |_, journey| *journey.name_key == *name);
+    let found = namesakes.iter().filter_map(|visit| blocks::find(state, Some(&visit.journey.as_ref()?.visitor_id), None));
     let missed: BTreeMap<Arc<str>, Block> =
         found.filter(|block| is_late || state.time_of_day_at(block.at) >= since).map(|block| (block.id.clone(), block.clone())).collect();
     for block in missed.values() {

@@ -1,6 +1,7 @@
 //! What gateways ask about visits, the watch list and badge printers.
 
 use crate::state::State;
+use crate::state::ended_visits::EndedVisits;
 use crate::state::journey::{Awaited, Step, StepKind};
 use crate::state::visit::Visit;
 use crate::state::watch_list::WatchEntry;
@@ -17,7 +18,12 @@ impl State {
         self.visits.contains_key(id)
     }
 
-    /// Visits that have ended are included, as long as they are kept.
+    /// The stubs of the visits that have left the state.
+    pub fn ended_visits(&self) -> &EndedVisits {
+        &self.ended_visits
+    }
+
+    /// Visits that have ended are included, until they leave the state.
     pub fn visits_by_id(&self) -> impl Iterator<Item = (&InstanceId, &Visit)> {
         self.visits.iter()
     }

@@ -11,6 +11,7 @@ use crate::doors::{blocks, presence};
 use crate::people::credentials;
 use crate::state::changes::Topic;
 use crate::state::effect::Owner;
+use crate::state::ended_visits::Stub;
 use crate::state::journey::{Awaited, Journey, Step, StepKind};
 use crate::state::relay::RelayPayload;
 use crate::state::visit::{Visit, VisitState};
@@ -28,11 +29,11 @@ use std::sync::Arc;
 pub const VISITS_MAX: usize = 200_000;
 /// The same without `Rules::has_large_visit_register`.
 const VISITS_MAX_AT_FIRST: usize = 50_000;
-/// When the register is full, this many visits that have ended are removed together.
+/// When the register is full, up to this many visits that have ended are removed together.
 const EVICTED_LEN: usize = 1_000;
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-/// How long the group of a building keeps a visit that has ended. The mesh group keeps its copy as long as the organisation has set.
-const KEPT_MS: u64 = 7 * DAY_MS;
+/// How long a group keeps a visit that has ended. The mesh group then keeps a stub, as long as the organisation has set.
+pub(super) const KEPT_MS: u64 = 7 * DAY_MS;
 /// Steps of one visit. Past the limit the oldest passage or message makes room; the audit trail keeps it.
 const STEPS_MAX: usize = 60;
 /// A later visit of a series gets its flow this long before it begins.
@@ -51,13 +52,17 @@ pub fn agreement_hash(text: &str) -> String {
 /// Makes room for `count` visits. Rejected with `limit`.
 pub(crate) fn reserve(context: &mut ApplyContext, count: usize) -> Result<(), Rejection> {
     let max = if context.state.rules().has_large_visit_register() { VISITS_MAX } else { VISITS_MAX_AT_FIRST };
-    if context.state.visits.len() + count > max {
+    if kept_len(context.state) + count > max {
         evict(context);
     }
-    if context.state.visits.len() + count > max {
+    if kept_len(context.state) + count > max {
         return Err(Rejection::new("limit", format!("the limit of {max} visits is reached, and none of them has ended")));
     }
     Ok(())
+}
+
+fn kept_len(state: &State) -> usize {
+    state.visits.len() + state.ended_visits.len()
 }
 
 /// Stores a visit with a journey, and `steps` that have happened to it.
@@ -331,6 +336,17 @@ fn expire(state: &mut State, id: &InstanceId, visit: &Visit) {
     }
 }
 
+/// The same for the selected stubs of a batch. Returns their number.
+pub(super) fn expire_stubs(context: &mut ApplyContext, batch: u64, selects: impl Fn(&Stub) -> bool) -> usize {
+    let expired = context.state.ended_visits.take(batch, selects);
+    for stub in &expired {
+        context.state.expire_visitor(&stub.id, &stub.visit);
+    }
+    context.state.retention.has_removed = true;
+    context.changed(Topic::Visits);
+    expired.len()
+}
+
 /// Applies the retention period to all visits, if it is no longer `days_before`.
 pub(crate) fn renew_removals(context: &mut ApplyContext, days_before: u32) {
     if context.state.visits_kept_days() == days_before {
@@ -385,16 +401,24 @@ fn timers(id: &InstanceId, visit: &Visit) -> impl Iterator<Item = Timer> + use<>
 
 /// Removes the visits that ended first.
 fn evict(context: &mut ApplyContext) {
+    let mut count = 0;
+    for batch in context.state.ended_visits.clone().batches() {
+        if count + batch.summary.len > EVICTED_LEN {
+            break;
+        }
+        count += expire_stubs(context, batch.id, |_| true);
+    }
     let ended = context.state.visits.iter().filter(|(_, visit)| visit.state.has_ended());
     let mut ended: Vec<(Timestamp, InstanceId)> = ended.map(|(id, visit)| (visit.remove_at, id.clone())).collect();
     ended.sort_unstable();
-    ended.truncate(EVICTED_LEN);
+    ended.truncate(if count == 0 { EVICTED_LEN } else { 0 });
+    count += ended.len();
     for (_, id) in &ended {
         if let Some(visit) = context.state.visits.get(id).cloned() {
             expire(context.state, id, &visit);
         }
     }
-    if context.state.rules().has_large_visit_register() && !ended.is_empty() {
-        context.audit(Actor::system(), AuditAction::VisitEvicted, "visits", Value::object([("count", Value::Int(ended.len() as i64))]));
+    if context.state.rules().has_large_visit_register() && count > 0 {
+        context.audit(Actor::system(), AuditAction::VisitEvicted, "visits", Value::object([("count", Value::Int(count as i64))]));
     }
 }

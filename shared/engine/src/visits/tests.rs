@@ -1,6 +1,8 @@
 //! The register in a mesh group and a site group that are connected or cut off. `config/scenarios/visitor.yaml` has the journeys in one group.
 
+mod ended;
 mod lost_data;
+mod names;
 mod namesakes;
 mod paused_flow;
 mod remote_check_out;
@@ -15,7 +17,6 @@ use crate::record::RecordBody;
 use crate::state::State;
 use crate::state::journey::{Journey, Proof, StepKind, Terms, VisitAction, VisitKind};
 use crate::state::presence::LastSeen;
-use crate::state::visit::name_key;
 use crate::state::visit::{Booking, Visit, VisitState, Visitor};
 use crate::tests::harness::Harness;
 use rand::rngs::StdRng;
@@ -284,10 +285,9 @@ fn a_visitor_is_recognised_by_the_name_and_one_more_detail() {
         known_visitor(&groups.mesh.state, &Visitor { name: name.into(), phone: Some(phone.into()), ..Visitor::default() }, None).is_some()
     };
     assert_eq!(
-        [is_known("nunez, jose", "07700900123"), is_known("José Núñez", "07700900999"), is_known("Ana Núñez", "07700900123")],
+        [is_known("NÚÑEZ, josé", "07700900123"), is_known("José Núñez", "07700900999"), is_known("Ana Núñez", "07700900123")],
         [true, false, false]
     );
-    assert_ne!(name_key("王伟"), name_key("李娜"));
 }
 
 #[test]

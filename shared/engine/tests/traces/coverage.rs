@@ -133,7 +133,7 @@ fn measure_entry(state: &mut State, entry: &Entry, coverage: &mut Coverage) {
                 let called = if &*task.event == "called" { text("function") } else { "" };
                 details.push(format!("task {} {called} {problem}", task.event));
             }
-            RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } => {}
+            RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::VisitsEnded { .. } => {}
         }
     }
     if state.semantics == VERSION {

@@ -328,6 +328,7 @@ impl Trace {
                     format!("ended {instance} {status:?} {output} {}", problem.clone().unwrap_or_default())
                 }
                 RecordBody::Task(task) => format!("task {} {} {}", task.event, task.reference, task.data),
+                RecordBody::VisitsEnded { lines, .. } => format!("{} visits leave the state", lines.len()),
             };
             writeln!(text, ">   {line}").unwrap();
         }

@@ -40,6 +40,9 @@ pub struct VisitRow {
     pub has_photo: bool,
     /// Null for a visit that its flow keeps by itself, with `visit.update`.
     pub journey: Option<JourneyRow>,
+    /// The visit has ended more than a week ago, and the history of this gateway lacks its steps, its note and the doors of its pass.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_details: bool,
     /// The caller can change, cancel and check out this visit. Only in the list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_change: Option<bool>,

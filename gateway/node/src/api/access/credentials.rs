@@ -64,7 +64,7 @@ fn find(app: &App, id: &CredentialId) -> Option<Credential> {
 
 fn visit_of(app: &App, id: &CredentialId) -> Option<(InstanceId, Visit)> {
     let register = app.visits();
-    let found = register.find_by(|state| state.visit_of_pass(id).map(|(id, _)| id));
+    let found = register.of_pass(id);
     found.or_else(|| register.find_by(|state| state.find_visit_with_credential(id).map(|(id, _)| id)))
 }
 

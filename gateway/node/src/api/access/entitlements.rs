@@ -167,7 +167,7 @@ pub(super) fn name_visitors(app: &App, principal: &Principal, mut holders: Vec<&
         return;
     }
     let (wanted, rights) = (holders.iter().map(|holder| holder.id.clone()).collect::<BTreeSet<_>>(), Rights::of(app, principal));
-    let names = app.visits().select(|_, visit| {
+    let names = app.visits().select_with(&Vec::from_iter(wanted.iter().map(String::as_str)), |_, visit| {
         let id = &visit.journey.as_ref()?.visitor_id;
         (wanted.contains(&**id) && rights.sees(visit)).then(|| (id.to_string(), visit.visitor.name.to_string()))
     });

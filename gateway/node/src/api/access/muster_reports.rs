@@ -100,7 +100,8 @@ fn totals(open: usize, [safe, needs_help, missing]: [usize; 3]) -> MusterTotals 
 
 /// `marks`: by person, the record of the mark that counts.
 fn people(app: &App, site: &str, marks: BTreeMap<String, Option<AuditRow>>) -> Vec<ReportedPerson> {
-    let visitors = app.visits().select(|id, visit| {
+    let keys: Vec<&str> = marks.keys().map(|person| person.strip_prefix("visit:").unwrap_or(person)).collect();
+    let visitors = app.visits().select_with(&keys, |id, visit| {
         let person = visit.journey.as_ref().map_or_else(|| format!("visit:{id}"), |journey| journey.visitor_id.to_string());
         let is_wanted = visit.site.as_ref().is_some_and(|own| own.as_str() == site) && marks.contains_key(&person);
         is_wanted.then(|| (person, visit.visitor.clone()))

@@ -314,7 +314,7 @@ fn holder_in(group: &GroupRef, holder: &Holder) -> Option<Titled> {
     match holder {
         Holder::Person(person) => state.has_person(person).then(|| titles::person(&state, person)),
         Holder::Pass(id) => {
-            let visitor = state.visit_of_pass(id).map(|(_, visit)| visit.visitor.name.to_string());
+            let visitor = state.kept_visit_of_pass(id).map(|visit| visit.visitor.name.to_string());
             let title = visitor.or_else(|| Some(titles::person(&state, lookup::person_of(state.credential(id)?)).title))?;
             Some(Titled { id: id.to_string(), title })
         }

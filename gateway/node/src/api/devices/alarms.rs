@@ -196,7 +196,7 @@ fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
     let pass = CredentialId::new(item.data.get("credentialId")?.as_str()?);
     let title = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        state.visit_of_pass(&pass).map(|(_, visit)| visit.visitor.name.to_string())
+        state.kept_visit_of_pass(&pass).map(|visit| visit.visitor.name.to_string())
     })?;
     Some(Titled { id: pass.to_string(), title })
 }

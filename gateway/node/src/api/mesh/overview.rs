@@ -91,7 +91,7 @@ async fn show(app: App, principal: Principal, _: ShowOverview) -> Result<Read<Ov
     let now = app.group.time_of_day().now;
     let mut days = days_with_devices(&app, &principal, &Reachability::of(&app).await, now)?;
     let mut hours = vec![HourFigures::default(); days.values().filter_map(|day| day.hour(now)).max().unwrap_or(0) + 1];
-    let visits = app.visits().select(|_, visit| {
+    let (visits, _) = app.visits().select_recent(|_, visit| {
         let day = days.get(visit.site.as_ref()?)?;
         let is_of_today = !visit.state.has_ended() || visit.arrived_at.is_some_and(|at| at >= day.start);
         is_of_today.then(|| Seen::of(visit, day, now))

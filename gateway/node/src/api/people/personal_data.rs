@@ -1,6 +1,7 @@
 //! What the mesh holds about a person, and its erasure (articles 15 and 17 of the GDPR). The engine's plan decides who is meant, and by
 //! which texts they are found.
 
+use crate::api::access::visits::whole;
 use crate::api::records::audit::record_export;
 use crate::api::resources::apply::declared_person;
 use crate::api::{App, Routes, propose};
@@ -17,8 +18,9 @@ use spalla_engine::erasure::subject::{Groups, Subject, SubjectKind};
 use spalla_engine::{Command, State};
 use spalla_history::{AuditFilter, NamingRow};
 use spalla_shared::erasure::{Erasure, IDENTIFIERS_MAX};
+use spalla_shared::id::InstanceId;
 use spalla_shared::verb::Verb;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Records of the history in one answer.
@@ -54,9 +56,8 @@ async fn export(
     identity.at = app.group.now();
     let (person, history) = (subject.id.to_string(), app.history_file.clone());
     let found = with_groups(&app, move |groups| {
-        let own = groups.visits().filter(|(id, visit)| subject.visits.contains(*id) || visit.host.as_ref() == Some(&subject.id));
-        let visits: BTreeMap<_, _> = own.collect();
-        let visits: Vec<_> = visits.into_iter().map(|(id, visit)| PersonalVisit { id: id.clone(), visit: json!(visit) }).collect();
+        let own = groups.kept_visits().filter(|(id, visit)| subject.visits.contains(id) || visit.host.as_ref() == Some(&subject.id));
+        let visits: BTreeSet<InstanceId> = own.map(|(id, _)| id).collect();
         let passes = groups.all().flat_map(|state| state.all_credentials()).filter(|pass| identity.is_person(&pass.holder));
         let passes: Vec<_> = passes.map(|pass| json!(pass)).collect();
         let items = groups.all().flat_map(|state| state.open_work_items()).filter(|item| identity.is_named_in(*item));
@@ -66,8 +67,10 @@ async fn export(
         history.find_person(&identity, RECORDS_MAX).map(|records| (visits, passes, work_items, running, records))
     });
     let (visits, passes, work_items, running, records) = found.await?.map_err(|error| ApiError::internal(error.to_string()))?;
+    let visits = whole::read(&app, &Vec::from_iter(visits)).await;
     let sites_elsewhere = app.sites_elsewhere(|_| true);
-    let is_complete = records.len() < RECORDS_MAX && sites_elsewhere.is_empty();
+    let is_complete = records.len() < RECORDS_MAX && sites_elsewhere.is_empty() && !visits.iter().any(|found| found.lacks_details);
+    let visits = visits.into_iter().map(|found| PersonalVisit { id: found.id, visit: json!(found.visit) }).collect();
     let (mut audit, mut instances, mut traces) = (Vec::new(), Vec::new(), Vec::new());
     for record in records {
         match record {

@@ -18,7 +18,7 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
     let relations = app.history.relations(group, records.iter().map(|record| record.seq).collect()).await?;
     let (rights, visits) = (Rights::of(app, principal), app.visits());
     let flows = flows(app);
-    let withdrawn = visits.select(|id, visit| (!visit.former_passes().is_empty()).then(|| (id.clone(), visit.clone())));
+    let (withdrawn, _) = visits.select_recent(|id, visit| (!visit.former_passes().is_empty()).then(|| (id.clone(), visit.clone())));
     let viewed = principal.sites(&app.group.state().read(), Verb::View);
     for (record, relations) in records.iter_mut().zip(relations) {
         let RecordRelations { instance, flow, business_key, site, question } = relations;
@@ -27,8 +27,8 @@ pub(super) async fn add_to(app: &App, principal: &Principal, records: &mut [Audi
             record.fields()["credentialId"].as_str().or(AuditCategory::Credential.contains(&record.action).then_some(&*record.subject));
         let visit: Option<(InstanceId, Visit)> = own
             .or_else(|| instance.clone())
-            .and_then(|id| visits.find_by(|state| Some(state.visit_of_instance(&id)?.0)))
-            .or_else(|| pass.map(CredentialId::new).and_then(|pass| visits.find_by(|state| Some(state.visit_of_pass(&pass)?.0))))
+            .and_then(|id| visits.of_instance(&id))
+            .or_else(|| pass.map(CredentialId::new).and_then(|pass| visits.of_pass(&pass)))
             .or_else(|| withdrawn.iter().find(|(_, visit)| visit.former_passes().iter().any(|former| Some(&**former) == pass)).cloned());
         let mesh = app.group.state().read();
         let named = [id_in(&record.subject), id_in(record.actor.as_str())].map(DeviceId::new);

@@ -9,7 +9,8 @@ use spalla_api::records::names::{AuditName, ListAuditNames, id_in};
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_engine::core::permission::{self, Place};
-use spalla_shared::id::PersonId;
+use spalla_engine::state::visit::Visit;
+use spalla_shared::id::{InstanceId, PersonId};
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +20,9 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAuditNames) -> Result<Page<AuditName>, ApiError> {
     let search = folded(&query.search.unwrap_or_default());
-    let found = select(&app, &principal, None, |_, name| folded(name).contains(&search));
+    let of_search = app.clone();
+    let found = tokio::task::spawn_blocking(move || select(&of_search, &principal, None, |_, name| folded(name).contains(&search)));
+    let found = found.await.map_err(|error| ApiError::internal(error.to_string()))?;
     let total = found.len();
     let (names, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
     Ok(pagination::page(&app, names, total, next))
@@ -51,7 +54,7 @@ fn ids(record: &AuditRecord) -> Vec<String> {
 }
 
 /// What the caller may see and `is_wanted` accepts by its id and name, each with its position in the list. `ids`: it accepts no
-/// others, which saves reading all people.
+/// others, which saves reading all people. Without them, only the name may count.
 fn select(
     app: &App,
     principal: &Principal,
@@ -77,13 +80,21 @@ fn select(
         declared.extend(permission::roles(&mesh).iter().filter_map(|role| named(&format!("role:{}", role.name), &role.title)));
     }
     let rights = Rights::of(app, principal);
-    let visits = app.visits().select(|id, visit| {
+    let names_of = |id: &InstanceId, visit: &Visit| {
         // Several visits can have one visitor, whom a list would then repeat.
         let visitor = ids.and(visit.journey.as_ref()).map(|journey| &journey.visitor_id);
         let own = visit.passes().chain(visitor.map(PersonId::as_text)).map(|id| &**id).chain([id.as_str()]);
         let names: Vec<AuditName> = own.filter_map(|id| named(id, &visit.visitor.name)).collect();
         (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
-    });
+    };
+    let visits = match ids {
+        Some(ids) => app.visits().select_with(&Vec::from_iter(ids.iter().map(String::as_str)), names_of),
+        None => {
+            let (recent, ended) = app.visits().select_recent(names_of);
+            let stubs = ended.batches().flat_map(|batch| batch.with_name(|name| is_wanted("", name)));
+            stubs.filter_map(|stub| names_of(&stub.id, &stub.visit)).chain(recent).collect()
+        }
+    };
     // Keys are compared as texts.
     let visits = visits.into_iter().flat_map(|(age, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
     declared.into_iter().map(|one| (format!("0,{}", one.id), one)).chain(visits).collect()

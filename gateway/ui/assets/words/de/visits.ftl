@@ -229,6 +229,7 @@ visit-instance-cancelled = Der Vorgang dieses Besuchs wurde abgebrochen.
 visit-instance-faulted = Der Vorgang dieses Besuchs ist mit einem Fehler beendet worden.
 visit-pass-revoked = Der Ausweis wurde entzogen und öffnet keine Tür.
 visits-older-gateway = Die Gateways dieses Verbunds haben eine ältere Version. Tragen Sie Besuche auf deren eigenen Seiten ein, oder aktualisieren Sie sie.
+visit-lacks-details = Im Verlauf dieses Gateways fehlen die Schritte dieses Besuchs. Sie erscheinen, sobald ein anderes Gateway sie gesendet hat.
 visit-cut-off = Dieses Gebäude ist von hier nicht erreichbar. Was seither dort geschah, fehlt noch.
 visit-unconfirmed = Das Gebäude hat die letzte Änderung noch nicht erhalten. Bis dahin handeln Empfang und Türen dort wie zuvor.
 visits-host-left = Gastgeber ausgeschieden

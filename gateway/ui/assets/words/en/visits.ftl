@@ -229,6 +229,7 @@ visit-instance-cancelled = The process of this visit was cancelled.
 visit-instance-faulted = The process of this visit has ended with an error.
 visit-pass-revoked = The pass is revoked and opens no door.
 visits-older-gateway = The gateways of this mesh have an older version. Enter visits on their own pages, or upgrade them.
+visit-lacks-details = The history of this gateway lacks the steps of this visit. They appear when another gateway has sent them.
 visit-cut-off = This building cannot be reached from here. What has happened there since is not shown yet.
 visit-unconfirmed = The building has not received the last change yet. Until it has, its reception and its doors act as before.
 visits-host-left = Host has left the company

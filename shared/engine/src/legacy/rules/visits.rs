@@ -29,6 +29,16 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// Two visitors have one name if it has the same characters. Before, it was enough that it had the same Latin letters.
+    pub fn compares_names_in_own_script(self) -> bool {
+        self.0 >= 4
+    }
+
+    /// An ended visit leaves the mesh state after a week, and a stub stays. Before, it stayed whole for the retention period.
+    pub fn moves_ended_visits_out(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An erasure names a person by their ids, and reaches the outbox and the log. Before, every text of the person selected what was
     /// deleted.
     pub fn erases_exactly(self) -> bool {

@@ -27,7 +27,7 @@ pub(crate) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
 fn erase_visits(state: &mut State, erasure: &Erasure) {
     let is_named = |text: &Option<Arc<str>>| text.as_ref().is_some_and(|text| erasure.is_person(text));
     let mut removed = Vec::new();
-    for (id, visit) in state.visits.iter_mut() {
+    state.visits.change_each(|id, visit| {
         if visit.host.as_ref().is_some_and(|host| erasure.is_person(host)) {
             visit.host = Some(erasure.pseudonym.clone().into());
         }
@@ -38,7 +38,7 @@ fn erase_visits(state: &mut State, erasure: &Erasure) {
                 removed.push(id.clone());
             }
         }
-    }
+    });
     removed.iter().for_each(|id| register::remove(state, id));
 }
 

@@ -155,7 +155,7 @@ table! {
     // The log and the gateways of a group.
     Each []:
         group, semantics, applied, clock, nodes, supported_semantics, declared_index, staged_deploys, skipped_entries, outbox, audit,
-        retention, counters, provenance, removed_flows, civil_clock;
+        retention, ended_visits, counters, provenance, removed_flows, civil_clock;
     // The work of its flows.
     Each []:
         instances, effects, calls, timers, work_items, approval_uses, visit_waits, roll_call, presence_full_at, watched_readings, ready,

@@ -3,9 +3,9 @@
 use crate::people::identity::is_active;
 use crate::state::State;
 use crate::state::credential::Credential;
-use crate::state::visit::name_key;
 use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
 use spalla_shared::id::{CredentialId, DeviceId, PersonId};
+use spalla_shared::names::name_key;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, without_separators};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;

@@ -2,7 +2,7 @@
 //!
 //! The same full name is not enough, and neither is the card or the address alone: successors get those.
 
-use super::names::{are_namesakes, full_names_agree, has_other_name, last_names_agree, name_key, share_a_word};
+use super::names::{are_namesakes, full_names_agree, full_names_resemble, has_other_name, last_names_agree, name_key, share_a_word};
 use crate::core::findings::Occasion;
 use crate::people::badges::lookup;
 use crate::people::doubts::{label, leaver_prefix};
@@ -96,7 +96,7 @@ pub(super) fn find_leaving_duplicates(state: &State, id: &str, source: &Source, 
     let is_listed = |id: &PersonId| state.feeds_of_people().any(|(key, _)| state.feed_lists(key, id));
     // Relatives share a last name, and sometimes an address.
     let is_alike =
-        |other: &Person| other.user_name().eq_ignore_ascii_case(leaver.user_name()) || full_names_agree(&other.name, &leaver.name);
+        |other: &Person| other.user_name().eq_ignore_ascii_case(leaver.user_name()) || full_names_resemble(&other.name, &leaver.name);
     let follows = |other: &&Person| match source {
         Source::Feed(_) if is_missing => !is_listed(&other.id),
         Source::Feed(key) => !state.feed_lists(key, &other.id),
@@ -148,7 +148,7 @@ fn duplicates_of<'a>(people: &'a DeclaredPeople, person: &Person) -> Vec<&'a Per
     let is_namesake = |other: &Person| {
         has_full_name(person)
             && has_full_name(other)
-            && (full_names_agree(&person.name, &other.name) || last_names_agree(&person.name, &other.name))
+            && (full_names_resemble(&person.name, &other.name) || last_names_agree(&person.name, &other.name))
     };
     let is_duplicate = |other: &&Person| is_same(other.user_name(), person.user_name()) || is_namesake(other);
     sharing_a_name(people, person).into_iter().filter(is_duplicate).collect()

@@ -58,7 +58,11 @@ impl Packed {
             }
             let (len, distance) = (read_number(&mut rest)?, read_number(&mut rest)?);
             let from = out.len().checked_sub(distance)?;
-            // Byte by byte, because a repetition can overlap itself.
+            if len <= distance {
+                out.extend_from_within(from..from + len);
+                continue;
+            }
+            // Byte by byte, because this repetition overlaps itself.
             for position in from..from.checked_add(len)? {
                 out.push(*out.get(position)?);
             }

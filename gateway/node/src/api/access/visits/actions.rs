@@ -59,7 +59,7 @@ async fn cancel(app: App, principal: Principal, CancelVisit { id, body }: Cancel
         let is_of_series = of.journey.as_ref().is_some_and(|other| other.series == journey.series);
         (is_of_series && *other != id && of.from > visit.from && of.state == VisitState::Expected).then(|| (other.clone(), of.clone()))
     };
-    let mut visits = if body.series && journey.series.is_some() { app.visits().select(later) } else { Vec::new() };
+    let mut visits = if body.series && journey.series.is_some() { app.visits().select_open(later) } else { Vec::new() };
     visits.insert(0, (id, visit));
     proposals::act(&app, &visits, VisitAction::Cancel { reason }, principal.actor).await
 }

@@ -27,7 +27,7 @@ async fn find(app: App, principal: Principal, ReadIdDocument { body }: ReadIdDoc
     let is_visitor = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| journey.kind != VisitKind::Delivery);
     let is_meant =
         |visit: &Visit| !visit.state.has_ended() && is_visitor(visit) && rights.receives(visit) && name.matches(&visit.visitor.name);
-    let named = app.visits().select(|id, visit| is_meant(visit).then(|| (id.to_string(), visit.clone())));
+    let named = app.visits().select_open(|id, visit| is_meant(visit).then(|| (id.to_string(), visit.clone())));
     let mesh = app.group.state().read();
     let today = named.into_iter().filter(|(_, visit)| visit.state.is_present() || Hours::of(&mesh, visit).is_on_day_of(now));
     let visits = today.map(|(id, _)| id).take(VISITS_MAX).collect();

@@ -1,7 +1,7 @@
 //! Visits as a file.
 
-use super::list;
 use super::rights::Rights;
+use super::{rows, selection, whole};
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use axum::http::header;
@@ -13,6 +13,9 @@ use spalla_engine::core::permission::Sites;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::verb::Verb;
 use spalla_systems::table_export::{Format, push_csv, workbook};
+
+/// Visits that are in memory with their steps at one time.
+const VISITS_AT_ONCE: usize = 250;
 
 type Column = (&'static str, fn(&VisitRow) -> Option<String>);
 
@@ -55,19 +58,22 @@ async fn export(app: App, principal: Principal, ExportVisits { query }: ExportVi
     let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
     let allowed = [Verb::Export, Verb::Passes].map(|verb| principal.sites(&app.group.state().read(), verb));
     let rights = Rights::of(&app, &principal).limited_to(allowed.into_iter().fold(Sites::none(), Sites::or));
-    let mut keys = list::select(&app, &rights, &query)?.keys;
-    keys.sort_unstable();
+    let ids = selection::select(&app, &rights, query, None).await?.ids;
     let entry = ClientAuditEntry {
         client: principal.actor,
         action: ClientAuditAction::AuditExported,
-        first_target: format!("{} visits", keys.len()).into(),
+        first_target: format!("{} visits", ids.len()).into(),
         count: 1,
     };
     let record =
         Command::AuditClients { node: app.config.node, entries: vec![entry], key: format!("{:032x}", rand::random::<u128>()).into() };
     propose_to(&app.reachable_group(), record).await?;
-    let ids: Vec<_> = keys.into_iter().map(|(_, id)| id).collect();
-    let file = tokio::task::spawn_blocking(move || write(format, &list::rows_of(&app, &rights, &ids))).await;
+    let mut visits = Vec::new();
+    for ids in ids.chunks(VISITS_AT_ONCE) {
+        visits.extend(whole::read(&app, ids).await.iter().map(|found| rows::of_whole(&app, &rights, found)));
+        tokio::task::yield_now().await;
+    }
+    let file = tokio::task::spawn_blocking(move || write(format, &visits)).await;
     let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
     let name = format!("attachment; filename=\"visits.{}\"", format.extension());
     Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file)))

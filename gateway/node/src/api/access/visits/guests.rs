@@ -97,7 +97,7 @@ pub(super) fn visit_of(app: &App, token: &str) -> Result<(VisitLink, Visit), Api
     let Some(series) = series else { return Ok((link, visit)) };
     let is_open =
         |other: &Visit| !other.state.has_ended() && other.journey.as_ref().is_some_and(|journey| journey.series.as_ref() == Some(&series));
-    let open = app.visits().select(|id, other| is_open(other).then(|| (VisitLink::lasting(id, other), other.clone())));
+    let open = app.visits().select_open(|id, other| is_open(other).then(|| (VisitLink::lasting(id, other), other.clone())));
     let next = open.into_iter().filter(|(_, other)| other.visitor.keeps_addresses_of(&visit.visitor)).min_by_key(|(_, other)| other.from);
     Ok(next.unwrap_or((link, visit)))
 }

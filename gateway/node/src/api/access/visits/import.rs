@@ -14,6 +14,7 @@ use spalla_api::{ApiError, Data};
 use spalla_engine::state::visit::{Booking, Visitor};
 use spalla_engine::visits::recognition;
 use spalla_shared::id::SiteId;
+use spalla_shared::names::identity;
 use spalla_systems::workbook::{ListOptions, MomentReader};
 
 /// Rows of a list, including those that are registered already.
@@ -79,7 +80,9 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
 fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, ApiError> {
     let Booking { visitor, host, terms, .. } = booking;
     let overlaps = |other: &&Booking| other.host == *host && other.terms.from < terms.until && terms.from < other.terms.until;
-    let is_same = |other: &Visitor| other.name.eq_ignore_ascii_case(&visitor.name) && !recognition::are_two_people(other, visitor);
+    let rules = app.group.state().read().rules();
+    let name = identity(&visitor.name);
+    let is_same = |other: &Visitor| identity(&other.name) == name && !recognition::are_two_people(rules, other, visitor);
     if earlier.iter().filter(overlaps).any(|other| is_same(&other.visitor)) {
         return Err(refusal("name", "listed-twice", "an earlier row has this visitor at this time; remove one of them"));
     }

@@ -13,11 +13,11 @@ use spalla_api::access::visits::kiosk::{
 };
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::core::permission::{Place, Sites};
-use spalla_engine::state::journey::{Journey, Proof, Terms, VisitAction, VisitKind};
-use spalla_engine::state::visit::name_key;
+use spalla_engine::state::journey::{Proof, Terms, VisitAction, VisitKind};
 use spalla_engine::state::visit::{Booking, Visit, VisitState};
 use spalla_engine::visits::recognition;
 use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::names::{identity, includes, name_key};
 use spalla_shared::verb::Verb;
 
 /// How long the tablet can show a visit after the check-in.
@@ -105,8 +105,14 @@ async fn check_out(app: App, principal: Principal, CheckOutAtKiosk { body }: Che
     let has_come = |visit: &Visit| visit.site.as_ref() == Some(&site) && (visit.state.is_present() || visit.state == VisitState::Away);
     let mut visits = visits_of_code(&app, &body.visitor);
     if visits.is_empty() {
-        let key = name_key(&input::line("visitor", Some(&body.visitor))?.unwrap_or_default());
-        visits = select(&app, |journey| *journey.name_key == *key);
+        let name = input::line("visitor", Some(&body.visitor))?.unwrap_or_default();
+        let key = name_key(&name);
+        let own = identity(&name);
+        visits = app.visits().select_open(|id, visit| {
+            let has_key = visit.journey.as_ref().is_some_and(|journey| *journey.name_key == *key);
+            let is_named = (has_key && includes(&visit.visitor.name, &name)) || identity(&visit.visitor.name) == own;
+            is_named.then(|| (id.clone(), visit.clone()))
+        });
     }
     visits.retain(|(_, visit)| has_come(visit));
     if visits.iter().any(|(_, visit)| visit.state.is_present()) {
@@ -156,18 +162,15 @@ fn visits_of_code(app: &App, text: &str) -> Vec<(InstanceId, Visit)> {
         return vec![(id, visit)];
     }
     if let Some(code) = parse_code(text) {
-        return select(app, |journey| journey.code.as_deref() == Some(&code));
+        let has_code = |visit: &Visit| visit.journey.as_ref().is_some_and(|journey| journey.code.as_deref() == Some(&code));
+        return app.visits().select_with(&[code.as_str()], |id, visit| has_code(visit).then(|| (id.clone(), visit.clone())));
     }
     let of_link = || guests::visit_of(app, text.trim().rsplit_once("/guest/")?.1).ok().filter(|(link, _)| link.shows_pass);
     let of_pass = || {
         let pass = app.authenticator.read_credential(text.trim()).ok()?;
-        app.visits().find_by(|state| state.visit_of_pass(&pass.credential).map(|(id, _)| id))
+        app.visits().of_pass(&pass.credential)
     };
     of_link().map(|(link, visit)| (link.visit, visit)).or_else(of_pass).into_iter().collect()
-}
-
-fn select(app: &App, matches: impl Fn(&Journey) -> bool) -> Vec<(InstanceId, Visit)> {
-    app.visits().select(|id, visit| visit.journey.as_deref().is_some_and(&matches).then(|| (id.clone(), visit.clone())))
 }
 
 fn arrival(app: &App, visit: InstanceId, shows_pass: bool) -> Data<KioskArrival> {

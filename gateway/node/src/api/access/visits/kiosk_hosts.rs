@@ -7,8 +7,8 @@ use spalla_api::ApiError;
 use spalla_api::access::visits::kiosk::{KioskHost, KioskRegistration};
 use spalla_engine::State;
 use spalla_engine::core::permission;
-use spalla_engine::state::visit::name_key;
 use spalla_shared::id::{PersonId, RoleName, SiteId};
+use spalla_shared::names::name_key;
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 

@@ -17,6 +17,8 @@ mod printing;
 mod proposals;
 pub(in crate::api) mod rights;
 pub mod rows;
+mod selection;
+pub(in crate::api) mod whole;
 
 use crate::api::Routes;
 

@@ -6,9 +6,10 @@ use crate::visits::Register;
 use spalla_api::ApiError;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::visit::Visit;
-use spalla_shared::id::{InstanceId, PersonId};
+use spalla_shared::id::{InstanceId, PersonId, SiteId};
 use spalla_shared::verb::Verb;
 
+#[derive(Clone)]
 pub struct Rights {
     person: Option<PersonId>,
     view: Sites,
@@ -41,6 +42,10 @@ impl Rights {
         Self { view: self.view.and(sites.clone()), invite: self.invite.and(sites), ..self }
     }
 
+    pub fn person(&self) -> Option<&PersonId> {
+        self.person.as_ref()
+    }
+
     pub fn is_host(&self, visit: &Visit) -> bool {
         self.person.is_some() && visit.host == self.person
     }
@@ -55,7 +60,11 @@ impl Rights {
 
     /// Sees the visit whoever its host is.
     pub fn is_staff(&self, visit: &Visit) -> bool {
-        self.view.contains(visit.site.as_ref())
+        self.is_staff_at(visit.site.as_ref())
+    }
+
+    pub fn is_staff_at(&self, site: Option<&SiteId>) -> bool {
+        self.view.contains(site)
     }
 
     /// Also sees how the visitor can be reached.
@@ -76,7 +85,11 @@ impl Rights {
 /// The visit, if the caller sees it.
 pub fn visible(app: &App, rights: &Rights, id: &InstanceId) -> Result<Visit, ApiError> {
     let found = app.visits().find(id).filter(|visit| rights.sees(visit));
-    found.ok_or_else(|| ApiError::not_found(format!("visit `{id}` does not exist, or it is no longer kept")))
+    found.ok_or_else(|| not_found(id))
+}
+
+pub fn not_found(id: &InstanceId) -> ApiError {
+    ApiError::not_found(format!("visit `{id}` does not exist, or it is no longer kept"))
 }
 
 /// The visit, if `may` holds for the caller.

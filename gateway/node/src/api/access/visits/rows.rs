@@ -1,6 +1,7 @@
 //! A visit in the responses of the API.
 
 use super::rights::Rights;
+use super::whole::Found;
 use crate::api::App;
 use crate::api::access::systems;
 use crate::visits::{Reception, Register, format_code, pass_view};
@@ -21,12 +22,16 @@ use std::sync::Arc;
 
 /// The visit of `instance` for somebody who answers a question about it.
 pub(in crate::api) fn for_question(app: &App, instance: &InstanceId) -> Option<VisitRow> {
-    let (id, visit) = app.visits().find_by(|state| state.visit_of_instance(instance).map(|(id, _)| id))?;
+    let (id, visit) = app.visits().of_instance(instance)?;
     Some(row(app, &Rights::none(), &id, &visit))
 }
 
+pub(super) fn of_whole(app: &App, rights: &Rights, found: &Found) -> VisitRow {
+    VisitRow { lacks_details: found.lacks_details, ..row(app, rights, &found.id, &found.visit) }
+}
+
 /// Must not be called while a state is locked.
-pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
+fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
     let register = app.visits();
     let (now, is_pass_revoked) = (app.group.time_of_day().now, register.is_pass_revoked(visit));
     let (asks_host, can_resend_pass) = (can_remind_host(&register, visit), can_resend_pass(&register, visit));
@@ -75,6 +80,7 @@ pub(super) fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) ->
             can_resend_pass,
             ..row
         }),
+        lacks_details: false,
         may_change: None,
         may_receive: None,
     }
