@@ -64,11 +64,11 @@ pub(crate) fn record_repeat(context: &mut ApplyContext, instance: &InstanceId) {
     }
     let work_item = |owned: &OwnedItem| if let OwnedItem::WorkItem(id) = owned { Some(id.clone()) } else { None };
     let ids: Vec<WorkItemId> = state.index.items_of(instance).filter_map(work_item).collect();
+    let now = context.time_of_day();
     for id in ids {
         let Some(item) = context.state.work_items.get_mut(&id) else { continue };
         let handling = &mut item.handling;
-        (handling.repeats, handling.repeated_at, handling.snoozed_until) =
-            (handling.repeats.saturating_add(1), Some(context.time_of_day()), None);
+        (handling.repeats, handling.repeated_at, handling.snoozed_until) = (handling.repeats.saturating_add(1), Some(now), None);
         if handling.repeats <= RECORDED_REPEATS_MAX {
             let data = Value::object(["alarm", "device"].into_iter().filter_map(|key| Some((key, item.data.get(key)?.clone()))));
             context.audit(Actor::system(), AuditAction::WorkItemRepeated, id.as_str(), data);
