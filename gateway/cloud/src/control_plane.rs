@@ -14,6 +14,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
+/// A process that shares the database has ended if it has not reported for this long.
+const PROCESS_SILENCE_MAX_MS: i64 = 6 * 60_000;
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(60);
 const SILENCE_INTERVAL: Duration = Duration::from_secs(5);
 const ERASURE_PAUSE_MIN: Duration = Duration::from_secs(5);
@@ -123,6 +125,12 @@ async fn exchange_requests(requests: Requests) {
 
 async fn watch_silences(store: Store, stored: watch::Sender<u64>) {
     let started_at = wall_now();
+    // An earlier process that was killed has not marked its gateways as offline. Without a shared database, it has certainly ended.
+    if !store.is_shared()
+        && let Err(error) = store.report_process(started_at, started_at).await
+    {
+        tracing::error!(%error, "cannot mark the gateways of an earlier process as offline; it will be retried");
+    }
     loop {
         tokio::time::sleep(SILENCE_INTERVAL).await;
         match store.watch_silences(started_at, wall_now()).await {
@@ -154,9 +162,9 @@ async fn expire(store: Store, events_kept: Duration) {
     loop {
         let now = wall_now();
         let outcome = async {
-            // At first, gateways need time to return to this process.
-            let is_settled = now.0 - started_at.0 > RETURN_TIME_MAX_MS;
-            let alive_after = if is_settled { now.0.saturating_sub(RETURN_TIME_MAX_MS) } else { 0 };
+            // After an outage of the database, the other processes need time to report again.
+            let is_settled = now.0 - started_at.0 > PROCESS_SILENCE_MAX_MS;
+            let alive_after = if is_settled { now.0.saturating_sub(PROCESS_SILENCE_MAX_MS) } else { 0 };
             store.report_process(now, Timestamp(alive_after)).await?;
             let before = Timestamp(now.0.saturating_sub(kept_ms));
             store.delete_old_usage(now).await?;

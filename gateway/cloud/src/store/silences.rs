@@ -78,7 +78,7 @@ fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, starte
     let has_lasted = |contact: &Contact| now.since(contact.changed_at) >= PATIENCE_MS;
     let could_return = |contact: &Contact| now.since(started_at) >= if contact.is_old { OLD_RETURN_TIME_MS } else { RETURN_TIME_MS };
     let is_due =
-        |contact: &&Contact| contact.is_silent && has_lasted(contact) && (contact.changed_at >= started_at || could_return(contact));
+        |contact: &&Contact| contact.is_silent && has_lasted(contact) && (contact.changed_at > started_at || could_return(contact));
     let silent = || contacts.iter().filter(|contact| contact.is_silent);
     let known = silent().filter(|contact| is_raised(contact.building));
     let mut silences: Vec<(i64, Timestamp)> = known.map(|contact| (contact.building, contact.changed_at)).collect();
