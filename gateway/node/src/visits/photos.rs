@@ -69,7 +69,7 @@ impl Photos {
     fn of_current_visits(&self, mesh: &Weak<Mesh>, site: &SiteId) -> Option<BTreeSet<PathBuf>> {
         let mesh = mesh.upgrade()?;
         let register = Register::new(mesh.group(&GroupId::mesh())?, mesh.groups(), site);
-        Some(register.select(|id, visit| self.path(id, visit)).into_iter().collect())
+        Some(register.select_open(|id, visit| self.path(id, visit)).into_iter().collect())
     }
 
     /// `None`: the visit can have no photo. The name depends on the visitor's id, which an erasure replaces.
