@@ -93,8 +93,9 @@ starters: [ host, reception, guard, operator ]
 ---
 kind: settings
 flow: spalla/lost-badge
-values: { areas: [ main-entrance ] }
 starters: [ host, reception, guard, operator ]
+---
+{ kind: settings, flow: spalla/lost-badge, site: hq, values: { areas: [ main-entrance ] } }
 ---
 kind: settings
 flow: spalla/contractor

@@ -10,7 +10,7 @@ use crate::state::pool::PoolState;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, SiteId};
 use spalla_shared::problem::Problem;
-use spalla_shared::resource::{Pool, ResourceKey, ResourceKind};
+use spalla_shared::resource::{Device, Pool, ResourceKey, ResourceKind};
 use spalla_shared::semantics::BASELINE;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -40,7 +40,10 @@ impl Deployable for Pool {
     }
 
     fn check(&self, after: &AfterDeploy) -> Result<(), String> {
-        self.site.as_ref().map_or(Ok(()), |name| site::check_exists(after, "site", name.as_str()))
+        let Some(name) = &self.site else { return Ok(()) };
+        // A scenario knows its buildings only by their devices.
+        let has_device = || after.all::<Device>().any(|device| device.id.site() == *name);
+        site::check_exists(after, "site", name.as_str()).or_else(|problem| if has_device() { Ok(()) } else { Err(problem) })
     }
 
     fn conflict(&self, state: &State) -> Option<String> {
