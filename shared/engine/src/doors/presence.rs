@@ -25,6 +25,7 @@ use crate::state::admission::Presentation;
 use crate::state::changes::Topic;
 use crate::state::credential::Credential;
 use crate::state::presence::{AreaSnapshot, Evidence, LastSeen, Opening, Passage};
+use crate::state::shared_map::SharedMap;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::device::PASSED;
@@ -33,7 +34,7 @@ use spalla_shared::id::{Actor, AreaName, CredentialId, DeviceId, PersonId, SiteI
 use spalla_shared::resource::{AntiPassback, Area, Device, Direction, PassbackRule, WhenUnreachable};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Longest name of a person that is accepted from a device, bytes.
@@ -178,7 +179,7 @@ pub(crate) fn record_in_areas(state: &mut State, door: &DeviceId, person: &Perso
 }
 
 /// Sets the last passage of a person and returns the previous one.
-fn update_passage(people: &mut BTreeMap<PersonId, Passage>, person: &PersonId, passage: Passage) -> Option<Passage> {
+fn update_passage(people: &mut SharedMap<PersonId, Passage>, person: &PersonId, passage: Passage) -> Option<Passage> {
     if people.len() % SWEEP_EVERY == SWEEP_EVERY - 1 || people.len() >= PEOPLE_MAX {
         people.retain(|_, known| known.inside == Some(true) || passage.at < known.at.plus(EXIT_RETENTION_MS));
     }

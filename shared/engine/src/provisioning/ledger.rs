@@ -112,7 +112,9 @@ fn change(context: &mut ApplyContext, connection: &Arc<str>, ledger: &mut Ledger
             }
             if let Some((watcher, until)) = watcher {
                 (record.unanswered_until, record.in_doubt_until) = (record.unanswered_until.max(until), record.in_doubt_until.max(until));
-                ledger.records.entry(watcher).and_modify(|record| _ = Arc::make_mut(record).cards.remove(card));
+                if let Some(record) = ledger.records.get_mut(&watcher) {
+                    Arc::make_mut(record).cards.remove(card);
+                }
             }
         }
         LedgerCommand::Health(health) => {
@@ -183,7 +185,7 @@ fn begin(context: &mut ApplyContext, ledger: &mut Ledger, id: u64, holder: &Hold
         cards: Default::default(),
         refused_rights: Default::default(),
     };
-    let record = Arc::make_mut(ledger.records.entry(id).or_insert_with(|| Arc::new(absent())));
+    let record = Arc::make_mut(ledger.records.get_or_insert_with(id, || Arc::new(absent())));
     note_unanswered(record);
     record.is_withdrawing = record.exceeds(content, context.time_of_day());
     if record.sent.as_ref() != content {

@@ -1,5 +1,6 @@
 //! What a building has written to an access control system, and what it has read back. `provisioning` derives what should be there.
 
+use super::shared_map::SharedMap;
 use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{CredentialId, PersonId, WorkItemId};
@@ -13,8 +14,8 @@ const WATCH_MS: u64 = 60 * 60_000;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {
     /// By their id in the system. No other record there is ever written or removed.
-    pub records: BTreeMap<u64, Arc<OwnRecord>>,
-    pub ids: BTreeMap<Holder, u64>,
+    pub records: SharedMap<u64, Arc<OwnRecord>>,
+    pub ids: SharedMap<Holder, u64>,
     /// Of the newest record.
     pub last_id: u64,
     /// The term of the leader that has reported last.

@@ -1,5 +1,6 @@
 //! Where people were seen last, and who is inside the areas with an anti-passback rule.
 
+use super::shared_map::SharedMap;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{AreaName, CredentialId, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::AntiPassback;
@@ -31,7 +32,7 @@ impl LastSeen {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct AntiPassbackState {
     /// Last passage, by area and person.
-    pub passages: BTreeMap<AreaName, BTreeMap<PersonId, Passage>>,
+    pub passages: BTreeMap<AreaName, SharedMap<PersonId, Passage>>,
     /// When all people of an area were forgiven, by area. Passages before that time are ignored, even if they arrive later.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub forgiven: BTreeMap<AreaName, Timestamp>,

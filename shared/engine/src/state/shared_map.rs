@@ -149,6 +149,13 @@ impl<K: Clone + Ord, V: Clone> SharedMap<K, V> {
         Some(&mut self.chunk_mut(number)[offset].1)
     }
 
+    pub fn get_or_insert_with(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
+        if !self.contains_key::<K>(&key) {
+            self.insert(key.clone(), make());
+        }
+        self.get_mut::<K>(&key).expect("the key was inserted")
+    }
+
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (number, offset) = match self.search::<K>(&key) {
             Ok((number, offset)) => return Some(std::mem::replace(&mut self.chunk_mut(number)[offset].1, value)),
