@@ -1,7 +1,7 @@
 //! The gateway asks the queries of the engine's subjects, so that the way in which `State` stores something can change without it.
 //!
 //! The fields are public, because tests, benchmarks and the conversion of old data write them. This check knows no types. It takes a value
-//! for a `State` if it is declared as one, is called `state`, or comes from the lock of a group.
+//! for a `State` if it is declared as one, is called `state`, or is read from a group.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -45,7 +45,7 @@ fn a_field_is_found_however_the_state_is_reached() {
         ("fn f(mesh: &spalla_engine::State) { mesh.people.len(); }", 1),
         ("fn f() { app.group.state().read().people.len(); }", 1),
         ("fn f() { let own = group.state().read(); format!(\"{}\", own.people.len()); }", 1),
-        ("fn f() { let (now, own) = (now(), copy_of_state(&group)); own.people.len(); }", 1),
+        ("fn f() { let (now, own) = (now(), group.state().read()); own.people.len(); }", 1),
         ("fn f() { wait(|state| state.people.len()); }", 1),
         ("struct S<'a> { mesh: &'a State } impl S<'_> { fn f(&self) { self.mesh.people.len(); } }", 1),
         ("fn f(mesh: &State) { mesh.all_people(); } fn g(mesh: &List) { mesh.people.len(); }", 0),
@@ -109,7 +109,6 @@ impl Search<'_> {
             Expr::MethodCall(call) => {
                 ["read", "write", "snapshot", "clone"].iter().any(|name| call.method == name) && self.is_state(&call.receiver)
             }
-            Expr::Call(call) => matches!(&*call.func, Expr::Path(path) if path.path.is_ident("copy_of_state")),
             Expr::Reference(reference) => self.is_state(&reference.expr),
             Expr::Unary(unary) => self.is_state(&unary.expr),
             Expr::Paren(inner) => self.is_state(&inner.expr),

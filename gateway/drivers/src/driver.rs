@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub trait Driver: Link {
     /// Whether the device is one of this driver's. It then gets its commands through this driver, and no other driver can report for it.
     ///
-    /// Must depend on the arguments only, so that all gateways agree. Called for every report and command while the state is locked.
+    /// Must depend on the arguments only, so that all gateways agree. Called for every report and command.
     fn claims(&self, device: &Device, profile: &Profile) -> bool;
 
     /// Connects the devices and reports what they send. Runs until dropped: the gateway stops if it ends or panics.

@@ -3,9 +3,8 @@
 use spalla_consensus::GroupRef;
 use spalla_engine::doors::modes::mesh_copy::{has_missed, lacks_doors};
 
-/// Whether the replica is enough. One that has just lost its leader still looks current. No state may be locked.
+/// Whether the replica is enough. One that has just lost its leader still looks current.
 pub fn knows_lockdowns(replica: &GroupRef, mesh: &GroupRef) -> bool {
-    // One lock at a time.
     let reported = replica.id().site().and_then(|site| mesh.state().read().lockdowns_reported_by(&site).cloned()).unwrap_or_default();
     let is_unknown = |lockdown| {
         let state = replica.state().read();

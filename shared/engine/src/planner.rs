@@ -45,7 +45,7 @@ pub fn is_review_due(state: &State) -> bool {
     !state.provenance.planning.unreviewed.is_empty()
 }
 
-/// The commands that enter the log, in their order. `state` is released before the long part of the work, so it can be the guard of a lock.
+/// The commands that enter the log, in their order. `state` is released before the long part of the work.
 pub fn plan(state: impl Deref<Target = State>, command: Command, attempt: Attempt) -> Vec<Command> {
     let index = state.provenance.planning.index;
     let findings = find_nothing_without_copy(&state, &command).unwrap_or_else(|| {

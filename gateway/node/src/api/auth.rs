@@ -81,7 +81,6 @@ fn is_for_tablets(access: Access, method: &Method, route: &str) -> bool {
 fn is_blocked(app: &App, principal: &Principal) -> bool {
     let Some(person) = principal.person_or_owner() else { return false };
     let own_site = app.local_group(&GroupId::of_site(&app.config.site)).ok();
-    // One lock at a time.
     let has_block = own_site.iter().chain([&app.group]).any(|group| blocks::find(&group.state().read(), Some(person), None).is_some());
     has_block && principal.decide(&app.group.state().read(), Verb::People, &Place::Everywhere).is_err()
 }
@@ -116,7 +115,7 @@ impl Principal {
         self.require_in(app, &app.group.state().read(), verb, place)
     }
 
-    /// As [`Self::require`], for callers that have locked the state of the mesh group.
+    /// As [`Self::require`], for callers that have read the state of the mesh group.
     pub fn require_in(&self, app: &App, state: &spalla_engine::State, verb: Verb, place: &Place) -> Result<(), ApiError> {
         self.decide(state, verb, place).map(drop).map_err(|reason| {
             if self.records_refusals {

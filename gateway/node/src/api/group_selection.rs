@@ -79,7 +79,6 @@ impl App {
     }
 
     /// For those who show the state of a building. Its only gateway sends few heartbeats, so the mesh group notices its loss much sooner.
-    /// No state may be locked.
     pub(super) fn site_freshness(&self, group: &GroupRef) -> Freshness {
         let freshness = group.state_freshness();
         let is_elsewhere = group.id().site().is_some_and(|site| site != self.config.site);
@@ -92,7 +91,7 @@ impl App {
         self.members.mesh.upgrade().map(|mesh| mesh.groups()).unwrap_or_default()
     }
 
-    /// The buildings that have a gateway, and no loaded replica at this one. No state may be locked.
+    /// The buildings that have a gateway, and no loaded replica at this one.
     pub(super) fn sites_elsewhere(&self, is_wanted: impl Fn(&SiteId) -> bool) -> Vec<SiteElsewhere> {
         let local = self.loaded_sites();
         let mesh = self.group.state().read();
@@ -109,17 +108,17 @@ impl App {
             .collect()
     }
 
-    /// For `without_sites` of a list that reads all groups unless `query` names one. No state may be locked.
+    /// For `without_sites` of a list that reads all groups unless `query` names one.
     pub(super) fn sites_missing_in_list(&self, query: &GroupQuery, is_seen: impl Fn(&SiteId) -> bool) -> Vec<SiteId> {
         self.sites_missing(|site| query.is_empty() && is_seen(site))
     }
 
-    /// For `without_sites` of a list that reads all groups of this gateway. No state may be locked.
+    /// For `without_sites` of a list that reads all groups of this gateway.
     pub(super) fn sites_missing(&self, is_seen: impl Fn(&SiteId) -> bool) -> Vec<SiteId> {
         self.sites_elsewhere(is_seen).into_iter().map(|site| site.name).collect()
     }
 
-    /// The buildings without a current replica here that have reported a lockdown of the whole building. No state may be locked.
+    /// The buildings without a current replica here that have reported a lockdown of the whole building.
     pub(super) fn lockdowns_elsewhere(&self) -> Vec<SiteId> {
         let local: BTreeSet<SiteId> =
             self.local_groups().iter().filter(|group| knows_lockdowns(group, &self.group)).filter_map(|group| group.id().site()).collect();

@@ -177,7 +177,7 @@ pub fn openapi() -> Result<Value, String> {
 }
 
 impl App {
-    /// The response to a read of the mesh group. Must not be called while its state is locked.
+    /// The response to a read of the mesh group.
     fn read<T>(&self, data: T) -> Read<T> {
         Read { data, freshness: self.group.state_freshness() }
     }

@@ -17,7 +17,7 @@ use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
-/// The permissions of a caller at one moment. It locks no state, so it can be used while that of any group is locked.
+/// The permissions of a caller at one moment.
 pub struct Sight {
     actor: Actor,
     person: Option<Person>,
@@ -49,7 +49,6 @@ pub fn own_sites(app: &App, principal: &Principal) -> Sites {
 }
 
 impl Sight {
-    /// Must not be called while the state of the mesh group is locked.
     pub fn of(app: &App, principal: &Principal) -> Self {
         let mesh = app.group.state().read();
         let [view, start, flows, audit, approve] =
@@ -92,7 +91,7 @@ impl Sight {
         site.is_none() && *started_by == self.actor && self.view.covers(&Place::Anywhere)
     }
 
-    /// The instance, running or ended. No state may be locked.
+    /// The instance, running or ended.
     pub async fn instance(&self, app: &App, id: &InstanceId) -> Result<SeenInstance, ApiError> {
         let running = app.local_groups().into_iter().find_map(|group| {
             let state = group.state().read();

@@ -12,7 +12,7 @@ use tokio::time::MissedTickBehavior;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Sends those of `items` for which `show` has an event. `rights` returns what `show` must know about the caller, or `None` to end the stream.
-/// It is asked again before an item is sent whenever the mesh group has applied an entry, and runs while no state is locked.
+/// It is asked again before an item is sent whenever the mesh group has applied an entry.
 pub fn while_allowed<T: Send + 'static, R: Send + 'static>(
     app: App,
     principal: Principal,

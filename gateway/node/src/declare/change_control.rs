@@ -6,7 +6,7 @@
 //! vote -> the change is validated again -> WorkItemAction::DecideChange
 //! ```
 
-use crate::declare::deploy::{DeployError, Deployed, copy_of_state, in_background, propose, propose_checked};
+use crate::declare::deploy::{DeployError, Deployed, in_background, propose, propose_checked};
 use spalla_consensus::{GroupRef, decides_large_change};
 use spalla_engine::command::{ChangeCommand, Checked, FlowAction, IdentityCommand, WorkItemAction};
 use spalla_engine::declare::change_control::{approvals_for, check_proposer};
@@ -187,7 +187,7 @@ pub async fn vote(
     }
     propose_checked(group, || {
         let (command, group) = (command.clone(), group.clone());
-        in_background(move || command(&copy_of_state(&group)))
+        in_background(move || command(&group.state().read()))
     })
     .await
 }

@@ -132,11 +132,6 @@ pub async fn in_background<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
     }
 }
 
-/// A copy of the state for long checks. While the state itself is locked, the group applies no entry.
-pub fn copy_of_state(group: &GroupRef) -> State {
-    group.state().read().snapshot()
-}
-
 /// `command` is called with the state that the command is for. The log accepts the command only if that state is still the current one.
 pub async fn propose<E: From<DeployError>>(group: &GroupRef, mut command: impl FnMut(&State) -> Result<Command, E>) -> Result<Deployed, E> {
     propose_checked(group, || ready(command(&group.state().read()))).await

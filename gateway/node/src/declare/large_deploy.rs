@@ -8,7 +8,7 @@
 //! ```
 
 use super::change_control::{Reason, deploy_or_hold};
-use super::deploy::{DeployError, Deployed, RETRY_TIME_MAX, copy_of_state, give_way, in_background, is_enabling_semantics};
+use super::deploy::{DeployError, Deployed, RETRY_TIME_MAX, give_way, in_background, is_enabling_semantics};
 use super::staging::{Staging, split};
 use spalla_api::ApiError;
 use spalla_consensus::{COMMAND_LEN_MAX, GroupRef};
@@ -77,7 +77,7 @@ impl LargeDeploy {
             }
             let (deploy, source) = (self.clone(), group.clone());
             let (index, proposal) = in_background(move || {
-                let state = copy_of_state(&source);
+                let state = source.state().read();
                 (state.applied_index(), deploy.proposal(&state))
             })
             .await;

@@ -35,7 +35,6 @@ pub async fn report_evacuations(group: GroupRef, site: SiteId, mesh: GroupRef) {
         if compared == current {
             continue;
         }
-        // One lock at a time.
         let mut report = evacuation_release::report(&mesh.state().read(), &site, is_cut_off);
         report.offset_ms = LogOffset::of_times(mesh.now().max(mesh_now.unwrap_or_default()), group.now()).significant().millis();
         let is_news = evacuation_release::is_news(&group.state().read(), &report);

@@ -135,7 +135,6 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
     let to = evacuation.as_ref().map_or(notification.to, |evacuation| evacuation.audience(notification.to));
     let (at, mut audience) = (context.group.now(), Audience::default());
     for site in sites {
-        // One lock at a time.
         let mut known = Known::of(&context.mesh().state().read(), site);
         // In doubt, the group of another site would claim a person for its own building.
         let mut groups = std::iter::once(&context.group).chain(&context.other_group);

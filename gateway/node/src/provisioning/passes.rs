@@ -22,7 +22,7 @@ pub enum Entry {
 }
 
 /// Those of `doors` at which another system decides, and has not confirmed that the pass opens them. `site_of`: this gateway's replica of
-/// the group of a door's building. No state may be locked.
+/// the group of a door's building.
 pub fn unconfirmed<'a>(
     mesh: &GroupRef,
     site_of: impl Fn(&DeviceId) -> Option<GroupRef>,

@@ -1,4 +1,4 @@
-//! Reads how holders stand in a system, from the group of its building and from the mesh group. It holds one lock at a time, and briefly.
+//! Reads how holders stand in a system, from the group of its building and from the mesh group.
 
 use spalla_consensus::GroupRef;
 use spalla_engine::doors::blocks;

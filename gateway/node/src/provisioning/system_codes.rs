@@ -26,7 +26,7 @@ type Fetch = (Instant, Arc<OnceCell<Option<String>>>);
 pub struct SystemCodes(Arc<Mutex<BTreeMap<Record, Fetch>>>);
 
 impl SystemCodes {
-    /// For each such system that has confirmed the pass: its doors, and the picture as in [`records::qr_code`]. No state may be locked.
+    /// For each such system that has confirmed the pass: its doors, and the picture as in [`records::qr_code`].
     pub(crate) async fn of(
         &self,
         connections: &Connections,

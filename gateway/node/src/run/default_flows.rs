@@ -19,7 +19,7 @@ pub async fn deploy_default_flows(group: GroupRef) {
     }
     let mut leadership = group.leadership();
     while leadership.wait_for(|leadership| leadership.is_self).await.is_ok() {
-        // Compiling takes too long for a lock on the state, and for a thread of the runtime.
+        // Compiling takes too long for a thread of the runtime.
         let state = group.state().read().snapshot();
         let command = match tokio::task::spawn_blocking(move || deployment(&state)).await {
             Ok(None) | Err(_) => return,

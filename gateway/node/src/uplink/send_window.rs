@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// Largest body of a batch, bytes. A single event may exceed it, because its data alone may have 64 KiB.
 pub const BATCH_SIZE_MAX: usize = 64 * 1024;
-/// Most events per batch: bounds the time for which the state is locked.
+/// Most events per batch: bounds the time that building one takes.
 const BATCH_LEN_MAX: usize = 500;
 /// Most batches that the cloud has not acknowledged yet: half a megabyte in flight at 64 KiB each.
 const UNACKNOWLEDGED_MAX: usize = 8;

@@ -7,7 +7,7 @@ use spalla_engine::emergencies::evacuation::evacuations;
 use spalla_shared::id::SiteId;
 
 /// `evacuation` or `lockdown`. A fire comes first: people must leave, also during a lockdown. `groups` should include that of the site,
-/// whose fire release counts also without an evacuation. No state may be locked.
+/// whose fire release counts also without an evacuation.
 pub fn emergency_at(mesh: &GroupRef, groups: &[GroupRef], site: &SiteId) -> Option<&'static str> {
     let (mut is_evacuated, mut is_locked_down) = (evacuations(&mesh.state().read()).contains_key(site), false);
     let replica = groups.iter().find(|group| group.id().site().as_ref() == Some(site));

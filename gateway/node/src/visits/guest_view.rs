@@ -112,7 +112,7 @@ pub fn pass_view(mesh: &State, visit: &Visit, now: Timestamp) -> Option<PassView
     })
 }
 
-/// For [`PassView::unconfirmed`]. `site_of`: the group of a door's building. No state may be locked.
+/// For [`PassView::unconfirmed`]. `site_of`: the group of a door's building.
 pub fn unconfirmed_doors(mesh: &GroupRef, site_of: impl Fn(&DeviceId) -> Option<GroupRef>, visit: &Visit) -> Vec<String> {
     let pass = visit.journey.as_ref().and_then(|journey| journey.pass.as_ref()).filter(|_| !visit.state.has_ended());
     let Some((pass, credential)) = pass.zip(visit.credential.as_ref()) else { return Vec::new() };
@@ -120,7 +120,7 @@ pub fn unconfirmed_doors(mesh: &GroupRef, site_of: impl Fn(&DeviceId) -> Option<
     doors.into_iter().map(|door| mesh.state().read().place_title(door.as_str())).collect()
 }
 
-/// The QR codes that systems in the building of a visit have made for its pass. No state may be locked.
+/// The QR codes that systems in the building of a visit have made for its pass.
 pub(crate) async fn system_codes(codes: &SystemCodes, connections: &Connections, groups: &Groups, visit: &Visit) -> Vec<SystemCode> {
     let Some(pass) = &visit.credential else { return Vec::new() };
     let found = codes.of(connections, groups, &CredentialId::new(pass)).await;

@@ -4,7 +4,7 @@
 //! site group: marks, passages, visits -- site_roll_call --.
 //! mesh group: passages, visits, people -------------------+-- roll_call_list --> one entry for each person
 //! ```
-//! The two steps let a caller hold one lock at a time. `offset` is from the log of the site to that of the mesh group.
+//! `offset` is from the log of the site to that of the mesh group.
 
 use super::people_inside::Known;
 use super::roll_call::{self, Entry};

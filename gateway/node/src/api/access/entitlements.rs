@@ -4,7 +4,7 @@ use super::titles::{self, position};
 use super::visits::rights::Rights;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use crate::declare::deploy::{copy_of_state, in_background};
+use crate::declare::deploy::in_background;
 use spalla_api::access::answers::{AccessVerdict, Entitlement, EntitlementQuery, ListDoorsOfPerson, ListPeopleOfDoor};
 use spalla_api::access::rules::Titled;
 use spalla_api::{ApiError, Page};
@@ -47,7 +47,7 @@ async fn people_of_door(
 ) -> Result<Page<Entitlement>, ApiError> {
     // It decides once for each person, which must not hold up the log.
     in_background(move || -> Result<Page<Entitlement>, ApiError> {
-        let (mesh, door) = (copy_of_state(&app.group), DeviceId::new(format!("{site}/{name}")));
+        let (mesh, door) = (app.group.state().read(), DeviceId::new(format!("{site}/{name}")));
         if !mesh.has_device(&door) {
             return Err(ApiError::not_found(format!("there is no door `{door}`; list devices with `spalla device list`")));
         }
@@ -160,7 +160,7 @@ fn describe(mesh: &State, row: &Found) -> Entitlement {
     }
 }
 
-/// Gives the holders who have no name yet those of their visits, as far as the caller may see these. No state may be locked.
+/// Gives the holders who have no name yet those of their visits, as far as the caller may see these.
 pub(super) fn name_visitors(app: &App, principal: &Principal, mut holders: Vec<&mut Titled>) {
     holders.retain(|holder| holder.id == holder.title);
     if holders.is_empty() {
@@ -179,7 +179,6 @@ pub(super) fn name_visitors(app: &App, principal: &Principal, mut holders: Vec<&
     }
 }
 
-/// No state may be locked.
 fn page(
     app: &App,
     mut rows: Vec<Found>,

@@ -93,7 +93,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     Ok(Read { data, freshness: app.site_freshness(&group) })
 }
 
-/// `group`: that of the site. Holds one lock at a time.
+/// `group`: that of the site.
 fn read_roll_call(app: &App, group: &GroupRef, site: &SiteId) -> RollCallList {
     let of_site = group.state().read().site_roll_call(site);
     let now = group.now();

@@ -147,7 +147,6 @@ impl Mailing {
 
 fn addresses<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>) -> Result<Vec<Result<Address, NotReached>>, ApiError> {
     let group = app.local_group(&GroupId::of_site(site))?;
-    // One lock at a time.
     let local = Known::of(&group.state().read(), site);
     let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
@@ -282,7 +281,6 @@ fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let group = app.loaded_group(&GroupId::of_site(&link.site)).map_err(|error| ApiError::new(ErrorCode::NoQuorum, error.message))?;
     let finished_at = group.state().read().roll_call_finished_at();
     let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
-    // One lock at a time.
     let local = Known::of_person(&group.state().read(), &link.site, &link.person);
     let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();

@@ -3,7 +3,7 @@
 use super::titles::{self, position, titled};
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use crate::declare::deploy::{copy_of_state, in_background};
+use crate::declare::deploy::in_background;
 use spalla_api::access::answers::{AccessChangeRow, AccessPreview, AccessPreviewQuery, PreviewAccess, SomeDoors};
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Yaml;
@@ -36,7 +36,7 @@ async fn show(
     let permit = PREVIEWS.acquire().await.ok();
     in_background(move || -> Result<Read<AccessPreview>, ApiError> {
         let _permit = permit;
-        let mesh = copy_of_state(&app.group);
+        let mesh = app.group.state().read();
         let change = match &query.delete {
             Some(_) if !text.trim().is_empty() => return Err(ApiError::invalid("give documents or `delete`, not both")),
             Some(resource) => deletion(&mesh, resource)?,

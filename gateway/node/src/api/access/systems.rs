@@ -98,7 +98,7 @@ async fn of_person(app: App, ListSystemRecordsOfPerson { person }: ListSystemRec
     Ok(app.read(records.locations.iter().flat_map(|location| location.rows(&holders)).collect()))
 }
 
-/// Finds the records of people and of their passes. No state may be locked while it is used.
+/// Finds the records of people and of their passes.
 #[derive(Default)]
 pub(super) struct PersonRecords {
     locations: Vec<Location>,
@@ -151,7 +151,6 @@ impl PersonRecords {
     }
 }
 
-/// No state may be locked.
 pub(super) fn of_visit(app: &App, visit: &Visit) -> Vec<SystemRecord> {
     let Some(credential) = &visit.credential else { return Vec::new() };
     let holders = BTreeSet::from([Holder::Pass(CredentialId::new(credential))]);
@@ -161,7 +160,7 @@ pub(super) fn of_visit(app: &App, visit: &Visit) -> Vec<SystemRecord> {
     here.flat_map(|location| location.rows(&holders)).map(for_hosts).collect()
 }
 
-/// The titles of the doors that the pass of the visit may not open yet. No state may be locked.
+/// The titles of the doors that the pass of the visit may not open yet.
 pub(super) fn unconfirmed_doors(app: &App, visit: &Visit) -> Vec<String> {
     crate::visits::unconfirmed_doors(&app.group, |door| app.local_group(&GroupId::of_site(&door.site())).ok(), visit)
 }

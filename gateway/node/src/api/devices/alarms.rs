@@ -162,7 +162,7 @@ pub(super) fn counts(app: &App) -> BTreeMap<DeviceId, usize> {
     counts
 }
 
-/// The alarms in the groups of this gateway, each with the state of its group and its site. `visit` runs while that state is locked.
+/// The alarms in the groups of this gateway, each with the state of its group and its site.
 fn for_each(app: &App, mut visit: impl FnMut(&State, &SiteId, &WorkItem)) {
     let flows = versions::with_form(app, "alarm");
     for group in app.local_groups() {
@@ -188,7 +188,6 @@ fn camera_of(mesh: &State, item: &WorkItem) -> Option<DeviceId> {
     mesh.camera_of(&device_of(item)?)
 }
 
-/// No state may be locked.
 fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
     if let Some(holder) = item.data.get("holder").and_then(|holder| holder.as_str()) {
         return Some(titles::person(&app.group.state().read(), holder));
@@ -201,7 +200,6 @@ fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
     Some(Titled { id: pass.to_string(), title })
 }
 
-/// No state may be locked.
 fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     let person = person_of(app, item);
     let mesh = app.group.state().read();

@@ -6,7 +6,7 @@ use spalla_engine::declare::held_doors::check_rewiring;
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::Device;
 
-/// Must be called without a lock on any state. The holds of a site are known only to gateways with a replica of its group.
+/// The holds of a site are known only to gateways with a replica of its group.
 pub(in crate::api) fn check(app: &App, device: &Device) -> Result<(), ApiError> {
     check_rewiring(&app.group.state().read(), device)?;
     let Ok(site) = app.local_group(&GroupId::of_site(&device.id.site())) else { return Ok(()) };

@@ -142,12 +142,11 @@ async fn skip_entry(app: App, principal: Principal, SkipEntry { body }: SkipEntr
 }
 
 async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<Read<StateDigest>, ApiError> {
-    // Cloning the state is cheap (its large parts are shared), so the lock is released before hashing. Hashing runs on a blocking
-    // thread because a large state takes long.
+    // Hashing runs on a blocking thread because a large state takes long.
     let group = app.requested_group(&query)?;
     let hashed_group = group.clone();
     let digest = tokio::task::spawn_blocking(move || {
-        let state = hashed_group.state().read().snapshot();
+        let state = hashed_group.state().read();
         StateDigest {
             applied: state.applied_index(),
             digest: state.digest(),

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 const STOPPED_FLOWS_MAX: usize = 50;
 
-/// `None` if all is well. `sites`: the buildings that concern the caller. No state may be locked.
+/// `None` if all is well. `sites`: the buildings that concern the caller.
 pub fn of(app: &App, sites: &Sites) -> Option<Outages> {
     let own = &app.config.site;
     let is_cut_off = app.group.freshness().stale;

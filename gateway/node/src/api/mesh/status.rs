@@ -25,7 +25,6 @@ pub fn routes() -> Routes {
 async fn status(app: App, principal: Principal, _: ShowGatewayStatus) -> Result<Read<GatewayStatus>, ApiError> {
     let reachability = Reachability::of(&app).await;
     let (leadership, freshness) = (app.group.current_leadership(), app.group.freshness());
-    // Both take locks of their own, so they are read before the state lock is taken.
     let groups = group_summaries(&app);
     let token_warnings = token_warnings(&app, &principal);
     let gauges = app.gauges.read().into_iter().map(|metric| (metric.name.to_owned(), metric.value)).collect();
@@ -188,7 +187,11 @@ fn metrics_of_relay(app: &App) -> [Metric; 3] {
         lost += backlog.lost;
     }
     [
-        Metric::new("relay_pending_items", pending, "Events and requests that groups at this gateway have not delivered to other groups."),
+        Metric::new(
+            "relay_pending_items",
+            pending,
+            "Events and requests that groups at this gateway keep until another group confirms them.",
+        ),
         Metric::new("relay_packed_bytes", packed, "Compressed events that site groups at this gateway keep for the mesh."),
         Metric::new(
             "relay_lost_events_total",

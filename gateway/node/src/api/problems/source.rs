@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Says what is wrong now. It remembers nothing: a problem ends when its source no longer returns it. It runs every few seconds, on a thread
-/// that may block, and must lock the state of one group at a time.
+/// that may block.
 pub struct Source {
     pub kinds: &'static [ProblemKind],
     pub find: Find,

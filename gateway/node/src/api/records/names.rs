@@ -37,7 +37,7 @@ pub(super) fn add_to(app: &App, principal: &Principal, records: &mut [AuditRecor
     }
 }
 
-/// The names that the caller may see. No state may be locked.
+/// The names that the caller may see.
 pub fn by_id(app: &App, principal: &Principal, wanted: &BTreeSet<String>) -> BTreeMap<String, String> {
     if wanted.is_empty() {
         return BTreeMap::new();

@@ -10,7 +10,7 @@ use crate::api::people::changes::{DeclaredReturns, declared_returns};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
-use crate::declare::deploy::{Deployed, copy_of_state, in_background};
+use crate::declare::deploy::{Deployed, in_background};
 use crate::declare::large_deploy::{self, LargeDeploy};
 use crate::devices::mqtt::home_assistant_templates;
 use axum::http::HeaderMap;
@@ -142,11 +142,11 @@ impl Request {
 
     fn prepare(&self) -> Result<Prepared, ApiError> {
         let Self { app, principal, own, .. } = self;
-        let copy = large_deploy::is_large(own).then(|| copy_of_state(&app.group));
+        let state = &*app.group.state().read();
         let mut resources = own.to_vec();
         for resource in &resources {
             let about = |error: ApiError| error.with_details(RefusedResource { resource: title(resource) });
-            self.read(copy.as_ref(), |state| principal.require_declaration(app, state, resource)).map_err(about)?;
+            principal.require_declaration(app, state, resource).map_err(about)?;
             if let Resource::Device(device) = resource {
                 rewiring::check(app, device).map_err(about)?;
             }
@@ -155,26 +155,21 @@ impl Request {
             }
         }
         let pictures = FloorPictures::take(&mut resources)?;
-        let lost_password = self.read(copy.as_ref(), |state| {
-            principal.add_from_library(app, state, &mut resources)?;
-            complete_organisation(state, &mut resources)
-        })?;
+        principal.add_from_library(app, state, &mut resources)?;
+        let lost_password = complete_organisation(state, &mut resources)?;
         let flows = resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow) } else { None });
         let plans: Vec<Plan> = flows.filter_map(|flow| Plan::compile(&flow.document).ok()).collect();
-        let DeclaredReturns { findings: returns, kept_deactivated } =
-            self.read(copy.as_ref(), |state| declared_returns(state, &resources, &principal.actor));
-        let (policies, findings) = self.read(copy.as_ref(), |state| {
-            let findings = check_flows(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
-            let findings = findings
-                .chain(preview::unknown_departments(state, &resources))
-                .chain(preview::ended_rules(state, &resources))
-                .chain(equipment::removed_keys(state, &resources))
-                .chain(unserved::find_rules(state, &resources));
-            let findings =
-                findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));
-            let findings = findings.chain(returns).chain(super::conditions::findings(&resources));
-            (policy_findings(state, &resources), findings.chain(roles_without_building(state, &resources)).collect())
-        });
+        let DeclaredReturns { findings: returns, kept_deactivated } = declared_returns(state, &resources, &principal.actor);
+        let findings = check_flows(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
+        let findings = findings
+            .chain(preview::unknown_departments(state, &resources))
+            .chain(preview::ended_rules(state, &resources))
+            .chain(equipment::removed_keys(state, &resources))
+            .chain(unserved::find_rules(state, &resources));
+        let findings = findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));
+        let findings = findings.chain(returns).chain(super::conditions::findings(&resources));
+        let findings = findings.chain(roles_without_building(state, &resources)).collect();
+        let policies = policy_findings(state, &resources);
         let response = AppliedResources {
             kept_deactivated,
             declared: resources.iter().map(title).collect(),
@@ -187,18 +182,16 @@ impl Request {
 
     /// Returns the titles of the resources that would change.
     fn dry_run(&self, resources: Vec<Resource>, is_large: bool) -> Result<Vec<String>, ApiError> {
-        // Compiles the flows, which must not happen while the state is locked.
         let deployment = Deployment::check(resources.clone())?;
-        let (copy, by) = (is_large.then(|| copy_of_state(&self.app.group)), &self.principal.actor);
-        self.read(copy.as_ref(), |state| {
-            self.check_precondition(state)?;
-            if is_large {
-                large_deploy::check(state, &deployment, by)?;
-            } else {
-                deployment.command(state, by.clone())?;
-            }
-            Ok(differing(state, &resources))
-        })
+        let state = &*self.app.group.state().read();
+        let by = &self.principal.actor;
+        self.check_precondition(state)?;
+        if is_large {
+            large_deploy::check(state, &deployment, by)?;
+        } else {
+            deployment.command(state, by.clone())?;
+        }
+        Ok(differing(state, &resources))
     }
 
     async fn declare(self: Arc<Self>, resources: Vec<Resource>, is_large: bool, reason: Reason) -> Result<Deployed, ApiError> {
@@ -212,14 +205,6 @@ impl Request {
 
     fn check_precondition(&self, state: &spalla_engine::State) -> Result<(), ApiError> {
         self.precondition.as_ref().map_or(Ok(()), |required| required.check(state, &self.own))
-    }
-
-    /// Reads `copy`, or else locks the state: a copy costs more than the checks of a few resources.
-    fn read<T>(&self, copy: Option<&spalla_engine::State>, read: impl FnOnce(&spalla_engine::State) -> T) -> T {
-        match copy {
-            Some(copy) => read(copy),
-            None => read(&self.app.group.state().read()),
-        }
     }
 }
 
@@ -332,8 +317,7 @@ async fn check_secrets(app: &App, plans: &[Plan]) -> Result<BTreeSet<String>, Ap
 
 async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<DeclaredResources>, ApiError> {
     let data = {
-        // Listing all people under the lock would delay log entries and cards.
-        let state = copy_of_state(&app.group);
+        let state = app.group.state().read();
         let sees_contacts = principal.decide(&state, Verb::People, &Place::Everywhere).is_ok();
         let viewed = principal.sites(&state, Verb::View);
         let profiles = state.all_profiles().map(|profile| DeclaredProfile {

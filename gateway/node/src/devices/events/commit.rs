@@ -68,7 +68,6 @@ impl EventCommitter {
         }
     }
 
-    /// Holds one state at a time.
     async fn gather_facts(&self, report: Report<'_>) -> Facts {
         let Report { device, normalized, .. } = report;
         let event = &normalized.event;
@@ -190,7 +189,6 @@ impl EventCommitter {
         let event = &normalized.event;
         let is_connected = self.is_mesh_connected() && !freshness::is_behind_past_lease(&self.ingress.mesh, site);
         let access = routing::is_access_event(event).then(|| {
-            // One lock at a time.
             let holder = site_group::presenter(&site.state().read(), event);
             let offset = offset_between(&self.ingress.mesh, site);
             let mesh = self.ingress.mesh.state().read();

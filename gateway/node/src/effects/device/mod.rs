@@ -247,7 +247,6 @@ fn with_other_group<'a, T>(
 ) -> Option<T> {
     let Request::DeviceCommand { device, .. } = &effect.request else { return None };
     let other_group = context.other_group_of(device)?;
-    // Take one lock after the other, never both at once.
     let intent = CommandIntent::new(effect, &context.group.state().read())?;
     let state = other_group.state().read();
     Some(check(&intent, &state))

@@ -28,7 +28,6 @@ pub fn lacks_leader(mesh: &Mesh, site: &SiteId) -> bool {
 }
 
 fn count_running(mesh_group: &GroupRef, site_group: &GroupRef, form: &str) -> usize {
-    // One lock after the other: two at a time could wait for each other.
     let flows = mesh_group.state().read().flows_with_form(form);
     let state = site_group.state().read();
     state.open_instances().filter(|instance| flows.contains(&instance.flow)).count()

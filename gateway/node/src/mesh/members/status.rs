@@ -147,7 +147,6 @@ impl Members {
         let histories: Option<Vec<Vec<HistoryCoverage>>> =
             members.iter().map(|member| Some(history(member)?.iter().map(reported_history::coverage).collect())).collect();
         let lost = histories.map(|histories| history_lost_without(None, &histories));
-        // Before the lock: it reads the states of all groups, and a second read of the same state could wait for ever.
         let groups = self.groups();
         let mail: Vec<_> = members.iter().filter_map(|member| Some((member.node, member.node_status.as_ref()?.mail?))).collect();
         let state = self.group.state().read();

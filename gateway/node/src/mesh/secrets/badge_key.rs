@@ -24,7 +24,7 @@ const PINS: Range<u64> = 10_000_000..100_000_000;
 /// Time between two looks at the flows of the sites.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Cheap to clone. Its methods lock the state of the mesh group.
+/// Cheap to clone.
 #[derive(Clone)]
 pub struct BadgeKey {
     secrets: MeshSecrets,

@@ -26,7 +26,7 @@ pub const REPORTS_MAX: usize = 2_048;
 /// A door that has kept its mode for this long gets its commands at the shortest intervals again when it loses it.
 const STABLE_AFTER_MS: u64 = 5 * 60 * 1000;
 
-/// What flows of the mesh group do with doors. A copy, so that a gateway never locks the states of both groups.
+/// What flows of the mesh group do with doors.
 #[derive(Default)]
 pub struct MeshHolds {
     holds: BTreeMap<DeviceId, Holds>,

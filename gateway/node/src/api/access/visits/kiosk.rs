@@ -130,7 +130,7 @@ async fn check_out(app: App, principal: Principal, CheckOutAtKiosk { body }: Che
     Ok(Data { data: KioskDeparted { can_return } })
 }
 
-/// Why the tablet takes no visitors. No state may be locked.
+/// Why the tablet takes no visitors.
 fn pause(app: &App, site: &SiteId) -> Option<&'static str> {
     emergency_at(&app.group, &app.local_groups(), site)
 }

@@ -19,7 +19,7 @@ pub fn routes() -> Routes {
     Routes::default().serve(print).serve(test)
 }
 
-/// The printers with which the caller can print this badge now. Must not be called while a state is locked.
+/// The printers with which the caller can print this badge now.
 pub(super) fn choices(app: &App, principal: &Principal, visit: &Visit) -> Vec<PrinterChoice> {
     let Some(site) = visit.site.as_ref().filter(|_| may_print(app, principal, visit) && can_print(&app.visits(), visit)) else {
         return Vec::new();

@@ -30,7 +30,6 @@ pub(super) fn of_whole(app: &App, rights: &Rights, found: &Found) -> VisitRow {
     VisitRow { lacks_details: found.lacks_details, ..row(app, rights, &found.id, &found.visit) }
 }
 
-/// Must not be called while a state is locked.
 fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
     let register = app.visits();
     let (now, is_pass_revoked) = (app.group.time_of_day().now, register.is_pass_revoked(visit));

@@ -20,7 +20,6 @@ pub const SOURCE: Source = Source { kinds: &[RELEASE_OFF, RELEASE_OUTDATED, PANE
 
 fn find(survey: &Survey) -> Vec<Problem> {
     let sites = survey.app.group.state().read().listed_sites();
-    // The lock is released after each building, so that a large mesh does not delay its log.
     sites.iter().flat_map(|site| find_at(&survey.app.group.state().read(), site)).collect()
 }
 
