@@ -30,6 +30,12 @@ pub fn includes(name: &str, part: &str) -> bool {
     words(part).iter().all(|word| own.iter().any(|other| are_spellings(word, other))) || identity(name) == identity(part)
 }
 
+/// Whether a word of one name fits a word of the other, as for [`includes`].
+pub fn share_a_word(one: &str, other: &str) -> bool {
+    let other = words(other);
+    words(one).iter().any(|word| other.iter().any(|other| are_spellings(word, other)))
+}
+
 /// The words of a name in lower-case ASCII, sorted: `Müller, Anna-Lena` and `anna lena mueller` have the same key. So have many different
 /// names.
 pub fn name_key(name: &str) -> String {
@@ -146,6 +152,7 @@ mod tests {
                 assert!(!includes(name, row[0]) && !includes(row[0], name), "{name}");
             }
         }
+        assert!(share_a_word("Kai Müller", "Kim Mueller") && !share_a_word("李丽", "李力"));
         assert_eq!([name_key("李丽"), name_key("Michael Novak")], [name_key("李力"), name_key("Michal Novak")], "a search finds both");
     }
 }

@@ -49,6 +49,7 @@ fn names(out: &mut String) {
     let all: String = ('\u{80}'..='\u{ffff}').flat_map(|letter| [letter, ' ']).collect();
     let key = spalla_shared::names::name_key(&all);
     writeln!(out, "letters of names: {}", hex::encode(Sha256::digest(key))).unwrap();
+    writeln!(out, "identity of names: {}", hex::encode(Sha256::digest(spalla_shared::names::identity(&all)))).unwrap();
 }
 
 fn times(out: &mut String) {

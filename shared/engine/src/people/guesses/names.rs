@@ -43,11 +43,6 @@ pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
     one.is_some() && one == other
 }
 
-pub(super) fn share_a_word(one: &str, other: &str) -> bool {
-    let other = words(other);
-    words(one).iter().any(|word| other.contains(word))
-}
-
 /// Each two words of a full name, or its only one. Names with a common pair are alike, whatever their order, titles and middle names.
 pub(super) fn word_pairs(name: &str) -> Vec<String> {
     /// The pairs grow with its square.

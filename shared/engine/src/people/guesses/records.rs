@@ -1,6 +1,6 @@
 //! Finds whose a record of a feed is where no known key proves it: addresses pass to successors, and are cleared for leavers.
 
-use super::names::{has_other_name, is_nameless, share_a_word, word_pairs};
+use super::names::{has_other_name, is_nameless, word_pairs};
 use super::people::{find_same, holds_access};
 use crate::core::findings::Record;
 use crate::people::doubts::label;
@@ -11,6 +11,7 @@ use crate::state::provenance::planning::{Doubt, Fact, Finding};
 use crate::state::provenance::{Source, digest};
 use crate::state::record_keys::RENAMED;
 use spalla_shared::id::PersonId;
+use spalla_shared::names::share_a_word;
 use spalla_shared::resource::Person;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
