@@ -107,7 +107,8 @@ fn mirror(
         }
     }
     let is_personal = |resource: &Resource| matches!(resource, Resource::Person(_) | Resource::Badge(_));
-    let has_only_people = !resources.is_empty() && resources.iter().all(is_personal) && deleted.is_empty() && flows.is_none();
+    let only_ends_copy = resources.is_empty() && upto.is_some();
+    let has_only_people = !only_ends_copy && resources.iter().all(is_personal) && deleted.is_empty() && flows.is_none();
     if !has_only_people || !context.state.rules().mirrors_people_alone() {
         schedule::refresh(context);
         door_control::refresh(context);

@@ -38,7 +38,7 @@ impl Rules {
         self.0 >= 3
     }
 
-    /// A copy of people and badges changes nothing else at a site. Before, it also went through all doors and schedules.
+    /// A copy of people, badges or erasures changes nothing else at a site. Before, it also went through all doors and schedules.
     pub fn mirrors_people_alone(self) -> bool {
         self.0 >= 4
     }
