@@ -1,142 +1,113 @@
-//! Pages and counts of the audit trail.
+//! Pages and counts of the audit trail. The [`Plan`] chooses blocks, and the [`Conditions`] choose among their records.
 
-use super::audit_fields::field;
-use super::decisions::{self, Scan};
-use super::query::{COUNT_MAX, Where, count, page};
-use super::related;
-use super::rows::{AuditFilter, AuditRow, Page, audit_row, page_len};
-use super::schema::signed;
-use rusqlite::types::Value as Sql;
-use rusqlite::{Connection, params, params_from_iter};
+mod brief;
+mod conditions;
+mod plan;
+
+use super::decisions::Estimate;
+use super::query::{COUNT_MAX, page};
+use super::recent::View;
+use super::rows::{AuditFilter, AuditRow, Page, page_len};
+use super::trail::{Block, Direction, Head, Trail};
+use conditions::Conditions;
+use plan::Plan;
 use spalla_shared::id::GroupId;
-use spalla_shared::search_text::folded;
-use spalla_shared::time::Timestamp;
+use std::ops::{Bound, RangeBounds};
 
-pub fn audit(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<Page<AuditRow, u64>> {
-    let (limit, group) = (page_len(filter.limit), filter.group.clone().unwrap_or_else(GroupId::mesh));
-    let order = if filter.after_seq.is_some() { "ASC" } else { "DESC" };
-    let mut seqs: Vec<i64> = Vec::new();
-    for mut scan in scans(connection, &group, filter)? {
-        scan.seqs.start = scan.seqs.start.max(filter.after_seq.map_or(0, |seq| signed(seq).saturating_add(1)));
-        scan.seqs.end = scan.seqs.end.min(filter.before_seq.map_or(i64::MAX, signed));
-        let (table, conditions) = scan.into_parts();
-        let sql = format!("SELECT seq FROM {table} {} ORDER BY seq {order} LIMIT {}", conditions.sql(), limit + 1);
-        for seq in connection.prepare_cached(&sql)?.query_map(params_from_iter(conditions.values), |row| row.get(0))? {
-            seqs.push(seq?);
+type Seqs = (Bound<u64>, Bound<u64>);
+
+struct Query<'a> {
+    trail: Trail<'a>,
+    filter: &'a AuditFilter,
+    plan: Plan<'a>,
+    conditions: Conditions<'a>,
+    /// No record before this one is late enough.
+    first_seq: u64,
+}
+
+impl<'a> Query<'a> {
+    fn new(view: &'a View<'a>, filter: &'a AuditFilter) -> rusqlite::Result<Self> {
+        let group = filter.group.clone().unwrap_or_else(GroupId::mesh);
+        let trail = view.trail(&group);
+        let first_seq = filter.from.map_or(Ok(Some(0)), |from| trail.first_seq_since(from))?.unwrap_or(u64::MAX);
+        let conditions = Conditions::new(view, &group, filter)?;
+        Ok(Self { trail, filter, plan: Plan::new(view.connection, filter, conditions.case.clone()), conditions, first_seq })
+    }
+
+    /// Stops reading when the page is full.
+    fn page(&mut self) -> rusqlite::Result<Page<AuditRow, u64>> {
+        let Self { trail, filter, plan, conditions, first_seq } = self;
+        let limit = page_len(filter.limit);
+        let wanted = limit as usize + 1;
+        let direction = if filter.after_seq.is_some() { Direction::OldestFirst } else { Direction::NewestFirst };
+        let start = filter.after_seq.map_or(0, |seq| seq.saturating_add(1)).max(*first_seq);
+        let seqs: Seqs = (Bound::Included(start), filter.before_seq.map_or(Bound::Unbounded, Bound::Excluded));
+        let mut rows = Vec::new();
+        let is_wanted = |head: &Head| Ok(plan.estimate(head)? != Estimate::Exactly(0));
+        trail.chosen_blocks(seqs, direction, is_wanted, |block| {
+            let found = matching(conditions, &block, seqs)?;
+            let taken = found.len().min(wanted - rows.len());
+            match direction {
+                Direction::OldestFirst => rows.extend(block.rows_of(&found[..taken])),
+                Direction::NewestFirst => rows.extend(block.rows_of(&found[found.len() - taken..]).into_iter().rev()),
+            }
+            Ok(rows.len() < wanted)
+        })?;
+        Ok(page(rows, limit, |row| row.seq))
+    }
+
+    fn count(&mut self) -> rusqlite::Result<usize> {
+        let Self { trail, plan, conditions, first_seq, .. } = self;
+        let total = std::cell::Cell::new(0);
+        let is_unknown = |head: &Head| match plan.estimate(head)? {
+            Estimate::Exactly(count) => {
+                total.set(total.get() + count as usize);
+                // The next block that is read ends the count.
+                Ok(total.get() >= COUNT_MAX)
+            }
+            Estimate::Unknown => Ok(true),
+        };
+        trail.chosen_blocks(*first_seq.., Direction::NewestFirst, is_unknown, |block| {
+            total.set(total.get() + matching(conditions, &block, (Bound::Unbounded, Bound::Unbounded))?.len());
+            Ok(total.get() < COUNT_MAX)
+        })?;
+        Ok(total.get().min(COUNT_MAX))
+    }
+}
+
+/// The numbers of the records that match, ascending.
+fn matching(conditions: &mut Conditions<'_>, block: &Block, seqs: Seqs) -> rusqlite::Result<Vec<u64>> {
+    let mut found = Vec::new();
+    for line in block.lines().filter(|line| seqs.contains(&line.seq)) {
+        if conditions.matches(&line.decode())? {
+            found.push(line.seq);
         }
     }
-    seqs.sort_by_key(|seq| if filter.after_seq.is_some() { *seq } else { -seq });
-    let mut read = connection.prepare_cached(
-        "SELECT grp, seq, log_index, at, actor, action, subject, data, previous, hash FROM audit WHERE grp = ?1 AND seq = ?2",
-    )?;
-    let rows = seqs.iter().take(limit as usize + 1).map(|seq| read.query_row(params![group.as_str(), seq], audit_row));
-    Ok(page(rows.collect::<Result<_, _>>()?, limit, |row| row.seq))
+    Ok(found)
+}
+
+pub fn audit(view: &View, filter: &AuditFilter) -> rusqlite::Result<Page<AuditRow, u64>> {
+    Query::new(view, filter)?.page()
 }
 
 /// Reads the trail only once if the page has all records.
-pub fn audit_and_total(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<(Page<AuditRow, u64>, usize)> {
-    let page = audit(connection, filter)?;
+pub fn audit_and_total(view: &View, filter: &AuditFilter) -> rusqlite::Result<(Page<AuditRow, u64>, usize)> {
+    let mut query = Query::new(view, filter)?;
+    let page = query.page()?;
     let is_whole = page.next.is_none() && filter.before_seq.is_none() && filter.after_seq.is_none();
-    let total = if is_whole { page.rows.len() } else { audit_count(connection, filter)? };
+    let total = if is_whole { page.rows.len() } else { query.count()? };
     Ok((page, total))
 }
 
-/// Whether it has conditions, and no index for them.
+pub fn audit_count(view: &View, filter: &AuditFilter) -> rusqlite::Result<usize> {
+    Query::new(view, filter)?.count()
+}
+
+/// Whether it can have to read many blocks for one page or a total.
 pub fn is_search(filter: &AuditFilter) -> bool {
     let texts = [&filter.actor, &filter.action, &filter.person, &filter.device, &filter.site, &filter.search];
-    let has_index = filter.subject.is_some() || filter.decisions.is_some() || !filter.case.is_empty();
-    !has_index && (texts.into_iter().any(Option::is_some) || !filter.terms.is_empty() || filter.building.is_some())
-}
-
-pub fn audit_count(connection: &Connection, filter: &AuditFilter) -> rusqlite::Result<usize> {
-    let mut total = 0;
-    for scan in scans(connection, &filter.group.clone().unwrap_or_else(GroupId::mesh), filter)? {
-        let (table, mut conditions) = scan.into_parts();
-        let sql = format!("SELECT count(*) FROM (SELECT 1 FROM {table} {} LIMIT ?)", conditions.sql());
-        conditions.values.push(signed((COUNT_MAX - total) as u64).into());
-        total += count(connection, &sql, conditions)?;
-    }
-    Ok(total)
-}
-
-/// Each record that matches is in exactly one of them.
-fn scans(connection: &Connection, group: &GroupId, filter: &AuditFilter) -> rusqlite::Result<Vec<Scan>> {
-    let first_since = |at: Timestamp| related::first_seq_since(connection, group, at).map(|seq| seq.map_or(i64::MAX, signed));
-    let seqs = filter.from.map_or(Ok(0), first_since)?..filter.until.map_or(Ok(i64::MAX), first_since)?;
-    // The planner can take the range of `seq` for the narrower one.
-    let table = if filter.subject.is_some() && filter.case.is_empty() { "audit INDEXED BY audit_by_subject" } else { "audit" };
-    let scan = Scan { table, conditions: audit_conditions(group, filter), seqs };
-    match &filter.decisions {
-        Some(wanted) => decisions::scans(connection, group, filter.subject.as_deref(), wanted, scan),
-        None => Ok(vec![scan]),
-    }
-}
-
-/// All conditions except those for times, pages and decisions.
-fn audit_conditions(group: &GroupId, filter: &AuditFilter) -> Where {
-    let mut conditions = Where::default();
-    conditions.and("grp = ?", Some(group.as_str().to_owned()));
-    conditions.and("actor = ?", filter.actor.clone());
-    if let Some(action) = &filter.action {
-        conditions.text.push("(action = ? OR substr(action, 1, length(?)) = ? OR action IN (SELECT value FROM json_each(?)))");
-        let aliases = serde_json::json!(filter.action_aliases).to_string();
-        conditions.values.extend([action.clone(), format!("{action}."), format!("{action}."), aliases].map(Sql::from));
-    }
-    conditions.and("subject = ?", filter.subject.clone());
-    // Data is JSON text: a whole value starts and ends with a quotation mark.
-    const NAMED: &str = "(subject = ? OR actor = ? OR instr(data, ?) > 0 OR instr(data, ?) > 0)";
-    for (kind, id) in [("user", &filter.person), ("device", &filter.device)] {
-        if let Some(id) = id {
-            let text = |value: &str| json_text(value).into();
-            let values: [Sql; 4] = [id.clone().into(), format!("{kind}:{id}").into(), text(id), text(&format!("{kind}:{id}"))];
-            conditions.text.push(NAMED);
-            conditions.values.extend(values);
-        }
-    }
-    if let Some(site) = &filter.site {
-        // Ids of devices start with their site.
-        let prefix = format!("{site}/");
-        conditions.text.push("(subject = ? OR instr(subject, ?) = 1 OR instr(actor, ?) = 1 OR instr(data, ?) > 0)");
-        conditions.values.extend([site.clone(), prefix.clone(), format!("device:{prefix}"), format!("\"{prefix}")].map(Sql::from));
-    }
-    if let Some(search) = &filter.search {
-        conditions.text.push("instr(folded(actor || ' ' || action || ' ' || subject || ' ' || data), ?) > 0");
-        conditions.values.push(folded(search).into());
-    }
-    for texts in &filter.terms {
-        // `LIMIT 1` makes SQLite build the line once for a record, and not once for each text.
-        const ONE_OF: &str = concat!(
-            "(EXISTS (SELECT 1 \
-             FROM (SELECT folded(actor || ' ' || action || ' ' || subject || ' ' || data) AS line LIMIT 1) AS own \
-             CROSS JOIN json_each(?) AS term WHERE instr(own.line, term.value) > 0) \
-             OR action IN ('work-item.voted', 'work-item.completed') AND EXISTS (SELECT 1 FROM audit AS asked INDEXED BY audit_by_subject \
-             CROSS JOIN json_each(?) AS term WHERE asked.subject = audit.subject AND asked.grp = audit.grp \
-             AND asked.action = 'work-item.created' AND instr(folded(coalesce(",
-            field!("text"),
-            ", '') || ' ' || asked.actor), term.value) > 0))"
-        );
-        conditions.text.push(ONE_OF);
-        let texts: Vec<String> = texts.iter().map(|text| folded(text)).collect();
-        conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(texts).to_string()), 2));
-    }
-    if filter.is_brief {
-        conditions.text.push(related::IS_BRIEF);
-    }
-    if let Some((site, running)) = &filter.building {
-        conditions.text.push(related::AT_BUILDING);
-        conditions.values.extend(std::iter::repeat_n(Sql::from(site.to_string()), 6));
-        conditions.values.extend([serde_json::json!(running).to_string(), site.to_string()].map(Sql::from));
-    }
-    if !filter.case.is_empty() {
-        conditions.text.push(related::IN_CASE);
-        conditions.values.extend(std::iter::repeat_n(Sql::from(serde_json::json!(filter.case).to_string()), 4));
-    }
-    conditions
-}
-
-/// A text as it appears in JSON.
-fn json_text(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
+    let is_narrow = filter.subject.is_some() || filter.decisions.is_some() || !filter.case.is_empty();
+    !is_narrow && (texts.into_iter().any(Option::is_some) || !filter.terms.is_empty() || filter.building.is_some())
 }
 
 #[cfg(test)]

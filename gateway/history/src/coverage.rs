@@ -3,10 +3,9 @@
 use super::deleted::{self, Deleted, Position};
 use super::gap;
 use super::prune::oldest_by_group;
+use super::recent::View;
 use super::retention::Kind;
-use super::schema::{self, unsigned};
 use rangemap::RangeInclusiveSet;
-use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -70,14 +69,14 @@ pub fn describe_missing<'a>(missing: impl IntoIterator<Item = (&'a GroupId, &'a 
     missing.into_iter().map(|(group, missing)| format!("{group}: {missing}")).collect::<Vec<_>>().join("; ")
 }
 
-pub(super) fn all(connection: &Connection) -> rusqlite::Result<Vec<HistoryCoverage>> {
-    let groups = schema::applied(connection)?.into_iter().filter(|(group, _)| !group.as_str().is_empty());
+pub(super) fn all(view: &View) -> rusqlite::Result<Vec<HistoryCoverage>> {
+    let connection = view.connection;
+    let groups = view.applied()?.into_iter().filter(|(group, _)| !group.as_str().is_empty());
     let oldest = [Kind::Traces, Kind::Instances, Kind::Audit].map(|kind| oldest_by_group(connection, kind));
     let [traces, instances, audit] = oldest;
     let (traces, instances, audit) = (traces?, instances?, audit?);
     let coverage = groups.map(|(group, last_index)| {
-        let newest: Option<i64> =
-            connection.prepare_cached("SELECT max(seq) FROM audit WHERE grp = ?1")?.query_row([group.as_str()], |row| row.get(0))?;
+        let newest = view.trail(&group).last()?.map_or(0, |head| head.last_seq);
         let gaps = gap::all(connection, &group)?;
         // A snapshot may have skipped all audit records of a group, with none added since.
         let newest_missing = gaps.iter().filter_map(|gap| gap.audit).map(|(_, to)| to).max().unwrap_or(0);
@@ -95,7 +94,7 @@ pub(super) fn all(connection: &Connection) -> rusqlite::Result<Vec<HistoryCovera
             instances: begins(&instances, deleted.instances),
             audit: begins(&audit, deleted.audit),
         };
-        let last_audit_seq = unsigned(newest.unwrap_or(0)).max(newest_missing).max(deleted.audit.to);
+        let last_audit_seq = newest.max(newest_missing).max(deleted.audit.to);
         Ok(HistoryCoverage { group, last_index, last_audit_seq, missing, deleted })
     });
     coverage.collect()

@@ -1,127 +1,176 @@
-//! Finds decisions at doors in millions of audit records.
-//!
-//! Those of a person, a badge or a door have indexes. Others are read by *origin*: the site of the door, and the group that has decided if
-//! the record is a repetition. Otherwise, a list without the repetitions of the only building would read the whole trail to find nothing.
+//! Decisions at doors among the audit records: which records they are, and how the index of mentions finds and counts them.
 
-use super::audit_fields::field;
-use super::decision_indexes::{OF_BADGES, OF_HOLDERS, happened, is_decision, origin};
-use super::query::Where;
-use super::related::first_seq_since;
-use super::rows::DecisionFilter;
-use super::schema::signed;
-use rusqlite::types::Value as Sql;
-use rusqlite::{Connection, OptionalExtension, params};
-use serde_json::json;
+use crate::mentions::{Key, Lookup};
+use crate::recent::View;
+use crate::rows::DecisionFilter;
+use crate::trail::{Block, Decoded, Direction, Head};
+use rusqlite::Connection;
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::time::Timestamp;
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Takes a group, and a time as text and as a number. The time of a stored or delayed event is not that of its decision.
-const NO_COPY: &str = concat!(
-    concat!("(", field!("decidedBy"), " IS NOT ? OR ", field!("presentedAt"), " < ?"),
-    concat!(" AND coalesce(", field!("reason"), ", '') NOT IN ('historical', 'too-old') OR at < ?)"),
-);
-/// A decision is recorded after it has happened, unless the clock of its site is ahead.
-const CLOCK_LEAD_MAX_MS: i64 = 24 * 60 * 60 * 1000;
-const BY_ROWID: &str = "audit NOT INDEXED";
-const BY_ORIGIN: &str = "audit INDEXED BY audit_by_origin";
+const OPENING_FLOWS: [&str; 2] = ["spalla/open-door:", "spalla/open-for-responders:"];
+const OPENING_NOTES: [&str; 2] = ["opened ", "opening not confirmed: "];
 
-/// One pass over a part of a trail.
-#[derive(Clone)]
-pub struct Scan {
-    pub table: &'static str,
-    pub conditions: Where,
-    /// Apart from the conditions, because SQLite searches with only one bound on each side.
-    pub seqs: Range<i64>,
+pub struct Decision<'a> {
+    record: &'a Decoded<'a>,
+    pub is_granted: bool,
 }
 
-impl Scan {
-    pub fn into_parts(mut self) -> (&'static str, Where) {
-        self.conditions.and("seq >= ?", Some(self.seqs.start).filter(|start| *start > 0));
-        self.conditions.and("seq < ?", Some(self.seqs.end).filter(|end| *end < i64::MAX));
-        (self.table, self.conditions)
+impl<'a> Decision<'a> {
+    /// Includes the notes with which the ready flows end an opening by hand that has, or may have, taken place.
+    pub fn of(record: &'a Decoded<'a>) -> Option<Self> {
+        let begins =
+            |name: &str, starts: [&str; 2]| record.text(name).is_some_and(|text| starts.iter().any(|start| text.starts_with(start)));
+        let is_granted = match &*record.action {
+            "access.granted" | "access.admitted" => true,
+            "access.denied" | "access.refused" => false,
+            "note" if begins("flow", OPENING_FLOWS) && begins("text", OPENING_NOTES) => true,
+            _ => return None,
+        };
+        Some(Self { record, is_granted })
     }
 
-    fn leave_out_copies(&mut self, (group, since): &(GroupId, Timestamp)) {
-        self.conditions.text.push(NO_COPY);
-        self.conditions.values.extend([Sql::from(group.as_str().to_owned()), since.to_rfc3339().into(), since.millis().into()]);
+    pub fn site(&self) -> &'a str {
+        site_of(&self.record.subject)
+    }
+
+    /// The group that has decided, if this record repeats its decision.
+    pub fn decided_by(&self) -> Option<&'a str> {
+        self.record.text("decidedBy")
+    }
+
+    /// Every time that a filter compares.
+    pub fn times(&self) -> [Timestamp; 3] {
+        [self.record.at, happened(self.record), self.record.time("presentedAt").unwrap_or(self.record.at)]
+    }
+
+    /// Whether the trail of `group` has it too, if that begins at `since`. The time of a stored or delayed event is not that of its decision.
+    fn is_copy(&self, (group, since): &(GroupId, Timestamp)) -> bool {
+        let is_delayed = matches!(self.record.text("reason"), Some("historical" | "too-old"));
+        let is_earlier = self.record.at < *since || !is_delayed && self.record.time("presentedAt").is_some_and(|at| at < *since);
+        self.decided_by() == Some(group.as_str()) && !is_earlier
     }
 }
 
-/// Narrows `all`, which has the conditions for `group` and `door`, to the wanted decisions.
-pub fn scans(
-    connection: &Connection,
-    group: &GroupId,
-    door: Option<&str>,
-    filter: &DecisionFilter,
-    mut all: Scan,
-) -> rusqlite::Result<Vec<Scan>> {
-    add_conditions(&mut all.conditions, filter);
-    if let Some(from) = filter.from {
-        let first = first_seq_since(connection, group, Timestamp(from.millis().saturating_sub(CLOCK_LEAD_MAX_MS)))?;
-        all.seqs.start = all.seqs.start.max(first.map_or(i64::MAX, signed));
+/// Empty if the subject is no door.
+pub fn site_of(door: &str) -> &str {
+    door.split_once('/').map_or("", |(site, _)| site)
+}
+
+/// A controller and a repetition tell the time of their event.
+pub fn happened(record: &Decoded<'_>) -> Timestamp {
+    let field = if record.field("at").is_none() && record.field("decidedBy").is_some() { "presentedAt" } else { "at" };
+    record.time(field).unwrap_or(record.at)
+}
+
+impl DecisionFilter {
+    pub(crate) fn matches(&self, record: &Decoded<'_>) -> bool {
+        let Some(decision) = Decision::of(record) else { return false };
+        let of_access = |name: &str| if record.action.starts_with("access.") { record.text(name) } else { None };
+        let is_holder = |holder: &String| {
+            let mut named = [of_access("holder"), of_access("person")].into_iter().flatten();
+            named.any(|named| named == holder || named.strip_prefix("user:") == Some(holder))
+        };
+        let is_badge = |badge: &String| [of_access("badge"), of_access("numberId"), record.text("credentialId")].contains(&Some(badge));
+        let has_number = |ids: &Vec<String>| of_access("numberId").or(of_access("badge")).is_some_and(|own| ids.iter().any(|id| id == own));
+        self.is_granted.is_none_or(|is_granted| is_granted == decision.is_granted)
+            && self.sites.as_ref().is_none_or(|sites| sites.iter().any(|site| site.as_str() == decision.site()))
+            && self.holder.as_ref().is_none_or(is_holder)
+            && self.badge.as_ref().is_none_or(is_badge)
+            && self.number_ids.as_ref().is_none_or(has_number)
+            && self.from.is_none_or(|from| happened(record) >= from)
+            && self.until.is_none_or(|until| happened(record) < until)
+            && self.without_copies.as_ref().is_none_or(|copies| !decision.is_copy(copies))
     }
-    let has_ids = filter.holder.is_some() || filter.badge.is_some() || filter.number_ids.is_some();
-    let site_of_door = door.map(|door| DeviceId::new(door).site());
-    let copied_site = filter.without_copies.as_ref().and_then(|(own, _)| own.site());
-    if has_ids || site_of_door.is_some() && site_of_door != copied_site {
-        let sites = filter.sites.as_ref().map(|sites| json!(sites).to_string());
-        all.conditions.and("substr(subject, 1, instr(subject, '/') - 1) IN (SELECT value FROM json_each(?))", sites);
-        filter.without_copies.iter().for_each(|copies| all.leave_out_copies(copies));
-        return Ok(vec![Scan { table: if has_ids { BY_ROWID } else { all.table }, ..all }]);
+
+    /// A record that matches has a key of each list.
+    pub(crate) fn names(&self) -> Vec<Vec<Key>> {
+        let one = [&self.holder, &self.badge].into_iter().flatten().map(|id| Key::named("user:", id).to_vec());
+        one.chain(self.number_ids.iter().map(|ids| ids.iter().flat_map(|id| Key::named("user:", id)).collect())).collect()
     }
-    let mut scans = Vec::new();
-    for origin in origins(connection, group)? {
-        let (site, decider) = origin.split_once('/').unwrap_or(("", &origin));
-        let is_of_door = site_of_door.as_ref().is_none_or(|own| own.as_str() == site);
-        if !is_of_door || filter.sites.as_ref().is_some_and(|sites| sites.iter().all(|wanted| wanted.as_str() != site)) {
-            continue;
+}
+
+/// What the index says about the records of a block that match a filter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Estimate {
+    Exactly(u64),
+    Unknown,
+}
+
+/// Counts the decisions of a filter in each block, whoever their holder is. A list without the repetitions of the only building thus
+/// finds nothing in the trail of the mesh without reading it.
+pub struct DecisionCounts<'a> {
+    filter: &'a DecisionFilter,
+    all: Lookup<'a>,
+    copies: Lookup<'a>,
+}
+
+impl<'a> DecisionCounts<'a> {
+    pub fn new(connection: &'a Connection, filter: &'a DecisionFilter, door: Option<&str>) -> Self {
+        let places: Vec<String> = match (door, &filter.sites) {
+            (Some(door), Some(sites)) if sites.iter().all(|site| site.as_str() != site_of(door)) => Vec::new(),
+            (Some(door), _) => vec![door.to_owned()],
+            (None, Some(sites)) => sites.iter().map(|site| format!("{site}/")).collect(),
+            (None, None) => vec![String::new()],
+        };
+        let outcomes = filter.is_granted.map_or(vec![true, false], |is_granted| vec![is_granted]);
+        let lookup = |decided_by: Option<&str>| {
+            let keys = places.iter().flat_map(|place| outcomes.iter().map(move |outcome| Key::decisions(place, *outcome, decided_by)));
+            Lookup::new(connection, keys)
+        };
+        Self { filter, all: lookup(None), copies: lookup(filter.without_copies.as_ref().map(|(group, _)| group.as_str())) }
+    }
+
+    pub fn estimate(&mut self, head: &Head) -> rusqlite::Result<Estimate> {
+        let from = self.filter.from.unwrap_or(Timestamp(i64::MIN));
+        let until = self.filter.until.unwrap_or(Timestamp::MAX);
+        if head.max_decided < from || head.min_decided >= until {
+            return Ok(Estimate::Exactly(0));
         }
-        let mut scan = Scan { table: BY_ORIGIN, ..all.clone() };
-        scan.conditions.and(concat!(origin!(), " = ?"), Some(origin.clone()));
-        if let Some(copies) = filter.without_copies.as_ref().filter(|(own, _)| own.as_str() == decider) {
-            scan.seqs.end = scan.seqs.end.min(first_copy_since(connection, group, &origin, copies.1)?);
-            scan.leave_out_copies(copies);
+        let Some(mut count) = self.all.count(head)? else { return Ok(Estimate::Unknown) };
+        if let Some((_, since)) = self.filter.without_copies.as_ref().filter(|(_, since)| head.max_at >= *since) {
+            let copies = self.copies.count(head)?.unwrap_or_default();
+            if copies > 0 && head.min_decided < *since {
+                return Ok(Estimate::Unknown);
+            }
+            count = count.saturating_sub(copies);
         }
-        scans.push(scan);
+        let is_within = from <= head.min_decided && head.max_decided < until;
+        Ok(if is_within || count == 0 { Estimate::Exactly(count) } else { Estimate::Unknown })
     }
-    Ok(scans)
 }
 
-fn add_conditions(conditions: &mut Where, filter: &DecisionFilter) {
-    conditions.text.push(is_decision!());
-    conditions.and("(action NOT IN ('access.denied', 'access.refused')) = ?", filter.is_granted);
-    conditions.and(concat!(happened!(), " >= ?"), filter.from.map(Timestamp::millis));
-    conditions.and(concat!(happened!(), " < ?"), filter.until.map(Timestamp::millis));
-    conditions.and(OF_HOLDERS, filter.holder.as_ref().map(|holder| json!([holder, format!("user:{holder}")]).to_string()));
-    conditions.and(OF_BADGES, filter.badge.as_ref().map(|badge| json!([badge]).to_string()));
-    let numbers = filter.number_ids.as_ref().map(|ids| json!(ids).to_string());
-    conditions.and(OF_BADGES, numbers.clone());
-    conditions.and(concat!("coalesce(", field!("numberId"), ", ", field!("badge"), ") IN (SELECT value FROM json_each(?))"), numbers);
-}
-
-/// Reads one entry of the index for each.
-fn origins(connection: &Connection, group: &GroupId) -> rusqlite::Result<Vec<String>> {
-    let sql = format!("SELECT {0} FROM {BY_ORIGIN} WHERE grp = ?1 AND {0} > ?2 AND {1} ORDER BY 1 LIMIT 1", origin!(), is_decision!());
-    // That of a note whose subject is no door.
-    let (mut next, mut all) = (connection.prepare_cached(&sql)?, vec![String::new()]);
-    while let Some(origin) = next.query_row(params![group.as_str(), all.last()], |row| row.get(0)).optional()? {
-        all.push(origin);
+/// When each of `people` was last admitted at one of `doors`, in RFC 3339.
+pub fn last_admissions(view: &View, doors: &[DeviceId], people: &[String], since: Timestamp) -> rusqlite::Result<Vec<(String, String)>> {
+    let doors: BTreeSet<&str> = doors.iter().map(DeviceId::as_str).collect();
+    let people: BTreeSet<&str> = people.iter().map(String::as_str).collect();
+    let earliest = since.to_rfc3339();
+    let mut last = BTreeMap::<String, String>::new();
+    let mut add = |block: Block| {
+        for record in block.records().filter(|record| record.at >= since && doors.contains(&*record.subject)) {
+            let Some((person, happened)) = admission(&record) else { continue };
+            if people.contains(person) && happened >= last.get(person).unwrap_or(&earliest).as_str() {
+                last.insert(person.to_owned(), happened.to_owned());
+            }
+        }
+        Ok(true)
+    };
+    for trail in view.trails()? {
+        let Some(first) = trail.first_seq_since(since)? else { continue };
+        let mut at_doors = Lookup::new(view, doors.iter().map(|door| Key::decisions(door, true, None)));
+        let mut of_people = Lookup::new(view, people.iter().flat_map(|person| Key::named("user:", person)));
+        let is_wanted = |head: &Head| Ok(at_doors.can_have(head)? && of_people.can_have(head)?);
+        trail.chosen_blocks(first.., Direction::OldestFirst, is_wanted, &mut add)?;
     }
-    Ok(all)
+    Ok(last.into_iter().collect())
 }
 
-/// The first repetition of something that was certainly decided at or after `since`. A site sends them in order, so the later ones were too.
-fn first_copy_since(connection: &Connection, group: &GroupId, origin: &str, since: Timestamp) -> rusqlite::Result<i64> {
-    let Some(first) = first_seq_since(connection, group, since)? else { return Ok(i64::MAX) };
-    let sql = format!(
-        "SELECT seq FROM {BY_ORIGIN} WHERE grp = ?1 AND {} = ?2 AND {} AND seq >= ?3 AND action IN ('access.granted', 'access.admitted') \
-         AND coalesce({}, {}) >= ?4 ORDER BY seq LIMIT 1",
-        origin!(),
-        is_decision!(),
-        field!("presentedAt"),
-        field!("at")
-    );
-    let values = params![group.as_str(), origin, signed(first), since.to_rfc3339()];
-    Ok(connection.prepare_cached(&sql)?.query_row(values, |row| row.get(0)).optional()?.unwrap_or(i64::MAX))
+/// Who has entered, and when.
+fn admission<'a>(record: &'a Decoded<'_>) -> Option<(&'a str, &'a str)> {
+    if !matches!(&*record.action, "access.granted" | "access.admitted") || record.text("direction") == Some("out") {
+        return None;
+    }
+    let named = record.text("holder").or(record.text("person"))?;
+    Some((named.strip_prefix("user:").unwrap_or(named), record.text("at").or(record.text("presentedAt"))?))
 }

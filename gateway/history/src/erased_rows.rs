@@ -7,7 +7,7 @@ use super::erasure::progress::{self, Progress};
 use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
 use super::schema::signed;
 use super::trace_lines;
-use rusqlite::{Connection, Transaction, params};
+use rusqlite::{Transaction, params};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::Actor;
@@ -102,12 +102,6 @@ impl AuditRow {
     pub fn fields(&self) -> &Value {
         erased_by(&self.data).and(self.data.get("data")).unwrap_or(&self.data)
     }
-}
-
-/// Whether the audit trail records that the person with this pseudonym was erased.
-pub fn is_recorded(connection: &Connection, pseudonym: &str) -> rusqlite::Result<bool> {
-    let values = [pseudonym, AuditAction::PersonErased.as_str(), AuditAction::VisitorsExpired.as_str()];
-    connection.prepare_cached("SELECT 1 FROM audit WHERE subject = ?1 AND action IN (?2, ?3) LIMIT 1")?.exists(values)
 }
 
 /// Called by the writer. Returns the number of changed rows.

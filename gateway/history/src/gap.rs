@@ -4,6 +4,7 @@
 use super::deleted::{self, Deleted, Position, Signer};
 use super::retention::Kind;
 use super::schema::{signed, unsigned};
+use super::trail::Trail;
 use rusqlite::{Connection, Transaction, params};
 use serde::{Deserialize, Serialize};
 use spalla_engine::state::audit::AuditChain;
@@ -71,10 +72,8 @@ pub fn all(connection: &Connection, group: &GroupId) -> rusqlite::Result<Vec<Gap
     let deleted_to = deleted::of_group(connection, group)?.audit.to;
     let reported = gaps.into_iter().take(GAPS_MAX).map(|gap| {
         // The missing records start after the newest existing one before the gap's end.
-        let before: Option<i64> = connection
-            .prepare_cached("SELECT max(seq) FROM audit WHERE grp = ?1 AND seq <= ?2")?
-            .query_row(params![group.as_str(), signed(gap.seq)], |row| row.get(0))?;
-        let from = unsigned(before.unwrap_or(0)).max(deleted_to) + 1;
+        let before = Trail::stored(connection, group).newest_seq_up_to(gap.seq)?;
+        let from = before.unwrap_or(0).max(deleted_to) + 1;
         let audit = (from <= gap.seq).then_some((from, gap.seq));
         Ok(Gap { from_index: gap.from, to_index: gap.to, audit, rows_done: gap.rows_done })
     });
@@ -111,12 +110,12 @@ pub fn mark_rows_complete(transaction: &Transaction<'_>, group: &GroupId, from: 
 
 /// Deletes gaps that are filled.
 pub fn delete_filled(transaction: &Transaction<'_>, group: &GroupId) -> rusqlite::Result<()> {
-    transaction.execute(
-        "DELETE FROM gaps WHERE grp = ?1 AND rows_done = 1 AND (seq = 0
-         OR EXISTS (SELECT 1 FROM audit WHERE audit.grp = ?1 AND audit.seq = gaps.seq)
-         OR EXISTS (SELECT 1 FROM deleted WHERE deleted.grp = ?1 AND deleted.audit_to >= gaps.seq))",
-        [group.as_str()],
-    )?;
+    let deleted_to = deleted::of_group(transaction, group)?.audit.to;
+    for gap in overlapping(transaction, group, 0, u64::MAX)?.into_iter().filter(|gap| gap.rows_done) {
+        if gap.seq <= deleted_to || has_audit_record(transaction, group, gap.seq)? {
+            transaction.execute("DELETE FROM gaps WHERE grp = ?1 AND to_index = ?2", params![group.as_str(), signed(gap.to)])?;
+        }
+    }
     Ok(())
 }
 
@@ -149,7 +148,5 @@ pub fn accept_deleted(transaction: &Transaction<'_>, group: &GroupId, deleted: &
 }
 
 fn has_audit_record(connection: &Connection, group: &GroupId, seq: u64) -> rusqlite::Result<bool> {
-    connection
-        .prepare_cached("SELECT EXISTS (SELECT 1 FROM audit WHERE grp = ?1 AND seq = ?2)")?
-        .query_row(params![group.as_str(), signed(seq)], |row| row.get(0))
+    Ok(Trail::stored(connection, group).newest_seq_up_to(seq)? == Some(seq))
 }

@@ -1,7 +1,5 @@
 //! The indexes that are no part of the format: each start creates those that are missing, and replaces those with another definition.
 
-use super::audit_fields::{field, has_field};
-use super::decision_indexes;
 use rusqlite::{Connection, OptionalExtension};
 
 /// The name, and what follows `ON`.
@@ -14,15 +12,8 @@ const OF_INSTANCES: [Index; 3] = [
     ("instances_running", "instances (started_at) WHERE ended_at IS NULL"),
 ];
 
-/// Find the records of a visit or an alarm: those that a flow has made, and those that name its instance or its pass.
-const OF_CASES: [Index; 3] = [
-    ("audit_by_flow", "audit (actor) WHERE instr(actor, 'flow:') = 1"),
-    ("audit_by_instance", concat!("audit (", field!("instance"), ") WHERE ", has_field!("instance"))),
-    ("audit_by_pass", concat!("audit (", field!("credentialId"), ") WHERE ", has_field!("credentialId"))),
-];
-
 pub fn update(connection: &Connection) -> rusqlite::Result<()> {
-    for (name, definition) in OF_INSTANCES.into_iter().chain(OF_CASES).chain(decision_indexes::INDEXES) {
+    for (name, definition) in OF_INSTANCES {
         let wanted = format!("CREATE INDEX {name} ON {definition}");
         let stored = connection.query_row("SELECT sql FROM sqlite_schema WHERE name = ?1", [name], |row| row.get(0)).optional()?;
         if stored.as_ref() != Some(&wanted) {
@@ -41,11 +32,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
         let read = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, rusqlite::types::Value>(0)).unwrap();
-        let schema = || (read("PRAGMA schema_version"), read("SELECT sql FROM sqlite_schema WHERE name = 'audit_by_pass'"));
+        let schema = || (read("PRAGMA schema_version"), read("SELECT sql FROM sqlite_schema WHERE name = 'instances_running'"));
         let before = schema();
         update(&connection).unwrap();
         assert_eq!(schema(), before);
-        connection.execute_batch("DROP INDEX audit_by_pass; CREATE INDEX audit_by_pass ON audit (at)").unwrap();
+        connection.execute_batch("DROP INDEX instances_running; CREATE INDEX instances_running ON instances (id)").unwrap();
         update(&connection).unwrap();
         assert_eq!(schema().1, before.1);
     }

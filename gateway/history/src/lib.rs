@@ -2,21 +2,21 @@
 //!
 //! Derived from the log. The apply thread only encodes the trace lines; a dedicated thread writes everything:
 //! ```text
-//! apply -> append (bounded queue) -> writer thread: records + the index of their entry, one transaction -> history.db <- readers
-//!                                                            backfill of missing history <-- other gateways -----'
+//! apply -> append -> bounded queue -> writer thread: one transaction a minute -> history.db -> readers
+//!             '----> recent entries, until they are committed -----------------------^--------> readers
+//!                                               other gateways -> backfill of gaps --'
 //! ```
 //! Readers never change anything. What has expired is deleted in the background. A full disk costs the oldest history, never a decision; after
 //! any other error the gateway stops, and no record is dropped.
 
 mod archive;
-mod audit_fields;
 mod audit_query;
 mod backfill;
 mod cancellation;
 mod checks;
 mod coverage;
-mod decision_indexes;
 mod decisions;
+mod deflate;
 mod deleted;
 pub mod disk;
 mod erased_rows;
@@ -26,12 +26,14 @@ mod gap;
 mod gap_transfer;
 mod group_copy;
 mod indexes;
+mod mentions;
 mod passage_counts;
 mod period;
 mod prune;
 mod pruner;
 mod query;
 mod reader;
+mod recent;
 mod related;
 mod replay;
 mod retention;
@@ -41,6 +43,7 @@ mod schema;
 mod sizes;
 mod status;
 mod trace_lines;
+mod trail;
 mod verify;
 mod visits;
 mod write_error;
@@ -71,6 +74,7 @@ pub use verify::{Verification, trails_in_file, verify_audit};
 use crate::disk::{ReserveFile, disk_space};
 use parking_lot::Mutex;
 use pruner::Pruner;
+use recent::{Entry, Recent};
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
 use spalla_engine::state::audit::AuditChain;
@@ -89,7 +93,7 @@ pub const FILE_NAME: &str = "history.db";
 /// Entries queued for the writer. When the queue is full, `append` blocks and delays `apply`: the history may lag, but only by a bounded
 /// amount.
 const QUEUE_LEN_MAX: usize = 4096;
-/// How long a query waits for records that are not in the file yet.
+/// How long a caller that needs everything in the file waits for the commit.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);
 /// Disk space that is released when the disk is full: enough for the write-ahead log of a deletion.
 const RESERVE_SIZE: u64 = 8 * 1024 * 1024;
@@ -122,6 +126,7 @@ struct Inner {
     job_tx: SyncSender<Job>,
     gaps_recorded: watch::Receiver<u64>,
     written: watch::Receiver<u64>,
+    recent: Arc<Recent>,
     /// Why the writer stopped, if it has failed.
     failure: Arc<Mutex<Option<String>>>,
     thread: Mutex<Option<std::thread::JoinHandle<()>>>,
@@ -153,7 +158,9 @@ impl History {
         let (job_tx, job_rx) = sync_channel(QUEUE_LEN_MAX);
         let (gaps_recorded_tx, gaps_recorded) = watch::channel(0);
         let (written_tx, written) = watch::channel(0);
-        let reports = Reports { failure: failure.clone(), on_failure, gaps_recorded: gaps_recorded_tx, written: written_tx };
+        let recent = Arc::<Recent>::default();
+        let reports =
+            Reports { failure: failure.clone(), on_failure, gaps_recorded: gaps_recorded_tx, written: written_tx, recent: recent.clone() };
         let writer = Writer::new(connection, applied, job_rx, reports, pruner, path.display().to_string());
         let thread = std::thread::Builder::new()
             .name("history".into())
@@ -162,7 +169,18 @@ impl History {
         let (thread, erasing) = (Mutex::new(Some(thread)), Mutex::new(()));
         let (awaited_searches, fetched_from) = Default::default();
         Ok(Self {
-            inner: Arc::new(Inner { path, job_tx, gaps_recorded, written, failure, thread, erasing, awaited_searches, fetched_from }),
+            inner: Arc::new(Inner {
+                path,
+                job_tx,
+                gaps_recorded,
+                written,
+                recent,
+                failure,
+                thread,
+                erasing,
+                awaited_searches,
+                fetched_from,
+            }),
         })
     }
 
@@ -229,11 +247,11 @@ impl History {
     /// Readers see everything that was appended before their query.
     pub fn reader(&self) -> Reader {
         let job_tx = self.inner.job_tx.clone();
-        Reader::new(self.inner.path.clone(), self.inner.written.clone(), Arc::new(move || settle(&job_tx)))
+        Reader::new(self.inner.path.clone(), self.inner.written.clone(), self.inner.recent.clone(), Arc::new(move || settle(&job_tx)))
     }
 }
 
-/// Waits until everything that was appended before is in the file. A writer that is far behind does not delay queries for long.
+/// Waits until everything that was appended before is in the file. A writer that is far behind does not delay the caller for long.
 fn settle(job_tx: &SyncSender<Job>) {
     let (reply_tx, reply_rx) = sync_channel(1);
     if job_tx.try_send(Job::Settle { reply_tx }).is_ok() {
@@ -244,12 +262,16 @@ fn settle(job_tx: &SyncSender<Job>) {
 impl RecordSink for History {
     fn append(&self, group: &GroupId, index: u64, records: Vec<Record>) {
         // After a failure nothing is accepted. No records are lost: `flush` fails too, so the log is not purged.
-        let _ = self.inner.job_tx.send(Job::append(group, index, records));
+        let entry = Arc::new(Entry::new(group, index, records));
+        self.inner.recent.push(entry.clone());
+        let _ = self.inner.job_tx.send(Job::Append(entry));
     }
 
     fn snapshot_installed(&self, group: &GroupId, index: u64, audit: &AuditChain, switch_point: Option<SwitchPoint>) {
         // After a failure, the gap is recorded at the next start, when the snapshot is loaded.
         let _ = self.inner.job_tx.send(Job::SnapshotInstalled { group: group.clone(), index, audit: audit.clone(), switch_point });
+        // Readers must see the gap before the entries after it.
+        settle(&self.inner.job_tx);
     }
 
     fn flush(&self, group: &GroupId, index: u64) -> Result<(), String> {

@@ -1,10 +1,12 @@
 //! Counts the decisions at doors in the audit trail of the mesh, which has those of all buildings.
 
-use super::audit_fields::field;
-use super::decision_indexes::happened;
-use rusqlite::Connection;
-use spalla_shared::id::SiteId;
+use super::decisions::{happened, site_of};
+use super::mentions::Key;
+use super::recent::View;
+use spalla_shared::audit::{PASSAGE_FIELD, is_passage};
+use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;
+use std::collections::BTreeMap;
 
 /// Every time zone begins its hours at a multiple of this.
 pub const QUARTER_MS: i64 = 15 * 60 * 1000;
@@ -21,24 +23,26 @@ pub struct PassageCount {
 }
 
 /// Those that were recorded from the quarter `from` on.
-pub(super) fn since(connection: &Connection, from: i64) -> rusqlite::Result<Vec<PassageCount>> {
-    // `+` keeps the planner from indexes that would read all history.
-    const SQL: &str = concat!(
-        "SELECT substr(subject, 1, instr(subject, '/') - 1), action IN ('access.granted', 'access.admitted'), at / ?2, ",
-        happened!(),
-        " / ?2, count(*) FROM audit WHERE at BETWEEN ?1 AND ?3 AND +grp = 'mesh' \
-         AND +action IN ('access.granted', 'access.admitted', 'access.denied', 'access.refused') GROUP BY 1, 2, 3, 4"
-    );
-    let count = |row: &rusqlite::Row| {
-        Ok(PassageCount {
-            site: SiteId::new(row.get::<_, String>(0)?),
-            is_granted: row.get(1)?,
-            recorded: row.get(2)?,
-            happened: row.get(3)?,
-            count: usize::try_from(row.get::<_, i64>(4)?).unwrap_or_default(),
-        })
-    };
-    connection.prepare_cached(SQL)?.query_map([from * QUARTER_MS, QUARTER_MS, i64::MAX], count)?.collect()
+pub(super) fn since(view: &View, from: i64) -> rusqlite::Result<Vec<PassageCount>> {
+    let trail = view.trail(&GroupId::mesh());
+    let start = Timestamp(from * QUARTER_MS);
+    let Some(first) = trail.first_seq_since(start)? else { return Ok(Vec::new()) };
+    let mut counts = BTreeMap::<_, usize>::new();
+    trail.each_mentioning(first.., [Key::action("access")], |record| {
+        if record.at < start || !record.action.starts_with("access.") {
+            return Ok(());
+        }
+        let is_granted = is_passage(&record.action, record.text(PASSAGE_FIELD));
+        if is_granted || matches!(&*record.action, "access.denied" | "access.refused") {
+            let quarters = [record.at, happened(record)].map(|time| time.millis() / QUARTER_MS);
+            *counts.entry((SiteId::new(site_of(&record.subject)), is_granted, quarters)).or_default() += 1;
+        }
+        Ok(())
+    })?;
+    let counts = counts.into_iter();
+    Ok(counts
+        .map(|((site, is_granted, [recorded, happened]), count)| PassageCount { site, is_granted, recorded, happened, count })
+        .collect())
 }
 
 impl PassageCount {

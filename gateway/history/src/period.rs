@@ -1,45 +1,32 @@
 //! Reads the audit records of a period, and later only those that were added to it.
 
-use super::audit_fields::field;
-use super::rows::{AuditRow, audit_row};
-use rusqlite::{Connection, params};
+use super::mentions::{Key, Lookup};
+use super::recent::View;
+use super::rows::AuditRow;
+use super::trail::{Decoded, Direction, Head};
+use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
-
-/// The records from `?1` until `?2` with the actions in `?3`. `+` keeps the planner from an index that `$source` does not ask for.
-macro_rules! records {
-    ($source:literal) => {
-        concat!(
-            "SELECT grp, seq, log_index, at, actor, action, subject, data, '', '' FROM audit ",
-            $source,
-            " AND action IN (SELECT value FROM json_each(?3)) AND (instr(action, 'event.') != 1 OR ",
-            field!("type"),
-            " IN (SELECT value FROM json_each(?3)))"
-        )
-    };
-}
 
 /// How far a period was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeriodMark {
     /// The number of the newest record of each group.
-    newest: BTreeMap<String, i64>,
+    newest: BTreeMap<GroupId, u64>,
     /// Differs after retention, an erasure or a backfill has changed earlier records.
     revision: String,
 }
 
 impl PeriodMark {
-    pub(super) fn now(connection: &Connection, from: Timestamp) -> rusqlite::Result<Self> {
-        const NEWEST: &str = "WITH RECURSIVE trails(name) AS (SELECT min(grp) FROM audit UNION ALL \
-             SELECT (SELECT min(grp) FROM audit WHERE grp > name) FROM trails WHERE name IS NOT NULL) \
-             SELECT name, (SELECT max(seq) FROM audit WHERE grp = name) FROM trails WHERE name IS NOT NULL";
+    pub(super) fn now(view: &View, from: Timestamp) -> rusqlite::Result<Self> {
         const REVISION: &str = "SELECT (SELECT total(audit_to) FROM deleted WHERE audit_at >= ?1) || ' ' || \
              (SELECT count(*) || ' ' || total(grp LIKE '% reopened') FROM erasures) || ' ' ||
              (SELECT count(*) || ' ' || total(seq) FROM gaps)";
-        let mut statement = connection.prepare_cached(NEWEST)?;
-        let rows = statement.query_map([], |row| Ok((row.get::<_, String>(0)?, row.get::<_, i64>(1)?)))?;
-        let newest = rows.collect::<rusqlite::Result<BTreeMap<String, i64>>>()?;
-        let revision = connection.prepare_cached(REVISION)?.query_row([from.millis()], |row| row.get::<_, String>(0))?;
+        let mut newest = BTreeMap::new();
+        for trail in view.trails()? {
+            newest.insert(trail.group.clone(), trail.last()?.map_or(0, |head| head.last_seq));
+        }
+        let revision = view.prepare_cached(REVISION)?.query_row([from.millis()], |row| row.get::<_, String>(0))?;
         Ok(Self { newest, revision })
     }
 
@@ -51,32 +38,28 @@ impl PeriodMark {
     }
 }
 
-/// Passes each record of all groups in the period that has one of `actions` to `visit`: oldest first, or only those after a mark, group by
-/// group. For events, `actions` also lists their types.
+/// Passes each record in the period that has one of `actions` to `visit`, group by group, and without its hashes. For events, `actions` also
+/// lists their types.
 pub(super) fn each(
-    connection: &Connection,
+    view: &View,
     (from, until): (Timestamp, Timestamp),
     actions: &[&str],
     after: Option<&PeriodMark>,
     mut visit: impl FnMut(AuditRow),
 ) -> rusqlite::Result<()> {
-    const ALL: &str = concat!(records!("INDEXED BY audit_by_at WHERE at >= ?1 AND at < ?2"), " ORDER BY at");
-    const ADDED: &str = concat!(records!("WHERE grp = ?4 AND seq > ?5 AND +at >= ?1 AND +at < ?2"), " ORDER BY seq");
-    let (from, until, actions) = (from.millis(), until.millis(), serde_json::json!(actions).to_string());
-    let Some(after) = after else {
-        let mut statement = connection.prepare_cached(ALL)?;
-        let mut rows = statement.query(params![from, until, actions])?;
-        while let Some(row) = rows.next()? {
-            visit(audit_row(row)?);
-        }
-        return Ok(());
+    let is_wanted = |record: &Decoded<'_>| {
+        let has_type = || record.text("type").is_some_and(|kind| actions.contains(&kind));
+        (from..until).contains(&record.at) && actions.contains(&&*record.action) && (!record.action.starts_with("event.") || has_type())
     };
-    let mut statement = connection.prepare_cached(ADDED)?;
-    for (group, seq) in &after.newest {
-        let mut rows = statement.query(params![from, until, actions, group, seq])?;
-        while let Some(row) = rows.next()? {
-            visit(audit_row(row)?);
-        }
+    for trail in view.trails()? {
+        let Some(first) = trail.first_seq_since(from)? else { continue };
+        let first = first.max(after.and_then(|mark| mark.newest.get(&trail.group)).map_or(0, |seq| seq + 1));
+        let mut lookup = Lookup::new(view, actions.iter().map(|action| Key::action(action)));
+        let can_have = |head: &Head| Ok(head.min_at < until && head.max_at >= from && lookup.can_have(head)?);
+        trail.chosen_blocks(first.., Direction::OldestFirst, can_have, |block| {
+            block.records().filter(|record| record.seq >= first && is_wanted(record)).for_each(|record| visit(record.to_row(&trail.group)));
+            Ok(true)
+        })?;
     }
     Ok(())
 }

@@ -1,19 +1,19 @@
 //! Queries the history file, on read-only connections and off the async threads.
 
-use super::audit_fields::field;
 use super::audit_query::{audit, audit_and_total, audit_count, is_search};
 use super::cancellation::cancellable;
 use super::coverage::{self, HistoryCoverage};
 use super::gap::{self, Gap};
 use super::period::{self, PeriodMark};
 use super::query::{COUNT_MAX, Where, count, page};
-use super::related::{self, RecordRelations};
+use super::recent::{Recent, View};
+use super::related::{RecordRelations, Relations};
 use super::rows::{
     AuditFilter, AuditRow, GapPage, INSTANCE_COLUMNS, InstanceFilter, InstanceRow, Page, TaskRow, find_instance, instance_row, page_len,
 };
 use super::schema::{self, signed, unsigned};
 use super::verify::{self, Verification};
-use super::{Deleted, HistoryError, HistoryStatus, PolicyReplay, Retention, deleted, gap_transfer, replay, status, trace_lines};
+use super::{Deleted, HistoryError, HistoryStatus, PolicyReplay, Retention, decisions, deleted, gap_transfer, replay, status, trace_lines};
 use parking_lot::Mutex;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::types::Value as Sql;
@@ -35,7 +35,7 @@ const AUDIT_PAGE_LEN_MAX: usize = 256 * 1024;
 /// Database pages copied in one step.
 const PAGES_AT_ONCE: i32 = 1_000;
 
-/// Waits until what was appended before is in the file, so that people see what they have just done. Called before each query.
+/// Waits until what was appended before is in the file.
 pub type Settle = Arc<dyn Fn() + Send + Sync>;
 
 #[derive(Clone)]
@@ -62,6 +62,7 @@ struct Inner {
     permits: [Arc<Semaphore>; 2],
     idle: Mutex<Vec<Connection>>,
     written: watch::Receiver<u64>,
+    recent: Arc<Recent>,
     settle: Settle,
 }
 
@@ -81,9 +82,9 @@ impl Reader {
 
 impl Reader {
     /// `written` changes whenever there may be new records.
-    pub fn new(path: PathBuf, written: watch::Receiver<u64>, settle: Settle) -> Self {
+    pub fn new(path: PathBuf, written: watch::Receiver<u64>, recent: Arc<Recent>, settle: Settle) -> Self {
         let (permits, idle) = (std::array::from_fn(|_| Arc::new(Semaphore::new(CONNECTIONS_MAX))), Mutex::new(Vec::new()));
-        Self { inner: Arc::new(Inner { path, permits, idle, written, settle }) }
+        Self { inner: Arc::new(Inner { path, permits, idle, written, recent, settle }) }
     }
 
     /// Changes whenever there may be new records.
@@ -93,27 +94,27 @@ impl Reader {
 
     /// A page of the audit trail. The cursor is a `seq` for `before_seq`, or for `after_seq` if the filter uses that.
     pub async fn audit(&self, filter: AuditFilter) -> Result<Page<AuditRow, u64>, HistoryError> {
-        self.query_in(Lane::of(&filter), move |connection| audit(connection, &filter)).await
+        self.query_in(Lane::of(&filter), move |view| audit(view, &filter)).await
     }
 
     /// The same, with the number of records on all pages together, at most [`COUNT_MAX`].
     pub async fn audit_and_total(&self, filter: AuditFilter) -> Result<(Page<AuditRow, u64>, usize), HistoryError> {
-        self.query_in(Lane::of(&filter), move |connection| audit_and_total(connection, &filter)).await
+        self.query_in(Lane::of(&filter), move |view| audit_and_total(view, &filter)).await
     }
 
     /// The first page for each filter, in one query.
     pub async fn audit_each(&self, filters: Vec<AuditFilter>) -> Result<Vec<Vec<AuditRow>>, HistoryError> {
-        self.query(move |connection| filters.iter().map(|filter| audit(connection, filter).map(|page| page.rows)).collect()).await
+        self.query(move |view| filters.iter().map(|filter| audit(view, filter).map(|page| page.rows)).collect()).await
     }
 
     /// For each of these records of a group, what it belongs to.
     pub async fn relations(&self, group: GroupId, seqs: Vec<u64>) -> Result<Vec<RecordRelations>, HistoryError> {
-        self.query(move |connection| seqs.iter().map(|seq| related::relations(connection, &group, *seq)).collect()).await
+        self.query(move |view| Relations::new(view, &group).of_records(&seqs)).await
     }
 
     /// The number of the first record of the group at or after this time.
     pub async fn first_seq_since(&self, group: GroupId, at: Timestamp) -> Result<Option<u64>, HistoryError> {
-        self.query(move |connection| related::first_seq_since(connection, &group, at)).await
+        self.query(move |view| view.trail(&group).first_seq_since(at)).await
     }
 
     /// Adds each record of all groups in the period (its end is exclusive) to `empty`, without its hashes. `actions` selects the records,
@@ -127,13 +128,13 @@ impl Reader {
         empty: T,
         add: fn(&mut T, AuditRow),
     ) -> Result<(PeriodMark, T), HistoryError> {
-        self.query_in(Lane::Long, move |connection| {
-            let mark = PeriodMark::now(connection, times.0)?;
+        self.query_in(Lane::Long, move |view| {
+            let mark = PeriodMark::now(view, times.0)?;
             let (after, mut sum) = match earlier {
                 Some((before, sum)) if mark.continues(&before) => (Some(before), sum),
                 _ => (None, empty),
             };
-            period::each(connection, times, actions, after.as_ref(), |row| add(&mut sum, row))?;
+            period::each(view, times, actions, after.as_ref(), |row| add(&mut sum, row))?;
             Ok((mark, sum))
         })
         .await
@@ -146,21 +147,21 @@ impl Reader {
         people: Vec<String>,
         since: Timestamp,
     ) -> Result<Vec<(String, String)>, HistoryError> {
-        self.query_in(Lane::Long, move |connection| last_admissions(connection, &doors, &people, since)).await
+        self.query_in(Lane::Long, move |view| decisions::last_admissions(view, &doors, &people, since)).await
     }
 
     /// The number of records that match `filter` on all pages together, at most [`COUNT_MAX`].
     pub async fn audit_count(&self, filter: AuditFilter) -> Result<usize, HistoryError> {
-        self.query_in(Lane::of(&filter), move |connection| audit_count(connection, &filter)).await
+        self.query_in(Lane::of(&filter), move |view| audit_count(view, &filter)).await
     }
 
     /// The decisions at doors that were recorded from a quarter of an hour on, counted since 1970.
     pub async fn passage_counts(&self, from: i64) -> Result<Vec<super::PassageCount>, HistoryError> {
-        self.query(move |connection| super::passage_counts::since(connection, from)).await
+        self.query(move |view| super::passage_counts::since(view, from)).await
     }
 
     pub async fn instances(&self, filter: InstanceFilter) -> Result<Page<InstanceRow, (Timestamp, InstanceId)>, HistoryError> {
-        self.query(move |connection| instances(connection, &filter)).await
+        self.query_committed(move |connection| instances(connection, &filter)).await
     }
 
     /// The same, with the number of instances on all pages together, at most [`COUNT_MAX`].
@@ -168,13 +169,13 @@ impl Reader {
         &self,
         filter: InstanceFilter,
     ) -> Result<(Page<InstanceRow, (Timestamp, InstanceId)>, usize), HistoryError> {
-        self.query(move |connection| Ok((instances(connection, &filter)?, instance_count(connection, &filter)?))).await
+        self.query_committed(move |connection| Ok((instances(connection, &filter)?, instance_count(connection, &filter)?))).await
     }
 
     /// Instances that ended after a log entry, in the order of their end.
     pub async fn ended_after(&self, group: GroupId, index: u64, limit: u32) -> Result<Vec<InstanceRow>, HistoryError> {
         let sql = format!("SELECT {INSTANCE_COLUMNS} FROM instances WHERE grp = ?1 AND ended_index > ?2 ORDER BY ended_index, id LIMIT ?3");
-        self.query(move |connection| {
+        self.query_committed(move |connection| {
             let values = rusqlite::params![group.as_str(), signed(index), limit];
             connection.prepare_cached(&sql)?.query_map(values, instance_row)?.collect()
         })
@@ -182,12 +183,12 @@ impl Reader {
     }
 
     pub async fn instance(&self, id: InstanceId) -> Result<Option<InstanceRow>, HistoryError> {
-        self.query(move |connection| find_instance(connection, &id)).await
+        self.query_committed(move |connection| find_instance(connection, &id)).await
     }
 
     /// The trace of an instance, oldest first, after `after` = (index, ordinal).
     pub async fn trace(&self, id: InstanceId, after: Option<(u64, u32)>, limit: u32) -> Result<Page<TaskRow, (u64, u32)>, HistoryError> {
-        self.query(move |connection| trace(connection, &id, after, page_len(limit))).await
+        self.query_committed(move |connection| trace(connection, &id, after, page_len(limit))).await
     }
 
     /// Verifies the whole audit trail of a group. Reads every record, which takes minutes for years of history.
@@ -196,7 +197,7 @@ impl Reader {
     }
 
     pub(super) async fn verify_with_progress(&self, group: GroupId, percent: Arc<AtomicU8>) -> Result<Verification, HistoryError> {
-        self.query_in(Lane::Long, move |connection| verify::verify(connection, &group, &percent)).await
+        self.query_in(Lane::Long, move |view| verify::verify(view, &group, &percent)).await
     }
 
     /// What the history contains. `retention` tells what of it has expired.
@@ -245,27 +246,42 @@ impl Reader {
         to: u64,
         after: (u64, u32),
     ) -> Result<Option<GapPage>, HistoryError> {
-        self.query(move |connection| gap_transfer::export_page(connection, &group, (from, to), after)).await
+        self.query_committed(move |connection| gap_transfer::export_page(connection, &group, (from, to), after)).await
     }
 
     /// How often each policy denied something after `since`, in all groups of this gateway: (policy, decision, count).
     pub async fn policy_decisions(&self, since: Timestamp) -> Result<Vec<(String, String, u64)>, HistoryError> {
-        self.query_in(Lane::Long, move |connection| replay::decisions(connection, since)).await
+        self.query_in(Lane::Long, move |view| replay::decisions(view, since)).await
     }
 
     /// What `policies` would have denied after `since`, in the groups of `states`.
     pub async fn replay_policies(&self, states: Vec<State>, policies: Vec<Policy>, since: Timestamp) -> Result<PolicyReplay, HistoryError> {
+        self.commit().await?;
         self.query_in(Lane::Long, move |connection| replay::replay(connection, &states, &policies, since)).await
     }
 
     /// Index of the newest log entry of `group` whose records can be read here.
     pub async fn last_index(&self, group: GroupId) -> Result<u64, HistoryError> {
-        self.query(move |connection| schema::last_index(connection, &group)).await
+        self.query(move |view| Ok(view.applied()?.get(&group).copied().unwrap_or_default())).await
     }
 
-    async fn query<T: Send + 'static>(
+    async fn commit(&self) -> Result<(), HistoryError> {
+        let settle = self.inner.settle.clone();
+        tokio::task::spawn_blocking(move || settle()).await.map_err(|error| HistoryError::Stopped(error.to_string()))
+    }
+
+    /// For the rare queries that read only the file. The commit costs a write to the disk.
+    pub(crate) async fn query_committed<T: Send + 'static>(
         &self,
-        query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+        query: impl FnOnce(&View) -> rusqlite::Result<T> + Send + 'static,
+    ) -> Result<T, HistoryError> {
+        self.commit().await?;
+        self.query(query).await
+    }
+
+    pub(crate) async fn query<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&View) -> rusqlite::Result<T> + Send + 'static,
     ) -> Result<T, HistoryError> {
         self.query_in(Lane::Quick, query).await
     }
@@ -273,7 +289,7 @@ impl Reader {
     async fn query_in<T: Send + 'static>(
         &self,
         lane: Lane,
-        query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+        query: impl FnOnce(&View) -> rusqlite::Result<T> + Send + 'static,
     ) -> Result<T, HistoryError> {
         let inner = self.inner.clone();
         let permit = self.inner.permits[lane as usize].clone().acquire_owned().await.map_err(|_| HistoryError::Stopped("closed".into()))?;
@@ -281,7 +297,7 @@ impl Reader {
         let task = tokio::task::spawn_blocking(move || {
             // Until the thread is free, also if the caller has gone.
             let _permit = permit;
-            (inner.settle)();
+            let recent = inner.recent.entries();
             let idle = inner.idle.lock().pop();
             let connection = match idle {
                 Some(connection) => connection,
@@ -289,7 +305,7 @@ impl Reader {
             };
             // One transaction, so that all reads of a query see the same data.
             let transaction = running.start(&connection).and_then(|()| connection.unchecked_transaction());
-            let result = transaction.and_then(|transaction| query(&transaction));
+            let result = transaction.and_then(|transaction| query(&View::new(&transaction, recent)?));
             let rows = result.map_err(|error| HistoryError::File { path: inner.path.clone(), error })?;
             // A cancellation can interrupt the end of the transaction. The next query could then not begin its own.
             let mut idle = inner.idle.lock();
@@ -307,7 +323,8 @@ impl Reader {
 pub fn read_audit(path: &Path, filter: &AuditFilter) -> Result<Page<AuditRow, u64>, HistoryError> {
     let connection = schema::open_for_reading(path)?;
     let file = |error| HistoryError::File { path: path.into(), error };
-    let found = audit(&connection, filter).map_err(file)?;
+    let transaction = connection.unchecked_transaction().map_err(file)?;
+    let found = audit(&View::stored(&transaction), filter).map_err(file)?;
     let group = filter.group.clone().unwrap_or_else(GroupId::mesh);
     let available = verify::groups(&connection).map_err(file)?;
     if !available.iter().any(|name| name == group.as_str()) {
@@ -363,32 +380,6 @@ impl SnapshotReader {
         target.close().map_err(|(_, error)| error_text(error))?;
         if has_erasures { std::fs::rename(rewritten, path).map_err(|error| error.to_string()) } else { Ok(()) }
     }
-}
-
-fn last_admissions(
-    connection: &Connection,
-    doors: &[DeviceId],
-    people: &[String],
-    since: Timestamp,
-) -> rusqlite::Result<Vec<(String, String)>> {
-    const SQL: &str = concat!(
-        "SELECT iif(instr(named, 'user:') = 1, substr(named, 6), named) AS person, max(happened) FROM (",
-        concat!("SELECT coalesce(", field!("holder"), ", ", field!("person"), ") AS named, "),
-        concat!("coalesce(", field!("at"), ", ", field!("presentedAt"), ") AS happened "),
-        "FROM json_each(?2) AS trail CROSS JOIN audit INDEXED BY audit_by_subject ",
-        "WHERE subject IN (SELECT value FROM json_each(?1)) AND grp = trail.key AND seq >= trail.value ",
-        concat!("AND action IN ('access.granted', 'access.admitted') AND ", field!("direction"), " IS NOT 'out') "),
-        "WHERE person IN (SELECT value FROM json_each(?3)) AND happened >= ?4 GROUP BY person",
-    );
-    let (doors, people) = (serde_json::json!(doors).to_string(), serde_json::json!(people).to_string());
-    let mut first_seqs = serde_json::json!({});
-    for group in verify::groups(connection)? {
-        first_seqs[&group] = related::first_seq_since(connection, &GroupId::new(&group), since)?.into();
-    }
-    let mut statement = connection.prepare_cached(SQL)?;
-    statement
-        .query_map(rusqlite::params![doors, first_seqs.to_string(), people, since.to_rfc3339()], |row| Ok((row.get(0)?, row.get(1)?)))?
-        .collect()
 }
 
 fn instances(connection: &Connection, filter: &InstanceFilter) -> rusqlite::Result<Page<InstanceRow, (Timestamp, InstanceId)>> {

@@ -1,86 +1,17 @@
 //! What connects audit records: the run of a flow that they belong to, the question that they answer, and their building.
 
-use super::audit_fields::{field, field_in_ids};
-use super::rows::find_instance;
-use super::schema::{signed, unsigned};
-use rusqlite::{Connection, OptionalExtension, params};
+use crate::mentions::{Key, Lookup};
+use crate::recent::View;
+use crate::rows::{InstanceRow, find_instance};
+use crate::trail::{Block, Decoded, Direction, Trail};
 use spalla_shared::id::{GroupId, InstanceId, SiteId};
-use spalla_shared::time::Timestamp;
+use std::collections::{BTreeSet, HashMap};
 
-/// A field of the record that has created the work item of a row of `audit`.
-macro_rules! of_question {
-    ($name:literal) => {
-        concat!(
-            concat!("(SELECT ", field!($name), " FROM audit AS asked INDEXED BY audit_by_subject "),
-            "WHERE asked.subject = audit.subject AND asked.grp = audit.grp AND asked.action = 'work-item.created')",
-        )
-    };
-}
-
-/// The id of the instance that a row of `audit` belongs to, or null. An answer belongs to that of its question.
-macro_rules! instance_of_record {
-    () => {
-        concat!(
-            "CASE WHEN instr(audit.action, 'instance.') = 1 OR instr(audit.action, 'operator.') = 1 THEN substr(audit.subject, 1, \
-             instr(audit.subject || ' ', ' ') - 1) WHEN instr(audit.actor, 'flow:') = 1 THEN substr(audit.actor, 6) ",
-            concat!("WHEN instr(audit.action, 'work-item.') = 1 THEN ", of_question!("instance"), " ELSE ", field!("instance"), " END"),
-        )
-    };
-}
-
-/// The instance that the event of a row has started: its record follows in the same log entry. Of several, that of an alarm.
-macro_rules! instance_of_event {
-    () => {
-        "CASE WHEN audit.action IN ('event.received', 'event.late', 'door.forced', 'door.held', 'device.lost') THEN \
-         (SELECT later.subject FROM audit AS later WHERE later.grp = audit.grp AND later.seq BETWEEN audit.seq + 1 AND audit.seq + 32 \
-         AND later.log_index = audit.log_index AND later.action = 'instance.started' \
-         ORDER BY instr(later.data, '/alarm:') = 0, later.seq LIMIT 1) END"
-    };
-}
-
-/// Takes the site six times, its running instances as JSON, and the site again.
-pub(super) const AT_BUILDING: &str = concat!(
-    "(subject = ? OR instr(subject, ? || '/') = 1 OR instr(subject, '/sites/' || ? || '/') = 1 OR instr(actor, 'device:' || ? || '/') = 1 OR ",
-    field!("site"),
-    " = ? OR instr(data, '\"' || ? || '/') > 0 OR EXISTS (SELECT 1 FROM (SELECT ",
-    instance_of_record!(),
-    " AS id) AS own WHERE own.id IN (SELECT value FROM json_each(?)) OR (SELECT site FROM instances WHERE instances.id = own.id) = ?))"
-);
-
-/// Takes the ids of a case four times, as JSON. The first half finds candidates with indexes, and repeats their expressions exactly.
-pub(super) const IN_CASE: &str = concat!(
-    "seq IN (WITH ids AS (SELECT value AS id FROM json_each(?)), named AS MATERIALIZED ( \
-     SELECT grp, seq, action, subject FROM ids CROSS JOIN audit WHERE subject >= id AND subject < id || '!' \
-     UNION ALL SELECT grp, seq, action, subject FROM audit WHERE instr(actor, 'flow:') = 1 AND actor IN (SELECT 'flow:' || id FROM ids) ",
-    concat!("UNION ALL SELECT grp, seq, action, subject FROM audit WHERE ", field_in_ids!("instance")),
-    concat!(" UNION ALL SELECT grp, seq, action, subject FROM audit WHERE ", field_in_ids!("credentialId"), ") "),
-    "SELECT seq FROM named \
-     UNION ALL SELECT answer.seq FROM named CROSS JOIN audit AS answer INDEXED BY audit_by_subject \
-     WHERE named.action = 'work-item.created' AND answer.subject = named.subject \
-     UNION ALL SELECT cause.seq FROM named CROSS JOIN audit AS cause \
-     WHERE named.action = 'instance.started' AND cause.grp = named.grp AND cause.seq BETWEEN named.seq - 32 AND named.seq) \
-     AND (subject IN (SELECT value FROM json_each(?)) OR ",
-    field!("credentialId"),
-    " IN (SELECT value FROM json_each(?)) OR coalesce(",
-    instance_of_record!(),
-    ", ",
-    instance_of_event!(),
-    ") IN (SELECT value FROM json_each(?)))"
-);
-
-/// Leaves out the steps between what people and doors decide, and copies of declarations. An approval is also recorded as a vote, and
-/// events that are no alarm as the decision or step that follows from them.
-pub(super) const IS_BRIEF: &str = concat!(
-    "(actor != 'group:mesh' AND action NOT IN ('effect.done', 'effect.withdrawn', 'instance.completed', \
-     'work-item.link-created', 'work-item.withdrawn', 'resource.allocated', 'resource.released', 'access.revoked', 'credential.issued', \
-     'visit.message-sent', 'visit.ended', 'semantics.enabled', 'signing-key.added', 'device.restored') \
-     AND NOT (action = 'instance.started' AND instr(actor, 'user:') != 1 AND instr(actor, 'cloud:') != 1) ",
-    concat!("AND NOT (action = 'work-item.completed' AND ", field!("choice"), " IS NOT NULL) "),
-    concat!("AND NOT (action IN ('event.received', 'event.late') AND ", field!("type")),
-    " NOT IN ('spalla.device.forced', 'spalla.device.held', \
-     'spalla.device.tampered', 'spalla.device.jammed', 'spalla.device.fire-suspected', 'spalla.device.fire-confirmed', \
-     'spalla.device.panic', 'spalla.device.burglary', 'spalla.device.medical', 'spalla.device.hazard', 'spalla.device.power-fault')))"
-);
+const QUESTION: &str = "work-item.created";
+/// The record of an instance follows that of the event that has started it by at most this many.
+const CAUSE_DISTANCE_MAX: u64 = 32;
+/// A search through a whole trail forgets what it has looked up when it has this many answers.
+const KNOWN_MAX: usize = 4_096;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RecordRelations {
@@ -94,76 +25,185 @@ pub struct RecordRelations {
     pub question: Option<String>,
 }
 
-pub(super) fn relations(connection: &Connection, group: &GroupId, seq: u64) -> rusqlite::Result<RecordRelations> {
-    const SQL: &str = concat!(
-        "SELECT CAST(coalesce(",
-        instance_of_record!(),
-        ", ",
-        instance_of_event!(),
-        ") AS TEXT), CASE WHEN instr(action, 'work-item.') = 1 THEN ",
-        of_question!("text"),
-        " END FROM audit WHERE grp = ?1 AND seq = ?2"
-    );
-    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Option<String>>(0)?, row.get::<_, Option<String>>(1)?));
-    let (instance, question) =
-        connection.prepare_cached(SQL)?.query_row(params![group.as_str(), signed(seq)], read).optional()?.unwrap_or_default();
-    let instance = instance.map(InstanceId::new);
-    let stored = instance.as_ref().map(|id| find_instance(connection, id)).transpose()?.flatten();
-    Ok(RecordRelations {
-        instance,
-        flow: stored.as_ref().map(|row| format!("{}/{}", row.namespace, row.name)),
-        site: stored.as_ref().and_then(|row| row.building()),
-        business_key: stored.and_then(|row| row.business_key),
-        question,
-    })
+/// From the record that has created a work item.
+#[derive(Clone)]
+pub struct Question {
+    pub actor: String,
+    pub text: Option<String>,
+    instance: Option<String>,
 }
 
-/// The number of the first record of the group at or after this time. A binary search: the time of a trail never goes back.
-pub(super) fn first_seq_since(connection: &Connection, group: &GroupId, at: Timestamp) -> rusqlite::Result<Option<u64>> {
-    let mut next = connection.prepare_cached("SELECT seq, at FROM audit WHERE grp = ?1 AND seq >= ?2 ORDER BY seq LIMIT 1")?;
-    let (mut low, mut high, mut first) = (0_i64, i64::MAX, None);
-    while low < high {
-        let middle = low.midpoint(high);
-        match next.query_row(params![group.as_str(), middle], |row| Ok((row.get::<_, i64>(0)?, Timestamp(row.get(1)?)))).optional()? {
-            Some((seq, recorded_at)) if recorded_at < at => low = seq.saturating_add(1),
-            found => (high, first) = (middle, found.map(|(seq, _)| unsigned(seq))),
-        }
+/// The id of the instance that a record names itself.
+pub fn own_instance<'a>(record: &'a Decoded<'_>) -> Option<&'a str> {
+    if record.action.starts_with("instance.") || record.action.starts_with("operator.") {
+        return record.subject.split(' ').next();
     }
-    Ok(first)
+    record.actor.strip_prefix("flow:").or_else(|| if is_answer(record) { None } else { record.text("instance") })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use rusqlite::StatementStatus;
+fn is_answer(record: &Decoded<'_>) -> bool {
+    record.action.starts_with("work-item.") && record.action != QUESTION
+}
 
-    #[test]
-    fn the_records_of_a_case_are_found_without_reading_the_trail() {
-        find_case(str::to_owned);
-        find_case(|data| format!(r#"{{"data":{data},"erased":"x"}}"#));
+/// Looks up the relations of the records of one trail.
+pub struct Relations<'a> {
+    view: &'a View<'a>,
+    trail: Trail<'a>,
+    /// By work item.
+    questions: HashMap<String, Option<Question>>,
+    /// By instance.
+    sites: HashMap<String, Option<SiteId>>,
+}
+
+impl<'a> Relations<'a> {
+    pub fn new(view: &'a View<'a>, group: &GroupId) -> Self {
+        Self { view, trail: view.trail(group), questions: HashMap::new(), sites: HashMap::new() }
     }
 
-    fn find_case(stored: fn(&str) -> String) {
-        let folder = tempfile::tempdir().unwrap();
-        let connection = crate::schema::open_for_writing(&folder.path().join("history.db")).unwrap();
-        let of_case = [
-            ("device:hq/door", "door.forced", "hq/door", "{}"),
-            ("event", "instance.started", "run", "{}"),
-            ("flow:run", "effect.done", "1-1", "{}"),
-            ("system", "work-item.created", "item", r#"{"instance":"run"}"#),
-            ("user:gus", "work-item.voted", "item", "{}"),
-            ("user:olga", "operator.retried", "run /do/0", "{}"),
-            ("device:hq/reader", "access.granted", "hq/door", r#"{"credentialId":"pass"}"#),
-        ];
-        let others = std::iter::repeat_n(("flow:run-2", "access.granted", "run-2", r#"{"credentialId":"a","instance":"b"}"#), 5_000);
-        connection.execute_batch("BEGIN").unwrap();
-        let mut insert = connection.prepare("INSERT INTO audit VALUES ('mesh', ?, 1, 0, ?, ?, ?, ?, '', '')").unwrap();
-        for (seq, (actor, action, subject, data)) in (1_i64..).zip(of_case.into_iter().chain(others)) {
-            insert.execute(params![seq, actor, action, subject, stored(data)]).unwrap();
+    /// In the order of `seqs`.
+    pub fn of_records(&mut self, seqs: &[u64]) -> rusqlite::Result<Vec<RecordRelations>> {
+        let mut all = Vec::new();
+        let mut block: Option<Block> = None;
+        for seq in seqs {
+            if block.as_ref().is_none_or(|block| !(block.head.first_seq..=block.head.last_seq).contains(seq)) {
+                block = self.trail.next(*seq..=*seq, Direction::OldestFirst)?.map(|head| self.trail.read(&head)).transpose()?;
+            }
+            let line = block.as_ref().and_then(|block| block.lines().find(|line| line.seq == *seq));
+            all.push(line.map_or_else(|| Ok(RecordRelations::default()), |line| self.of_record(&line.decode()))?);
         }
-        let mut query = connection.prepare(&format!("SELECT seq FROM audit WHERE grp = 'mesh' AND {IN_CASE} ORDER BY seq DESC")).unwrap();
-        let found: Vec<i64> = query.query_map([r#"["run","pass"]"#; 4], |row| row.get(0)).unwrap().map(Result::unwrap).collect();
-        assert_eq!(found, [7, 6, 5, 4, 3, 2, 1]);
-        assert!(query.get_status(StatementStatus::VmStep) < 5_000, "it took a step or more for each record");
+        Ok(all)
     }
+
+    fn of_record(&mut self, record: &Decoded<'_>) -> rusqlite::Result<RecordRelations> {
+        let instance = self.instance_or_effect(record)?.map(InstanceId::new);
+        let stored = instance.as_ref().map(|id| self.stored_instance(id)).transpose()?.flatten();
+        Ok(RecordRelations {
+            instance,
+            flow: stored.as_ref().map(|row| format!("{}/{}", row.namespace, row.name)),
+            site: stored.as_ref().and_then(InstanceRow::building),
+            business_key: stored.and_then(|row| row.business_key),
+            question: self.question(record)?.and_then(|question| question.text),
+        })
+    }
+
+    fn stored_instance(&self, id: &InstanceId) -> rusqlite::Result<Option<InstanceRow>> {
+        find_instance(self.view, id)
+    }
+
+    /// `None` also if the record is not about a work item.
+    pub fn question(&mut self, record: &Decoded<'_>) -> rusqlite::Result<Option<Question>> {
+        if !record.action.starts_with("work-item.") {
+            return Ok(None);
+        }
+        let item = &*record.subject;
+        if !self.questions.contains_key(item) {
+            if self.questions.len() > KNOWN_MAX {
+                self.questions.clear();
+            }
+            let mut lookup = Lookup::new(self.view, [Key::subject(item)]);
+            let questions = &mut self.questions;
+            // A search needs the other questions of the block next.
+            let remember = |block: Block| {
+                for asked in block.records().filter(|asked| asked.action == QUESTION) {
+                    let [text, instance] = ["text", "instance"].map(|name| asked.text(name).map(str::to_owned));
+                    questions.insert(asked.subject.to_string(), Some(Question { actor: asked.actor.to_string(), text, instance }));
+                }
+                Ok(!questions.contains_key(item))
+            };
+            self.trail.chosen_blocks(..=record.seq, Direction::NewestFirst, |head| lookup.can_have(head), remember)?;
+        }
+        Ok(self.questions.entry(item.to_owned()).or_default().clone())
+    }
+
+    /// An answer belongs to the instance of its question.
+    fn instance(&mut self, record: &Decoded<'_>) -> rusqlite::Result<Option<String>> {
+        match own_instance(record) {
+            Some(id) => Ok(Some(id.to_owned())),
+            None => Ok(self.question(record)?.and_then(|question| question.instance)),
+        }
+    }
+
+    /// An event belongs to the instance that it has started: its record follows in the same log entry. Of several, to that of an alarm.
+    fn instance_or_effect(&mut self, record: &Decoded<'_>) -> rusqlite::Result<Option<String>> {
+        let own = self.instance(record)?;
+        if own.is_some() || !matches!(&*record.action, "event.received" | "event.late" | "door.forced" | "door.held" | "device.lost") {
+            return Ok(own);
+        }
+        let following = record.seq + 1..=record.seq + CAUSE_DISTANCE_MAX;
+        let mut started = Vec::new();
+        self.trail.blocks(following.clone(), Direction::OldestFirst, |block| {
+            let of_entry = block.lines().filter(|line| following.contains(&line.seq) && line.index == record.index);
+            for later in of_entry.map(|line| line.decode()).filter(|later| later.action == "instance.started") {
+                started.push((!later.json.contains("/alarm:"), later.seq, later.subject.to_string()));
+            }
+            Ok(true)
+        })?;
+        Ok(started.into_iter().min().map(|(.., id)| id))
+    }
+
+    /// Whether the record names the building or something in it, or belongs to one of its instances.
+    pub fn is_at_building(&mut self, record: &Decoded<'_>, site: &SiteId, running: &[InstanceId]) -> rusqlite::Result<bool> {
+        let is_source = record.subject.strip_prefix("/sites/").is_some_and(|rest| is_below(rest, site.as_str()));
+        if is_source || names_site(record, site.as_str()) || record.text("site") == Some(site.as_str()) {
+            return Ok(true);
+        }
+        let Some(instance) = self.instance(record)? else { return Ok(false) };
+        if !self.sites.contains_key(&instance) {
+            if self.sites.len() > KNOWN_MAX {
+                self.sites.clear();
+            }
+            let id = InstanceId::new(&instance);
+            let own = if running.contains(&id) { Some(site.clone()) } else { self.stored_instance(&id)?.and_then(|row| row.site) };
+            self.sites.insert(instance.clone(), own);
+        }
+        Ok(self.sites.get(&instance).is_some_and(|own| own.as_ref() == Some(site)))
+    }
+
+    /// The numbers of the records of a case. `ids` are those of its instance, visit and pass.
+    pub fn case(&mut self, ids: &[String]) -> rusqlite::Result<BTreeSet<u64>> {
+        let trail = self.trail.clone();
+        let is_id = |text: &str| ids.iter().any(|id| id == text);
+        let mut found = BTreeSet::new();
+        let mut items = BTreeSet::new();
+        let mut starts = Vec::new();
+        let keys = ids.iter().flat_map(|id| [Key::subject(id), Key::instance(id)].into_iter().chain(Key::named("user:", id)));
+        trail.each_mentioning(.., keys, |record| {
+            if is_id(&record.subject) || record.text("credentialId").is_some_and(is_id) || own_instance(record).is_some_and(is_id) {
+                found.insert(record.seq);
+            }
+            if record.action == QUESTION && record.text("instance").is_some_and(is_id) {
+                items.insert(record.subject.to_string());
+            }
+            if record.action == "instance.started" && is_id(&record.subject) {
+                starts.push((record.seq, record.index));
+            }
+            Ok(())
+        })?;
+        let mut add_if_related = |record: &Decoded<'_>, is_candidate: bool| {
+            if is_candidate && self.instance_or_effect(record)?.is_some_and(|id| is_id(&id)) {
+                found.insert(record.seq);
+            }
+            Ok::<_, rusqlite::Error>(())
+        };
+        if !items.is_empty() {
+            let keys = items.iter().map(|item| Key::subject(item));
+            trail.each_mentioning(.., keys, |record| add_if_related(record, items.contains(&*record.subject)))?;
+        }
+        for (seq, index) in starts {
+            trail.blocks(seq.saturating_sub(CAUSE_DISTANCE_MAX)..seq, Direction::OldestFirst, |block| {
+                block.records().try_for_each(|record| add_if_related(&record, record.index == index)).map(|()| true)
+            })?;
+        }
+        Ok(found)
+    }
+}
+
+/// Whether the record names the site or one of its devices, whose ids start with it.
+pub fn names_site(record: &Decoded<'_>, site: &str) -> bool {
+    let is_actor = record.actor.strip_prefix("device:").is_some_and(|device| is_below(device, site));
+    record.subject == site || is_below(&record.subject, site) || is_actor || record.json.contains(&format!("\"{site}/"))
+}
+
+fn is_below(path: &str, site: &str) -> bool {
+    path.strip_prefix(site).is_some_and(|rest| rest.starts_with('/'))
 }

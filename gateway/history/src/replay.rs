@@ -1,18 +1,21 @@
 //! Replays the recorded actions of flows against policies that are not in force yet.
 
+use super::mentions::Key;
+use super::recent::View;
 use super::rows::{TaskRow, find_instance};
 use super::schema::{signed, unsigned};
 use super::trace_lines;
-use rusqlite::{Connection, OptionalExtension, Row};
+use super::trail::Trail;
+use rusqlite::{Connection, Row};
 use serde::Serialize;
 use spalla_engine::State;
 use spalla_engine::declare::policy_replay::{Recorded, RecordedInstance, Replay, ReplayResult};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::id::InstanceId;
 use spalla_shared::resource::Policy;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// Records of one replay: they take a few seconds.
@@ -39,27 +42,34 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
                 input: instance.input,
             })
         };
-        let (index, seq) = start(connection, state.group_id(), since)?;
+        let trail = Trail::stored(connection, state.group_id());
+        let (index, seq) = start(&trail, since)?;
+        let mut audited = audit_records(&trail, seq)?;
+        // The audit records of an entry follow its trace lines.
+        let mut pass_on = |index: u64, lines: Option<(Timestamp, Vec<Recorded>)>| {
+            let earlier = audited.iter().take_while(|(own, ..)| *own < index).count();
+            let earlier = audited.drain(..earlier).map(|(_, at, recorded)| (at, vec![recorded]));
+            for (at, records) in earlier.chain(lines) {
+                if all.records >= RECORDS_MAX {
+                    all.stopped_at = all.stopped_at.or(Some(at));
+                    return false;
+                }
+                all.records += records.len();
+                records.iter().for_each(|recorded| replay.next(at, recorded, &find));
+            }
+            true
+        };
         let mut statement = connection.prepare_cached(
-            "SELECT log_index, 0 AS part, ordinal AS position, at, instance AS subject, '' AS actor, what, data FROM tasks
-             WHERE grp = ?1 AND log_index >= ?2 AND what IN ('called', 'answered', '')
-             UNION ALL
-             SELECT log_index, 1, seq, at, subject, actor, action, data FROM audit
-             WHERE grp = ?1 AND seq >= ?3 AND action IN ('credential.issued', 'access.grant')
-             ORDER BY log_index, part, position",
+            "SELECT log_index, ordinal, at, instance, what, data FROM tasks
+             WHERE grp = ?1 AND log_index >= ?2 AND what IN ('called', 'answered', '') ORDER BY log_index, ordinal",
         )?;
-        let mut rows = statement.query(rusqlite::params![state.group_id().as_str(), signed(index), signed(seq)])?;
+        let mut rows = statement.query(rusqlite::params![state.group_id().as_str(), signed(index)])?;
         while let Some(row) = rows.next()? {
-            let at = Timestamp(row.get(3)?);
-            if all.records >= RECORDS_MAX {
-                all.stopped_at = Some(at);
+            if !pass_on(unsigned(row.get(0)?), Some((Timestamp(row.get(2)?), recorded(row)?))) {
                 break;
             }
-            for recorded in recorded(row)? {
-                all.records += 1;
-                replay.next(at, &recorded, &find);
-            }
         }
+        pass_on(u64::MAX, None);
         for (name, result) in replay.finish() {
             let known = all.results.entry(name).or_default();
             known.checked += result.checked;
@@ -71,27 +81,31 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
 }
 
 /// The first log index and audit record after `since`.
-fn start(connection: &Connection, group: &GroupId, since: Timestamp) -> rusqlite::Result<(u64, u64)> {
-    let first = super::related::first_seq_since(connection, group, since)?.map_or(i64::MAX, signed);
-    let before = connection
-        .prepare_cached("SELECT log_index, seq FROM audit WHERE grp = ?1 AND seq < ?2 ORDER BY seq DESC LIMIT 1")?
-        .query_row(rusqlite::params![group.as_str(), first], |row| Ok((unsigned(row.get(0)?), unsigned(row.get(1)?))))
-        .optional()?;
-    Ok(before.map_or((0, 0), |(index, seq)| (index + 1, seq + 1)))
+fn start(trail: &Trail, since: Timestamp) -> rusqlite::Result<(u64, u64)> {
+    let first = trail.first_seq_since(since)?.unwrap_or(u64::MAX);
+    let before = trail.newest_seq_up_to(first.saturating_sub(1))?.map_or(Ok(None), |seq| trail.record(seq))?;
+    Ok(before.map_or((0, 0), |before| (before.index + 1, before.seq + 1)))
+}
+
+/// The passes and grants from the record `first` on, with their log entries and times.
+fn audit_records(trail: &Trail, first: u64) -> rusqlite::Result<VecDeque<(u64, Timestamp, Recorded)>> {
+    const ACTIONS: [&str; 2] = ["credential.issued", "access.grant"];
+    let mut found = VecDeque::new();
+    trail.each_mentioning(first.., ACTIONS.map(Key::action), |record| {
+        if record.seq >= first && found.len() <= RECORDS_MAX && ACTIONS.contains(&&*record.action) {
+            let row = record.to_row(&trail.group);
+            let recorded = Recorded::Audit { actor: row.actor, action: row.action.into(), subject: row.subject.into(), data: row.data };
+            found.push_back((row.index, row.at, recorded));
+        }
+        Ok(())
+    })?;
+    Ok(found)
 }
 
 fn recorded(row: &Row) -> rusqlite::Result<Vec<Recorded>> {
-    let (is_audit, subject, what): (bool, String, String) = (row.get(1)?, row.get(4)?, row.get(6)?);
-    let data = Value::from_json(&row.get::<_, String>(7)?).unwrap_or_default();
-    if is_audit {
-        return Ok(vec![Recorded::Audit {
-            actor: Actor::new(row.get::<_, String>(5)?),
-            action: what.into(),
-            subject: subject.into(),
-            data,
-        }]);
-    }
-    let (index, ordinal, at) = (unsigned(row.get(0)?), row.get(2)?, Timestamp(row.get(3)?));
+    let (subject, what): (String, String) = (row.get(3)?, row.get(4)?);
+    let data = Value::from_json(&row.get::<_, String>(5)?).unwrap_or_default();
+    let (index, ordinal, at) = (unsigned(row.get(0)?), row.get(1)?, Timestamp(row.get(2)?));
     let row = TaskRow { index, ordinal, at, reference: String::new(), name: String::new(), what, data };
     let lines = trace_lines::unpack(row).unwrap_or_default().into_iter().filter(|line| matches!(&*line.what, "called" | "answered"));
     let instance = InstanceId::new(subject);
@@ -99,12 +113,17 @@ fn recorded(row: &Row) -> rusqlite::Result<Vec<Recorded>> {
 }
 
 /// How often each policy denied something after `since`, and would have denied it in monitor mode: (policy, decision, count).
-pub fn decisions(connection: &Connection, since: Timestamp) -> rusqlite::Result<Vec<(String, String, u64)>> {
-    connection
-        .prepare_cached(
-            "SELECT subject, action, count(*) FROM audit INDEXED BY audit_by_at
-             WHERE at >= ?1 AND action IN ('policy.denied', 'policy.would-deny', 'policy.exempted') GROUP BY subject, action",
-        )?
-        .query_map([since.millis()], |row| Ok((row.get(0)?, row.get::<_, String>(1)?.replace("policy.", ""), unsigned(row.get(2)?))))?
-        .collect()
+pub fn decisions(view: &View, since: Timestamp) -> rusqlite::Result<Vec<(String, String, u64)>> {
+    const ACTIONS: [&str; 3] = ["policy.denied", "policy.would-deny", "policy.exempted"];
+    let mut counts = BTreeMap::<(String, String), u64>::new();
+    for trail in view.trails()? {
+        let Some(first) = trail.first_seq_since(since)? else { continue };
+        trail.each_mentioning(first.., ACTIONS.map(Key::action), |record| {
+            if record.at >= since && ACTIONS.contains(&&*record.action) {
+                *counts.entry((record.subject.to_string(), record.action.replace("policy.", ""))).or_default() += 1;
+            }
+            Ok(())
+        })?;
+    }
+    Ok(counts.into_iter().map(|((policy, decision), count)| (policy, decision, count)).collect())
 }

@@ -1,16 +1,14 @@
 //! The database schema, and functions to open the file.
 
-use super::{HistoryError, indexes, sizes};
-use rusqlite::functions::{Context, FunctionFlags};
+use super::{HistoryError, indexes, sizes, trail};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
-use spalla_shared::search_text::folded;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-/// `PRAGMA user_version`. Files with format 2 to 4 are upgraded; all others are rejected.
-pub const FORMAT: i64 = 5;
+/// `PRAGMA user_version`. Files with format 2 to 5 are upgraded; all others are rejected.
+pub const FORMAT: i64 = 6;
 /// Formats 3 and 4 counted new rows with triggers. In format 3, each trace line has a row of its own, which the current one can also have.
 const UPGRADE_FROM_3_AND_4: &str = "DROP TRIGGER tasks_added; DROP TRIGGER audit_added;";
 /// Largest file of format 2 that is rewritten so that it can shrink; that takes a second or two. A larger one keeps its size: deleted rows
@@ -22,6 +20,13 @@ pub const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// The write-ahead log grows while a backup or a search reads. Afterwards it shrinks to this many bytes.
 pub const LOG_SIZE_KEPT: u32 = 32 * 1024 * 1024;
 
+/// The caches of pages, in KiB. The operating system has the rest, and can give that memory to others.
+const WRITER_CACHE_SIZE: i32 = 512;
+const READER_CACHE_SIZE: i32 = 128;
+/// A commit uses more statements than the default of 16.
+const STATEMENTS_CACHED: usize = 40;
+
+// `audit` has only the records of earlier formats that are not converted yet; `trail.rs` describes the others.
 // `gaps`: log entries that a snapshot made this gateway skip. Audit records are missing from `seq` downwards, and `hash` is the hash of
 // record `seq`; both move down while records are fetched from another gateway. `trace_lines.rs` describes the rows of `tasks`. Times are milliseconds since 1970, UTC. `data`, `input`,
 // `output` and `problem` are canonical JSON.
@@ -52,8 +57,6 @@ CREATE TABLE audit (
     hash TEXT NOT NULL,
     PRIMARY KEY (grp, seq)
 );
-CREATE INDEX audit_by_subject ON audit (subject, grp, seq);
-CREATE INDEX audit_by_at ON audit (at);
 CREATE TABLE instances (
     id TEXT PRIMARY KEY,
     grp TEXT NOT NULL,
@@ -137,9 +140,12 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let settings = "PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;";
     connection.execute_batch(settings).map_err(file)?;
     connection.pragma_update(None, "journal_size_limit", LOG_SIZE_KEPT).map_err(file)?;
+    connection.pragma_update(None, "cache_size", -WRITER_CACHE_SIZE).map_err(file)?;
+    connection.set_prepared_statement_cache_capacity(STATEMENTS_CACHED);
     // Overwrites deleted rows where that costs no further write.
     connection.execute_batch("PRAGMA secure_delete = FAST").map_err(file)?;
-    let retention = || format!("{RETENTION_TABLES} {} PRAGMA user_version = {FORMAT};", sizes::create_triggers());
+    let blocks = format!("{} PRAGMA user_version = {FORMAT};", trail::TABLES);
+    let retention = || format!("{RETENTION_TABLES} {blocks} {}", sizes::create_triggers());
     match format(&connection).map_err(file)? {
         0 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} {} COMMIT;", retention())).map_err(file)?,
         2 => {
@@ -149,9 +155,10 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
             }
         }
         3 | 4 => {
-            let upgrade = format!("BEGIN IMMEDIATE; {UPGRADE_FROM_3_AND_4} PRAGMA user_version = {FORMAT}; COMMIT;");
+            let upgrade = format!("BEGIN IMMEDIATE; {UPGRADE_FROM_3_AND_4} {blocks} COMMIT;");
             connection.execute_batch(&upgrade).map_err(file)?;
         }
+        5 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {blocks} COMMIT;")).map_err(file)?,
         FORMAT => {}
         found => return Err(HistoryError::Format { path: path.into(), found }),
     }
@@ -180,19 +187,17 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(path, flags).map_err(file)?;
-    // For searches: SQLite's `lower` knows only ASCII.
-    let fold = |call: &Context<'_>| call.get::<String>(0).map(|text| folded(&text));
-    connection.create_scalar_function("folded", 1, FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC, fold).map_err(file)?;
     connection.busy_timeout(BUSY_TIMEOUT).map_err(file)?;
-    match format(&connection).map_err(file)? {
-        // An older file, for example of a backup: nothing was deleted from it.
-        2 => {
-            let tables = RETENTION_TABLES.replace("CREATE TABLE", "CREATE TEMP TABLE");
-            connection.execute_batch(&format!("PRAGMA temp_store = MEMORY; {tables}")).map_err(file)?;
-        }
-        3..=FORMAT => {}
+    connection.pragma_update(None, "cache_size", -READER_CACHE_SIZE).map_err(file)?;
+    // An older file, for example of a backup, is read as if it had the later tables, and nothing in them.
+    let missing_tables = match format(&connection).map_err(file)? {
+        2 => [RETENTION_TABLES, trail::TABLES].concat(),
+        3..=5 => trail::TABLES.to_owned(),
+        FORMAT => String::new(),
         found => return Err(HistoryError::Format { path: path.into(), found }),
-    }
+    };
+    let tables = missing_tables.replace("CREATE TABLE", "CREATE TEMP TABLE");
+    connection.execute_batch(&format!("PRAGMA temp_store = MEMORY; {tables}")).map_err(file)?;
     if !has_sites(&connection).map_err(file)? {
         let view = "PRAGMA temp_store = MEMORY; CREATE TEMP VIEW instances AS SELECT *, NULL AS site FROM main.instances;";
         connection.execute_batch(view).map_err(file)?;

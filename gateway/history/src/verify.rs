@@ -1,17 +1,18 @@
 //! Verifies the audit trail by recomputing its hash chain. Works on a file, with or without a running gateway.
 
+use super::deflate::is_damage;
 use super::deleted::{self, Checkpoint};
-use super::prune::oldest_by_group;
-use super::retention::Kind;
-use super::schema::{signed, unsigned};
+use super::mentions::Key;
+use super::recent::View;
+use super::rows::AuditRow;
+use super::trail::{self, Direction};
 use super::{HistoryError, erased_rows, schema};
-use rusqlite::{Connection, Row, params};
+use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use spalla_engine::record::AuditRecord;
 use spalla_engine::state::audit::{AuditChain, record_hash};
-use spalla_shared::id::{Actor, GroupId};
-use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value;
+use spalla_shared::audit::AuditAction;
+use spalla_shared::id::GroupId;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -39,7 +40,8 @@ pub enum Verification {
 pub fn verify_audit(path: &Path, group: &GroupId) -> Result<Verification, HistoryError> {
     let connection = schema::open_for_reading(path)?;
     let file = |error| HistoryError::File { path: path.into(), error };
-    let verified = verify(&connection, group, &AtomicU8::default()).map_err(file)?;
+    let transaction = connection.unchecked_transaction().map_err(file)?;
+    let verified = verify(&View::stored(&transaction), group, &AtomicU8::default()).map_err(file)?;
     if matches!(verified, Verification::Verified { last: 0, .. }) {
         let available = groups(&connection).map_err(file)?.join(", ");
         return Err(HistoryError::NoGroup { path: path.into(), group: group.clone(), available });
@@ -59,69 +61,94 @@ pub fn groups(connection: &Connection) -> rusqlite::Result<Vec<String>> {
         .prepare("SELECT grp FROM deleted WHERE audit_to > 0")?
         .query_map([], |row| row.get(0))?
         .collect::<rusqlite::Result<_>>()?;
-    groups.extend(oldest_by_group(connection, Kind::Audit)?.into_iter().map(|(_, group)| group.to_string()));
+    groups.extend(trail::groups(connection)?.iter().map(GroupId::to_string));
     Ok(groups.into_iter().collect())
 }
 
 /// Keeps `percent` at the part of the records that it has read.
-pub fn verify(connection: &Connection, group: &GroupId, percent: &AtomicU8) -> rusqlite::Result<Verification> {
-    let checkpoint = deleted::checkpoint(connection, group)?;
-    let mut chain = checkpoint
+pub fn verify(view: &View, group: &GroupId, percent: &AtomicU8) -> rusqlite::Result<Verification> {
+    let checkpoint = deleted::checkpoint(view, group)?;
+    let chain = checkpoint
         .as_ref()
         .map_or_else(AuditChain::default, |checkpoint| AuditChain { seq: checkpoint.seq, head: checkpoint.hash.as_str().into() });
     let first = chain.seq;
-    let newest: Option<i64> = connection.query_row("SELECT max(seq) FROM audit WHERE grp = ?1", [group.as_str()], |row| row.get(0))?;
-    let total = newest.map_or(0, unsigned).saturating_sub(first).max(1);
-    let mut statement = connection.prepare_cached(
-        "SELECT seq, at, actor, action, subject, data, previous, hash FROM audit WHERE grp = ?1 AND seq > ?2 ORDER BY seq",
-    )?;
-    let mut rows = statement.query(params![group.as_str(), signed(first)])?;
-    while let Some(row) = rows.next()? {
-        let seq = unsigned(row.get(0)?);
-        if let Err(reason) = check(connection, &mut chain, seq, row)? {
-            return Ok(Verification::Broken { seq, reason });
+    let trail = view.trail(group);
+    let total = trail.last()?.map_or(0, |head| head.last_seq).saturating_sub(first).max(1);
+    let mut checker = Checker { view, chain, erasures: None };
+    let mut broken = None;
+    let read = trail.blocks(first + 1.., Direction::OldestFirst, |block| {
+        for row in block.rows()?.into_iter().filter(|row| row.seq > first) {
+            let seq = row.seq;
+            if let Err(reason) = checker.append(row)? {
+                broken = Some(Verification::Broken { seq, reason });
+                return Ok(false);
+            }
         }
-        percent.store(((seq - first) * 100 / total).min(100) as u8, Ordering::Relaxed);
+        percent.store((checker.chain.seq.saturating_sub(first) * 100 / total).min(100) as u8, Ordering::Relaxed);
+        Ok(true)
+    });
+    let AuditChain { seq, head } = checker.chain;
+    match read {
+        Ok(()) => Ok(broken.unwrap_or(Verification::Verified { count: seq - first, last: seq, head: head.to_string(), checkpoint })),
+        Err(error) if is_damage(&error) => Ok(Verification::Broken { seq: seq + 1, reason: "its block is damaged or was changed".into() }),
+        Err(error) => Err(error),
     }
-    Ok(Verification::Verified { count: chain.seq - first, last: chain.seq, head: chain.head.to_string(), checkpoint })
 }
 
-/// Appends the record in `row` to `chain` if it is the next one and unchanged.
-fn check(connection: &Connection, chain: &mut AuditChain, seq: u64, row: &Row<'_>) -> rusqlite::Result<Result<(), String>> {
-    let expected = chain.seq + 1;
-    if seq != expected {
-        return Ok(Err(format!("records {expected} to {} are missing", seq.saturating_sub(1))));
-    }
-    let data: String = row.get(5)?;
-    let Ok(data) = Value::from_json(&data) else {
-        return Ok(Err("its data is not valid JSON, so it was changed".into()));
-    };
-    let record = AuditRecord {
-        seq,
-        actor: Actor::new(row.get::<_, String>(2)?),
-        action: row.get::<_, String>(3)?.into(),
-        subject: row.get::<_, String>(4)?.into(),
-        data,
-        previous: row.get::<_, String>(6)?.into(),
-        hash: row.get::<_, String>(7)?.into(),
-    };
-    if record.previous != chain.head {
-        return Ok(Err("it does not contain the hash of the record before it".into()));
-    }
-    if record_hash(&record, Timestamp(row.get(1)?)) != *record.hash {
-        // The hash of an erased record covers what it contained before; the link to the next record still proves its place.
-        let is_erased = match erased_rows::erased_by(&record.data) {
-            Some(pseudonym) => erased_rows::is_recorded(connection, pseudonym)?,
-            None => false,
-        };
-        if is_erased {
-            chain.seq = seq;
-            chain.head = record.hash;
-            return Ok(Ok(()));
+struct Checker<'a> {
+    view: &'a View<'a>,
+    chain: AuditChain,
+    /// Read at the first erased record.
+    erasures: Option<BTreeSet<String>>,
+}
+
+impl Checker<'_> {
+    /// Appends the record to the chain if it is the next one and unchanged.
+    fn append(&mut self, row: AuditRow) -> rusqlite::Result<Result<(), String>> {
+        let expected = self.chain.seq + 1;
+        if row.seq != expected {
+            return Ok(Err(format!("records {expected} to {} are missing", row.seq.saturating_sub(1))));
         }
-        return Ok(Err("its content does not match its hash, so it was changed".into()));
+        let record = AuditRecord {
+            seq: row.seq,
+            actor: row.actor,
+            action: row.action.into(),
+            subject: row.subject.into(),
+            data: row.data,
+            previous: row.previous.into(),
+            hash: row.hash.into(),
+        };
+        if record.previous != self.chain.head {
+            return Ok(Err("it does not contain the hash of the record before it".into()));
+        }
+        // The hash of an erased record covers what it contained before; the link to the next record still proves its place.
+        if record_hash(&record, row.at) != *record.hash && !self.is_erased(&record)? {
+            return Ok(Err("its content does not match its hash, so it was changed".into()));
+        }
+        self.chain = AuditChain { seq: record.seq, head: record.hash };
+        Ok(Ok(()))
     }
-    chain.seq = seq;
-    chain.head = record.hash;
-    Ok(Ok(()))
+
+    fn is_erased(&mut self, record: &AuditRecord) -> rusqlite::Result<bool> {
+        let Some(pseudonym) = erased_rows::erased_by(&record.data) else { return Ok(false) };
+        if self.erasures.is_none() {
+            self.erasures = Some(recorded_erasures(self.view)?);
+        }
+        Ok(self.erasures.as_ref().is_some_and(|erasures| erasures.contains(pseudonym)))
+    }
+}
+
+/// The pseudonyms of all erasures that an audit trail records.
+fn recorded_erasures(view: &View) -> rusqlite::Result<BTreeSet<String>> {
+    let actions = [AuditAction::PersonErased.as_str(), AuditAction::VisitorsExpired.as_str()];
+    let mut pseudonyms = BTreeSet::new();
+    for trail in view.trails()? {
+        trail.each_mentioning(.., actions.map(Key::action), |record| {
+            if actions.contains(&&*record.action) {
+                pseudonyms.insert(record.subject.to_string());
+            }
+            Ok(())
+        })?;
+    }
+    Ok(pseudonyms)
 }

@@ -1,5 +1,5 @@
-//! The writer thread: writes all queued records in one transaction, together with the log index that they reach. Between two transactions it
-//! deletes expired history, in small steps.
+//! The writer thread: gathers entries, and writes them in one transaction, together with the log index that they reach. Until then, readers
+//! have them from [`Recent`], and a restart has them from the Raft log. Between two transactions it deletes expired history, in small steps.
 //!
 //! A full disk does not stop it: it deletes the oldest history to make room, and if even that fails, it skips entries and records a gap as soon
 //! as it can write again. After any other error it stops for good and reports it, so the history never has an unknown gap.
@@ -9,10 +9,12 @@ mod job;
 use super::archive::archive_audit_records;
 use super::pruner::Pruner;
 use super::reader::SnapshotReader;
+use super::recent::{Entry, Recent};
+use super::rows::AuditRow;
 use super::schema::signed;
 use super::sizes::AddedSizes;
 use super::write_error::WriteError;
-use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, rewrite, trace_lines};
+use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, rewrite, trace_lines, trail};
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
@@ -26,12 +28,12 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Jobs in one transaction. Bounds the delay until readers see them, and the cost of a rollback.
-const BATCH_LEN_MAX: usize = 512;
-/// Records wait this long for others, because each transaction has its price.
-const GATHER_TIME: Duration = Duration::from_millis(200);
-/// Pause after a record, so that the thread does not wake for each of many.
-const GATHER_PAUSE: Duration = Duration::from_millis(10);
+/// Entries wait this long for their commit, unless somebody needs it earlier: each one rewrites the same pages, which wears out flash.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(60);
+/// Bytes of entries after which they are committed at once.
+const UNCOMMITTED_SIZE_MAX: usize = 1024 * 1024;
+/// Pause after an entry, so that neither this thread nor the readers that follow a trace wake for each of many.
+const GATHER_PAUSE: Duration = Duration::from_millis(20);
 /// Attempts to make room for one entry on a full disk.
 const ROOM_ATTEMPTS_MAX: usize = 20;
 /// Time without attempts to write after a full disk had no room for an entry.
@@ -54,6 +56,35 @@ struct Written {
     imports: Vec<Result<usize, String>>,
 }
 
+/// The jobs of the next transaction.
+#[derive(Default)]
+struct Batch {
+    jobs: Vec<Job>,
+    size: usize,
+    due_at: Option<Instant>,
+}
+
+impl Batch {
+    fn push(&mut self, job: Job) {
+        if let Job::Append(entry) = &job {
+            self.size += entry.size;
+        }
+        self.due_at.get_or_insert_with(|| Instant::now() + COMMIT_INTERVAL);
+        self.jobs.push(job);
+    }
+
+    fn time_until_due(&self) -> Duration {
+        if self.size >= UNCOMMITTED_SIZE_MAX || self.jobs.last().is_some_and(Job::is_awaited) {
+            return Duration::ZERO;
+        }
+        self.due_at.map_or(Duration::MAX, |at| at.saturating_duration_since(Instant::now()))
+    }
+
+    fn is_due(&self) -> bool {
+        self.time_until_due().is_zero()
+    }
+}
+
 /// How the writer reports to the rest of the gateway.
 pub struct Reports {
     /// Why the writer stopped, if it has failed.
@@ -61,8 +92,9 @@ pub struct Reports {
     pub on_failure: OnFailure,
     /// Counts snapshots, and full disks, that made this gateway skip entries.
     pub gaps_recorded: watch::Sender<u64>,
-    /// Counts transactions, to wake readers that follow a trace.
+    /// Changes when there are new records, to wake readers that follow a trace.
     pub written: watch::Sender<u64>,
+    pub recent: Arc<Recent>,
 }
 
 pub struct Writer {
@@ -91,38 +123,37 @@ impl Writer {
     }
 
     pub fn run(mut self) {
+        let mut batch = Batch::default();
         loop {
             let idle_time = self.pruner.as_ref().map_or(Duration::MAX, Pruner::time_until_due);
-            let mut batch = match self.jobs.recv_timeout(idle_time) {
-                Ok(first) => vec![first],
-                Err(RecvTimeoutError::Timeout) => Vec::new(),
-                Err(RecvTimeoutError::Disconnected) => return,
-            };
-            let mut until = Instant::now() + GATHER_TIME;
-            while batch.len() < BATCH_LEN_MAX
-                && let Some(last) = batch.last().filter(|last| !last.is_separate())
-            {
-                if last.is_awaited() {
-                    until = Instant::now();
-                }
-                let wait = until.saturating_duration_since(Instant::now());
-                let Ok(next) = self.jobs.try_recv().or_else(|_| {
-                    let next = self.jobs.recv_timeout(wait)?;
-                    if !next.is_awaited() && !next.is_separate() {
-                        std::thread::sleep(GATHER_PAUSE);
-                    }
-                    Ok::<_, RecvTimeoutError>(next)
-                }) else {
-                    break;
-                };
-                batch.push(next);
+            match self.jobs.recv_timeout(idle_time.min(batch.time_until_due())) {
+                Ok(first) => self.gather(first, &mut batch),
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => batch.push(Job::Stop),
             }
-            let is_stopping = batch.iter().any(|job| matches!(job, Job::Stop));
-            if let Err(error) = self.run_batch(batch) {
+            let due = if batch.is_due() { std::mem::take(&mut batch).jobs } else { Vec::new() };
+            let is_stopping = matches!(due.last(), Some(Job::Stop));
+            if let Err(error) = self.run_batch(due) {
                 return self.fail(error.to_string());
             }
             if is_stopping {
                 return;
+            }
+        }
+    }
+
+    /// Takes the queued jobs, up to the first one that needs a commit.
+    fn gather(&mut self, first: Job, batch: &mut Batch) {
+        batch.push(first);
+        let mut has_paused = false;
+        while !batch.is_due() {
+            match self.jobs.try_recv() {
+                Ok(next) => batch.push(next),
+                Err(_) if has_paused => return self.reports.written.send_modify(|count| *count += 1),
+                Err(_) => {
+                    std::thread::sleep(GATHER_PAUSE);
+                    has_paused = true;
+                }
             }
         }
     }
@@ -132,6 +163,7 @@ impl Writer {
         if !batch.is_empty() || separate.is_some() {
             self.record_skipped()?;
             self.write(&batch)?;
+            self.reports.recent.forget(&self.applied);
         }
         match separate {
             Some(Job::Snapshot { reply_tx }) => {
@@ -202,12 +234,12 @@ impl Writer {
     /// Continues without writing a job.
     fn skip(&mut self, job: &Job) {
         let (group, index, audit) = match job {
-            Job::Append { group, index, records, .. } => {
-                let last_audit_record = records.iter().rev().find_map(|record| match &record.body {
+            Job::Append(entry) => {
+                let last_audit_record = entry.records.iter().rev().find_map(|record| match &record.body {
                     RecordBody::Audit(record) => Some(AuditChain { seq: record.seq, head: record.hash.clone() }),
                     _ => None,
                 });
-                (group, *index, last_audit_record)
+                (&entry.group, entry.index, last_audit_record)
             }
             Job::SnapshotInstalled { group, index, audit, .. } => (group, *index, Some(audit.clone())),
             // The log may be purged: the skipped entries are fetched from another gateway. Without this, the log would fill the disk.
@@ -263,25 +295,26 @@ impl Writer {
     /// Writes all jobs in one transaction. Changes nothing if it fails.
     fn try_write(&mut self, jobs: &[Job]) -> Result<Written, WriteError> {
         let mut written = Written::default();
-        let (mut touched, mut added) = (BTreeSet::new(), AddedSizes::default());
+        let mut touched = BTreeSet::new();
+        let mut entries: Vec<&Entry> = Vec::new();
         let transaction = self.connection.transaction()?;
         for job in jobs {
-            match job {
-                Job::Append { group, index, records, trace_rows } => {
-                    let applied = written.applied.entry(group.clone()).or_insert(self.applied.get(group).copied().unwrap_or(0));
-                    // Replayed after a restart; the file has it already.
-                    if *index <= *applied {
-                        continue;
-                    }
-                    *applied = *index;
-                    for record in records {
-                        insert(&transaction, group, record, &mut added)?;
-                    }
-                    for row in trace_rows.iter().chain(&trace_lines::rows_of(records)) {
-                        trace_lines::insert(&transaction, group, *index, row, &mut added)?;
-                    }
+            if let Job::Append(entry) = job {
+                let group = &entry.group;
+                let applied = written.applied.entry(group.clone()).or_insert(self.applied.get(group).copied().unwrap_or(0));
+                // An entry that is replayed after a restart is in the file already.
+                if entry.index > *applied {
+                    *applied = entry.index;
+                    entries.push(entry);
                     touched.insert(group);
                 }
+            }
+        }
+        write_audit(&transaction, &entries)?;
+        write_flows(&transaction, &entries)?;
+        // Any other job ends its batch, so it comes after all entries.
+        for job in jobs {
+            match job {
                 Job::SnapshotInstalled { group, index, audit, switch_point } => {
                     let applied = written.applied.entry(group.clone()).or_insert(self.applied.get(group).copied().unwrap_or(0));
                     if *index <= *applied {
@@ -319,7 +352,8 @@ impl Writer {
                     let sign = self.pruner.as_ref().map(|pruner| &pruner.sign);
                     written.imports.push(Ok(gap::accept_deleted(&transaction, group, deleted, sign)?));
                 }
-                Job::Flush { .. }
+                Job::Append(_)
+                | Job::Flush { .. }
                 | Job::Prune { .. }
                 | Job::Snapshot { .. }
                 | Job::Settle { .. }
@@ -331,7 +365,6 @@ impl Writer {
         for group in touched {
             set_applied(&transaction, group, written.applied.get(group).copied().unwrap_or_default())?;
         }
-        added.store(&transaction)?;
         transaction.commit()?;
         Ok(written)
     }
@@ -412,32 +445,41 @@ fn set_applied(transaction: &Transaction<'_>, group: &GroupId, index: u64) -> ru
     Ok(())
 }
 
-fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record, added: &mut AddedSizes) -> Result<(), WriteError> {
+fn write_audit(transaction: &Transaction<'_>, entries: &[&Entry]) -> Result<(), WriteError> {
+    let mut by_group = BTreeMap::<GroupId, Vec<AuditRow>>::new();
+    for row in entries.iter().flat_map(|entry| entry.audit_rows()) {
+        deleted::note_export(transaction, &row.action, &row.data)?;
+        by_group.entry(row.group.clone()).or_default().push(row);
+    }
+    for (group, rows) in by_group {
+        // The data folder does not belong to this log.
+        let conflict = |row: &AuditRow| WriteError::Failed(format!("audit record {} of group {group}: its number is taken", row.seq));
+        if let Some(pair) = rows.windows(2).find(|pair| pair[0].seq >= pair[1].seq) {
+            return Err(conflict(&pair[1]));
+        }
+        if trail::insert(transaction, &group, &rows)? < rows.len() {
+            return Err(conflict(&rows[0]));
+        }
+    }
+    Ok(())
+}
+
+fn write_flows(transaction: &Transaction<'_>, entries: &[&Entry]) -> Result<(), WriteError> {
+    let mut added = AddedSizes::default();
+    for Entry { group, index, records, trace_rows, .. } in entries {
+        for record in records {
+            insert(transaction, group, record)?;
+        }
+        for row in trace_rows.iter().chain(&trace_lines::rows_of(records)) {
+            trace_lines::insert(transaction, group, *index, row, &mut added)?;
+        }
+    }
+    Ok(added.store(transaction)?)
+}
+
+fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record) -> Result<(), WriteError> {
     let at = record.at.millis();
     match &record.body {
-        RecordBody::Audit(audit_record) => transaction
-            .prepare_cached("INSERT INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
-            .and_then(|mut statement| {
-                let data = audit_record.data.to_json();
-                added.add_audit_record(group.as_str(), &audit_record.subject, [audit_record.actor.as_str(), &audit_record.action, &data]);
-                statement.execute(params![
-                    group.as_str(),
-                    signed(audit_record.seq),
-                    signed(record.index),
-                    at,
-                    audit_record.actor.as_str(),
-                    &*audit_record.action,
-                    &*audit_record.subject,
-                    data,
-                    &*audit_record.previous,
-                    &*audit_record.hash
-                ])
-            })
-            .and_then(|rows| deleted::note_export(transaction, &audit_record.action, &audit_record.data).map(|()| rows))
-            .map_err(|error| match WriteError::from(error) {
-                WriteError::Failed(reason) => WriteError::Failed(format!("audit record {} of group {group}: {reason}", audit_record.seq)),
-                full => full,
-            }),
         RecordBody::InstanceStarted { instance, flow, business_key, input, by } => transaction
             .prepare_cached(
                 "INSERT INTO instances (id, grp, namespace, name, version, business_key, status, started_at, started_by, input)
@@ -479,8 +521,7 @@ fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record, added
                 ])
             })
             .map_err(WriteError::from),
-        // Together with the others of the entry: [`trace_lines::rows_of`].
-        RecordBody::Task(_) | RecordBody::VisitsEnded { .. } => Ok(0),
+        RecordBody::Task(_) | RecordBody::Audit(_) => Ok(0),
     }
     .map(|_rows| ())
 }

@@ -7,7 +7,7 @@ async fn long_queries_leave_the_connections_of_quick_ones_free() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("history.db");
     let _writer = schema::open_for_writing(&path).unwrap();
-    let reader = Reader::new(path, watch::channel(0).1, Arc::new(|| {}));
+    let reader = Reader::new(path, watch::channel(0).1, Arc::default(), Arc::new(|| {}));
     let occupy = |lane: Lane| reader.inner.permits[lane as usize].try_acquire_many(CONNECTIONS_MAX as u32).unwrap();
     let (text, all, since) = (|| Some("anna".to_owned()), AuditFilter::default, Timestamp(0));
     let read = async |filter: AuditFilter| {

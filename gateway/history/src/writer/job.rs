@@ -3,31 +3,20 @@
 use crate::deleted::Deleted;
 use crate::erased_rows::ErasedRows;
 use crate::reader::SnapshotReader;
+use crate::recent::Entry;
 use crate::retention::Order;
 use crate::rows::{AuditRow, GapPage};
-use crate::trace_lines::{self, NewRow};
-use spalla_engine::Record;
-use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;
 use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_shared::id::GroupId;
+use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
 /// Where an import or a deletion reports the number of its rows. The inner error means that the request was invalid.
 pub type RowsReply = SyncSender<Result<usize, String>>;
 
-/// Bytes of the trace lines of an entry that are encoded at once. Larger ones share their values with the state while they are queued, whereas
-/// their JSON could take gigabytes.
-const ENCODED_SIZE_MAX: usize = 8 * 1024;
-
 pub enum Job {
-    Append {
-        group: GroupId,
-        index: u64,
-        /// Without the trace lines that are in `trace_rows`.
-        records: Vec<Record>,
-        trace_rows: Vec<NewRow>,
-    },
+    Append(Arc<Entry>),
     Flush {
         group: GroupId,
         index: u64,
@@ -78,7 +67,7 @@ pub enum Job {
     Snapshot {
         reply_tx: SyncSender<Result<SnapshotReader, String>>,
     },
-    /// Answers when everything that was appended before can be read.
+    /// Answers when everything that was appended before is in the file.
     Settle {
         reply_tx: SyncSender<()>,
     },
@@ -86,24 +75,6 @@ pub enum Job {
 }
 
 impl Job {
-    /// Encodes small trace lines at once: their values are still in the processor's cache, and the next entry can reuse their memory.
-    pub fn append(group: &GroupId, index: u64, records: Vec<Record>) -> Self {
-        let mut room = Some(ENCODED_SIZE_MAX);
-        let is_small = records.iter().all(|record| {
-            if let RecordBody::Task(task) = &record.body {
-                room = room.and_then(|room| room.checked_sub(task.reference.len() + task.name.len() + task.data.size()));
-            }
-            room.is_some()
-        });
-        if !is_small {
-            return Self::Append { group: group.clone(), index, records, trace_rows: Vec::new() };
-        }
-        let trace_rows = trace_lines::rows_of(&records);
-        let mut others = Vec::with_capacity(records.iter().filter(|record| !matches!(record.body, RecordBody::Task(_))).count());
-        others.extend(records.into_iter().filter(|record| !matches!(record.body, RecordBody::Task(_))));
-        Self::Append { group: group.clone(), index, records: others, trace_rows }
-    }
-
     /// Whether it runs between two transactions, as the last job of its batch.
     pub(super) fn is_separate(&self) -> bool {
         matches!(self, Self::Snapshot { .. } | Self::Prune { .. } | Self::Settle { .. } | Self::Rewrite { .. } | Self::EmptyLog { .. })
@@ -111,6 +82,6 @@ impl Job {
 
     /// Whether somebody waits for its result.
     pub(super) fn is_awaited(&self) -> bool {
-        !matches!(self, Self::Append { .. })
+        !matches!(self, Self::Append(_))
     }
 }

@@ -25,6 +25,7 @@ fn writer_on_full_disk(
         on_failure: Box::new(move |message| failure_tx.send(message).expect("the test waits")),
         gaps_recorded: watch::Sender::new(0),
         written: watch::Sender::new(0),
+        recent: Arc::default(),
     };
     let writer = Writer::new(connection, BTreeMap::new(), job_rx, reports, pruner, "F".into());
     (job_tx, std::thread::spawn(move || writer.run()))
@@ -38,7 +39,7 @@ fn append_entries(job_tx: &SyncSender<Job>) -> u64 {
         let audit_record = chain.append(at, Actor::system(), "note", "s", Value::from("x".repeat(1000)));
         let records = vec![Record { index, ordinal: 0, at, body: RecordBody::Audit(audit_record) }];
         let (reply_tx, reply_rx) = sync_channel(1);
-        let result = job_tx.send(Job::append(&group, index, records));
+        let result = job_tx.send(Job::Append(Arc::new(Entry::new(&group, index, records))));
         let flushed = job_tx.send(Job::Flush { group: group.clone(), index, reply_tx });
         if result.is_err() || flushed.is_err() || !reply_rx.recv().is_ok_and(|outcome| outcome.is_ok()) {
             break;
@@ -56,7 +57,7 @@ fn only_small_trace_lines_are_queued_as_json_and_all_are_written() {
         let data = Value::from("x".repeat(len));
         let task = TaskRecord { instance: "a".into(), reference: "/do/0".into(), name: "n".into(), event: "faulted".into(), data };
         let records = vec![Record { index, ordinal: 0, at: Timestamp(1), body: RecordBody::Task(task) }];
-        assert!(matches!(Job::append(&group, index, records.clone()), Job::Append { trace_rows, .. } if trace_rows.len() == encoded));
+        assert_eq!(Entry::new(&group, index, records.clone()).trace_rows.len(), encoded);
         history.append(&group, index, records);
     }
     history.flush(&group, 2).expect("flushes");
