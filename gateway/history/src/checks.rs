@@ -112,7 +112,7 @@ mod tests {
         assert_eq!(ask(Some(100), 100).percent, 100);
 
         let file = rusqlite::Connection::open(history.path()).unwrap();
-        file.execute("UPDATE audit SET subject = 'other' WHERE seq = 3", []).unwrap();
+        crate::trail::tests::tamper(&file, |text| text.replace("\"index\":1003", "\"index\":1"));
         // The clock was set back.
         assert!(ask(None, 50).outcome.is_none());
         assert!(matches!(result(50).await, Verification::Broken { seq: 3, .. }));

@@ -154,3 +154,50 @@ impl std::ops::Deref for View<'_> {
         self.connection
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::{mesh, open, records};
+    use crate::{AuditFilter, RecordSink, Verification, schema};
+    use spalla_engine::state::audit::AuditChain;
+    use spalla_shared::id::Actor;
+    use std::time::Duration;
+
+    #[tokio::test]
+    async fn readers_see_each_record_once_and_cause_no_commit() {
+        let folder = tempfile::tempdir().unwrap();
+        let history = open(folder.path());
+        let reader = history.reader();
+        let file = schema::open_for_reading(history.path()).unwrap();
+        let mut chain = AuditChain::default();
+        for index in 1..=20 {
+            let records = records(&mut chain, index);
+            // A restart replays entries.
+            (0..2).for_each(|_| history.append(&mesh(), index, records.clone()));
+            if index == 10 {
+                history.flush(&mesh(), index).unwrap();
+                assert!(history.snapshot().recv().is_ok() && history.inner.recent.entries().is_empty());
+                history.append(&mesh(), index, records);
+            }
+            assert_eq!(reader.last_index(mesh()).await.unwrap(), index);
+            assert_eq!(reader.audit(AuditFilter::default()).await.unwrap().rows.len() as u64, index);
+            assert_eq!(reader.coverage().await.unwrap()[0].last_audit_seq, index);
+            assert!(matches!(reader.verify(mesh()).await.unwrap(), Verification::Verified { count, .. } if count == index));
+            assert!(reader.instance("i0".into()).await.unwrap().is_some());
+            assert!(reader.relations(mesh(), vec![index]).await.is_ok());
+        }
+        assert_eq!(schema::last_index(&file, &mesh()), Ok(10));
+    }
+
+    #[tokio::test]
+    async fn a_megabyte_is_committed_without_a_flush() {
+        let folder = tempfile::tempdir().unwrap();
+        let history = open(folder.path());
+        let mut written = history.reader().written();
+        let at = spalla_shared::time::Timestamp(1);
+        let audit = AuditChain::default().append(at, Actor::system(), "note", "s", "x".repeat(1024 * 1024).into());
+        history.append(&mesh(), 1, vec![super::Record { index: 1, ordinal: 0, at, body: super::RecordBody::Audit(audit) }]);
+        tokio::time::timeout(Duration::from_secs(30), written.changed()).await.unwrap().unwrap();
+        assert_eq!(schema::last_index(&schema::open_for_reading(history.path()).unwrap(), &mesh()), Ok(1));
+    }
+}

@@ -54,17 +54,6 @@ pub(super) fn records(chain: &mut AuditChain, index: u64) -> Vec<Record> {
 }
 
 #[tokio::test]
-async fn readers_see_what_was_appended_before() {
-    let folder = tempfile::tempdir().expect("folder");
-    let (history, mut chain) = (open(folder.path()), AuditChain::default());
-    let reader = history.reader();
-    for index in 1..=20 {
-        history.append(&mesh(), index, records(&mut chain, index));
-        assert_eq!(reader.last_index(mesh()).await.expect("reads"), index);
-    }
-}
-
-#[tokio::test]
 async fn a_period_that_is_read_again_adds_only_its_new_records() {
     fn add(indexes: &mut Vec<u64>, row: AuditRow) {
         indexes.push(row.index);
@@ -114,38 +103,6 @@ fn flush_fails_for_entries_that_were_never_appended() {
     assert!(history.flush(&mesh(), 3).is_ok());
     assert!(history.flush(&mesh(), 4).is_err());
     assert!(history.flush(&GroupId::new("site:hq"), 1).is_err());
-}
-
-#[test]
-fn changed_and_missing_rows_break_the_audit_chain() {
-    let folder = tempfile::tempdir().expect("folder");
-    let mut chain = AuditChain::default();
-    let history = open(folder.path());
-    for index in 1..=20 {
-        history.append(&mesh(), index, records(&mut chain, index));
-    }
-    history.flush(&mesh(), 20).expect("flushes");
-    let path = history.path().to_path_buf();
-    drop(history);
-
-    let tamper = |sql: &str| {
-        let copy = folder.path().join("copy.db");
-        std::fs::copy(&path, &copy).expect("copies");
-        let connection = rusqlite::Connection::open(&copy).expect("opens");
-        assert_eq!(connection.execute(sql, []).expect("tampers"), 1, "{sql}");
-        drop(connection);
-        match verify_audit(&copy, &mesh()).expect("reads") {
-            Verification::Broken { seq, .. } => seq,
-            result => panic!("{sql} was not noticed: {result:?}"),
-        }
-    };
-    assert_eq!(verify_audit(&path, &mesh()).expect("reads"), valid_trail(20, &chain));
-    for column in ["actor", "action", "subject", "data", "previous", "hash"] {
-        assert_eq!(tamper(&format!("UPDATE audit SET {column} = '\"x\"' WHERE seq = 7")), 7, "{column}");
-    }
-    assert_eq!(tamper("UPDATE audit SET at = at + 1 WHERE seq = 7"), 7);
-    assert_eq!(tamper("DELETE FROM audit WHERE seq = 7"), 8);
-    assert_eq!(tamper("DELETE FROM audit WHERE seq = 1"), 2);
 }
 
 #[tokio::test]
@@ -200,6 +157,7 @@ fn conflicting_audit_record_stops_the_gateway_and_keeps_the_log() {
     history.flush(&mesh(), 1).expect("flushes");
     // The first record of another chain at a later index: the data folder does not belong to this log.
     history.append(&mesh(), 2, records(&mut AuditChain::default(), 2));
+    assert!(history.flush(&mesh(), 2).is_err());
     let message = failure_rx.recv().expect("a message");
     assert!(message.contains("history.db") && message.contains("audit record 1"), "{message}");
     assert!(history.flush(&mesh(), 1).is_err(), "the log must not be purged now");

@@ -319,4 +319,4 @@ pub fn newest_old_rows(connection: &Connection) -> rusqlite::Result<Option<Block
 }
 
 #[cfg(test)]
-mod tests;
+pub mod tests;

@@ -9,7 +9,7 @@ use spalla_shared::value::Value;
 use std::path::Path;
 use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
 
-const ENTRIES: u64 = 2_000;
+const ENTRIES: u64 = 600;
 
 /// A writer whose disk has room for a few hundred kilobytes.
 fn writer_on_full_disk(
@@ -34,9 +34,12 @@ fn writer_on_full_disk(
 /// Appends entries with an audit record of 1 KB each, until one is not written. Returns the number of written ones.
 fn append_entries(job_tx: &SyncSender<Job>) -> u64 {
     let (group, mut chain, mut written) = (GroupId::mesh(), AuditChain::default(), 0);
+    // A text that repeats itself would take no room.
+    let mut random = fastrand::Rng::with_seed(1);
     for index in 1..=ENTRIES {
         let at = Timestamp(1);
-        let audit_record = chain.append(at, Actor::system(), "note", "s", Value::from("x".repeat(1000)));
+        let text: String = std::iter::repeat_with(|| random.alphanumeric()).take(1_000).collect();
+        let audit_record = chain.append(at, Actor::system(), "note", "s", Value::from(text));
         let records = vec![Record { index, ordinal: 0, at, body: RecordBody::Audit(audit_record) }];
         let (reply_tx, reply_rx) = sync_channel(1);
         let result = job_tx.send(Job::Append(Arc::new(Entry::new(&group, index, records))));
