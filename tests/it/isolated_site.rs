@@ -144,11 +144,11 @@ async fn a_verification_finds_damage_in_the_trail_of_a_building(hq: &Node) {
     let file = hq.data.join("history.db");
     let history = rusqlite::Connection::open(&file).expect("opens");
     history.busy_timeout(spalla_tests::wait::STEP_TIMEOUT).expect("is set");
-    assert_eq!(history.execute("UPDATE audit SET actor = 'user:eve' WHERE grp = 'site:hq' AND seq = 2", []).expect("writes"), 1);
+    assert_eq!(history.execute("UPDATE blocks SET previous = hash WHERE grp = 'site:hq' AND first_seq = 1", []).expect("writes"), 1);
     for source in [&[][..], &["--file", file.to_str().expect("a path")]] {
         let output = hq.cli_async(&[&["audit", "verify"][..], source].concat()).await;
         let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(!output.status.success() && printed.contains("INVALID at record 2") && printed.contains("site:hq"), "{output:?}");
+        assert!(!output.status.success() && printed.contains("INVALID at record 1") && printed.contains("site:hq"), "{output:?}");
     }
 }
 

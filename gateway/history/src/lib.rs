@@ -219,6 +219,15 @@ impl History {
         Ok((total, false))
     }
 
+    /// Writes everything that was appended to the file. Blocks.
+    pub fn commit(&self) {
+        let (reply_tx, reply_rx) = sync_channel(1);
+        // After a failure, the log still has the entries.
+        if self.inner.job_tx.send(Job::Settle { reply_tx }).is_ok() {
+            let _ = reply_rx.recv();
+        }
+    }
+
     /// Requests a consistent view of the history that includes everything appended so far. It is sent when the writer has reached that
     /// point.
     pub fn snapshot(&self) -> std::sync::mpsc::Receiver<Result<SnapshotReader, String>> {

@@ -197,6 +197,8 @@ impl Reader {
     }
 
     pub(super) async fn verify_with_progress(&self, group: GroupId, percent: Arc<AtomicU8>) -> Result<Verification, HistoryError> {
+        // The result is about what the disk has.
+        self.commit().await?;
         self.query_in(Lane::Long, move |view| verify::verify(view, &group, &percent)).await
     }
 

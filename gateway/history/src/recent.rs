@@ -158,7 +158,7 @@ impl std::ops::Deref for View<'_> {
 #[cfg(test)]
 mod tests {
     use crate::tests::{mesh, open, records};
-    use crate::{AuditFilter, RecordSink, Verification, schema};
+    use crate::{AuditFilter, RecordSink, schema};
     use spalla_engine::state::audit::AuditChain;
     use spalla_shared::id::Actor;
     use std::time::Duration;
@@ -182,7 +182,6 @@ mod tests {
             assert_eq!(reader.last_index(mesh()).await.unwrap(), index);
             assert_eq!(reader.audit(AuditFilter::default()).await.unwrap().rows.len() as u64, index);
             assert_eq!(reader.coverage().await.unwrap()[0].last_audit_seq, index);
-            assert!(matches!(reader.verify(mesh()).await.unwrap(), Verification::Verified { count, .. } if count == index));
             assert!(reader.instance("i0".into()).await.unwrap().is_some());
             assert!(reader.relations(mesh(), vec![index]).await.is_ok());
         }

@@ -399,6 +399,8 @@ async fn serve(
     }
     drop((group, site_group));
     Running { members, server, uplinks, broker, hub, group_shutdown_tx, tasks, group_tasks, mesh }.stop().await;
+    // A task that has not ended can still hold a handle, and tools read the file of a stopped gateway.
+    history.commit();
     drop(history);
     match reason {
         Some(reason) => bail!("stopped: {reason}"),
