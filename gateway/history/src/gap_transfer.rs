@@ -3,10 +3,9 @@
 //! gateway is trusted.
 
 use super::erasure::progress;
-use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, TaskRow, find_instance, instance_row};
-use super::schema::{signed, unsigned};
-use super::sizes::AddedSizes;
-use super::{deleted, erased_rows, trace_lines};
+use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, find_instance, instance_row};
+use super::schema::signed;
+use super::{deleted, erased_rows, traces};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use spalla_engine::record::AuditRecord;
 use spalla_engine::state::audit::record_hash;
@@ -40,7 +39,7 @@ pub fn import_audit_records(
         .optional()?;
     let Some(to_index) = gap else { return Ok(Err(format!("audit record {} is not the one that is missing here", last.seq))) };
     progress::reopen(transaction, group.as_str(), first.index)?;
-    let (mut new, mut added) = (0, AddedSizes::default());
+    let mut new = 0;
     for record in records {
         // Existing records were verified when they were added; the chain proves that they are equal.
         deleted::note_export(transaction, &record.action, &record.data)?;
@@ -50,11 +49,9 @@ pub fn import_audit_records(
             params![group.as_str(), signed(*seq), signed(*index), at.millis(), actor.as_str(), action, subject, data, previous, hash];
         if transaction.prepare_cached("INSERT OR IGNORE INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")?.execute(values)? > 0
         {
-            added.add_audit_record(group.as_str(), subject, [actor.as_str(), action, &data]);
             new += 1;
         }
     }
-    added.store(transaction)?;
     transaction.execute(
         "UPDATE gaps SET seq = ?3, hash = ?4 WHERE grp = ?1 AND to_index = ?2",
         params![group.as_str(), to_index, signed(first.seq.saturating_sub(1)), first.previous],
@@ -116,18 +113,16 @@ pub fn export_page(connection: &Connection, group: &GroupId, entries: (u64, u64)
 
 /// The last entry of a chunk that starts at `from`: complete entries, at least one, whose lines fit into one page.
 fn chunk_end(connection: &Connection, group: &GroupId, from: u64, to: u64) -> rusqlite::Result<u64> {
-    let lines = "SELECT log_index, CASE what WHEN '' THEN json_array_length(data) ELSE 1 END FROM tasks
-        WHERE grp = ?1 AND log_index >= ?2 AND log_index <= ?3 ORDER BY log_index, ordinal";
-    let mut statement = connection.prepare_cached(lines)?;
-    let mut found = statement.query(params![group.as_str(), signed(from), signed(to)])?;
     let mut count = 0;
-    while let Some(row) = found.next()? {
-        count += row.get::<_, u32>(1)?;
-        if count as usize > PAGE_ROWS_MAX {
-            return Ok(unsigned(row.get(0)?).saturating_sub(1).max(from));
+    let mut end = to;
+    traces::each(connection, group.as_str(), from..=to, |row| {
+        count += row.lines()?.len();
+        if count > PAGE_ROWS_MAX {
+            end = row.index.saturating_sub(1).max(from);
         }
-    }
-    Ok(to)
+        Ok(count <= PAGE_ROWS_MAX)
+    })?;
+    Ok(end)
 }
 
 /// The remaining capacity of a page.
@@ -153,17 +148,12 @@ fn append_trace_lines(
     page: &mut GapPage,
     budget: &mut PageBudget,
 ) -> rusqlite::Result<()> {
-    let mut statement = connection.prepare_cached(&format!(
-        "SELECT {} FROM tasks WHERE grp = ?1 AND log_index >= ?2 AND log_index <= ?3 ORDER BY log_index, ordinal",
-        trace_lines::COLUMNS
-    ))?;
-    let mut found = statement.query(params![group.as_str(), signed(page.from.max(after.0)), signed(page.to)])?;
     let mut known = BTreeSet::new();
-    while let Some(row) = found.next()? {
-        for row in trace_lines::read(row)?.into_iter().filter(|row| (row.line.index, row.line.ordinal) > after) {
+    traces::each(connection, group.as_str(), page.from.max(after.0)..=page.to, |row| {
+        for row in row.gap_rows()?.into_iter().filter(|row| (row.line.index, row.line.ordinal) > after) {
             if budget.is_full() {
                 page.next = page.rows.last().map(|last: &GapRow| (last.line.index, last.line.ordinal));
-                return Ok(());
+                return Ok(false);
             }
             let mut len = row.line.data.to_json().len();
             if known.insert(row.instance.clone())
@@ -175,8 +165,8 @@ fn append_trace_lines(
             budget.consume(len);
             page.rows.push(row);
         }
-    }
-    Ok(())
+        Ok(true)
+    })
 }
 
 fn append_ended_instances(
@@ -227,17 +217,7 @@ pub fn first_entry(page: &GapPage) -> u64 {
 /// Imports a page. Existing rows are kept; existing instances are only completed.
 pub fn import_rows(transaction: &Transaction<'_>, group: &GroupId, page: &GapPage) -> rusqlite::Result<usize> {
     progress::reopen(transaction, group.as_str(), first_entry(page))?;
-    let (mut new, mut added) = (0, AddedSizes::default());
-    for GapRow { instance, line } in &page.rows {
-        let TaskRow { index, ordinal, at, reference, name, what, data } = line;
-        let data = data.to_json();
-        let values = params![group.as_str(), signed(*index), ordinal, instance.as_str(), at.millis(), reference, name, what, data];
-        if transaction.prepare_cached("INSERT OR IGNORE INTO tasks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")?.execute(values)? > 0 {
-            added.add_trace_row(group.as_str(), instance.as_str(), [reference, name, what, &data]);
-            new += 1;
-        }
-    }
-    added.store(transaction)?;
+    let new = traces::import(transaction, group.as_str(), &page.rows)?;
     for row in &page.instances {
         // An empty name means that only the end of the instance is known here.
         transaction

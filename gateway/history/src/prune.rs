@@ -4,12 +4,16 @@ use super::deleted::{self, Position, Signer};
 use super::gap;
 use super::retention::{Kind, Order, Stored};
 use super::schema::{signed, unsigned};
-use rusqlite::{Connection, Transaction, params};
+use super::traces;
+use super::trail::{self, Direction, Trail};
+use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 
 /// Rows deleted in one transaction: a few milliseconds, and less than 1 MB in the write-ahead log.
 pub const STEP_ROWS: usize = 500;
+/// Audit records in blocks that count as one row. Deleting one block writes almost as many pages of the mentions as deleting thirty.
+const RECORDS_PER_ROW: usize = 16;
 
 /// Size and oldest row of each kind, in the order of [`Kind::ALL`]. Cheap.
 pub fn stored(connection: &Connection) -> rusqlite::Result<[Stored; 3]> {
@@ -40,51 +44,49 @@ pub fn delete_oldest(transaction: &Transaction<'_>, order: &Order, rows_max: usi
 
 /// The time of each group's oldest row, and the group; the oldest first.
 pub fn oldest_by_group(connection: &Connection, kind: Kind) -> rusqlite::Result<Vec<(Timestamp, GroupId)>> {
-    // Both queries read one entry of an index.
-    let (next_group, oldest) = match kind {
+    let mut all = Vec::new();
+    match kind {
         Kind::Traces => {
-            ("SELECT min(grp) FROM tasks WHERE grp > ?1", "SELECT at FROM tasks WHERE grp = ?1 ORDER BY log_index, ordinal LIMIT 1")
+            for group in traces::groups(connection)? {
+                all.extend(traces::oldest(connection, &group)?.map(|at| (at, GroupId::new(group))));
+            }
         }
-        Kind::Instances => (
-            "SELECT min(grp) FROM instances WHERE grp > ?1 AND ended_index IS NOT NULL",
-            "SELECT ended_at FROM instances WHERE grp = ?1 AND ended_index IS NOT NULL ORDER BY ended_index LIMIT 1",
-        ),
-        Kind::Audit => ("SELECT min(grp) FROM audit WHERE grp > ?1", "SELECT at FROM audit WHERE grp = ?1 ORDER BY seq LIMIT 1"),
-    };
-    let (mut all, mut last) = (Vec::new(), String::new());
-    while let Some(group) = connection.prepare_cached(next_group)?.query_row([&last], |row| row.get::<_, Option<String>>(0))? {
-        let at = connection.prepare_cached(oldest)?.query_row([&group], |row| row.get(0))?;
-        all.push((Timestamp(at), GroupId::new(&*group)));
-        last = group;
+        Kind::Instances => {
+            const NEXT: &str =
+                "SELECT ended_at, grp FROM instances WHERE grp > ?1 AND ended_index IS NOT NULL ORDER BY grp, ended_index LIMIT 1";
+            let mut next = connection.prepare_cached(NEXT)?;
+            let mut last = String::new();
+            while let Some((at, group)) = next.query_row([&last], |row| Ok((row.get(0)?, row.get::<_, String>(1)?))).optional()? {
+                all.push((Timestamp(at), GroupId::new(&group)));
+                last = group;
+            }
+        }
+        Kind::Audit => {
+            for group in trail::groups(connection)? {
+                Trail::stored(connection, &group).blocks(.., Direction::OldestFirst, |block| {
+                    all.extend(block.lines().next().map(|first| (first.at, group.clone())));
+                    Ok(false)
+                })?;
+            }
+        }
     }
     all.sort();
     Ok(all)
 }
 
 fn delete_traces(transaction: &Transaction<'_>, group: &GroupId, until: Timestamp, rows_max: usize) -> rusqlite::Result<usize> {
-    let last = last_before(
-        transaction,
-        "SELECT at, log_index, ordinal FROM tasks WHERE grp = ?1 ORDER BY log_index, ordinal LIMIT ?2",
-        (group, rows_max),
-        until,
-        |row| Ok((row.get::<_, i64>(1)?, row.get::<_, i64>(2)?)),
-    )?;
-    let Some((at, (index, ordinal))) = last else { return Ok(0) };
-    let rows = transaction
-        .prepare_cached("DELETE FROM tasks WHERE grp = ?1 AND log_index <= ?2 AND (log_index, ordinal) <= (?2, ?3)")?
-        .execute(params![group.as_str(), index, ordinal])?;
-    deleted::advance(transaction, group, Kind::Traces, Position { to: unsigned(index), at })?;
+    let Some((rows, last)) = traces::delete_oldest(transaction, group.as_str(), until, rows_max)? else { return Ok(0) };
+    deleted::advance(transaction, group, Kind::Traces, last)?;
     Ok(rows)
 }
 
 fn delete_instances(transaction: &Transaction<'_>, group: &GroupId, until: Timestamp, rows_max: usize) -> rusqlite::Result<usize> {
-    let last = last_before(
-        transaction,
+    let mut statement = transaction.prepare_cached(
         "SELECT ended_at, ended_index FROM instances WHERE grp = ?1 AND ended_index IS NOT NULL ORDER BY ended_index LIMIT ?2",
-        (group, rows_max),
-        until,
-        |row| row.get::<_, i64>(1),
     )?;
+    let oldest = statement.query_map(params![group.as_str(), signed(rows_max as u64)], |row| Ok((Timestamp(row.get(0)?), row.get(1)?)))?;
+    let oldest: Vec<(Timestamp, i64)> = oldest.collect::<rusqlite::Result<_>>()?;
+    let last = oldest.into_iter().take_while(|(at, _)| *at < until).last();
     let Some((at, index)) = last else { return Ok(0) };
     let rows = transaction
         .prepare_cached("DELETE FROM instances WHERE grp = ?1 AND ended_index <= ?2")?
@@ -105,25 +107,26 @@ fn delete_audit_records(
 ) -> rusqlite::Result<usize> {
     let checkpoint = deleted::checkpoint(transaction, group)?.map_or(0, |checkpoint| checkpoint.seq);
     let exported = exported_to(transaction, group)?;
-    let until = order.until;
-    let mut statement = transaction.prepare_cached("SELECT at, seq, hash FROM audit WHERE grp = ?1 ORDER BY seq LIMIT ?2")?;
-    let mut rows = statement.query(params![group.as_str(), signed(rows_max as u64)])?;
+    let trail = Trail::stored(transaction, group);
     let mut last = None;
-    while let Some(row) = rows.next()? {
-        let (at, seq) = (Timestamp(row.get(0)?), unsigned(row.get(1)?));
-        // Records before the checkpoint belong to a trail that the other gateways have deleted already.
-        let is_deletable = seq <= checkpoint || (at < until && (order.unexported || seq <= exported));
-        if !is_deletable {
-            break;
+    let mut count = 0;
+    trail.blocks(.., Direction::OldestFirst, |block| {
+        for line in block.lines() {
+            // Records before the checkpoint belong to a trail that the other gateways have deleted already.
+            let is_deletable = line.seq <= checkpoint || (line.at < order.until && (order.unexported || line.seq <= exported));
+            if !is_deletable {
+                return Ok(false);
+            }
+            last = Some(line.seq);
+            count += 1;
         }
-        last = Some((Position { to: seq, at }, row.get::<_, String>(2)?));
-    }
-    let Some((position, hash)) = last else { return Ok(0) };
-    let rows = transaction
-        .prepare_cached("DELETE FROM audit WHERE grp = ?1 AND seq <= ?2")?
-        .execute(params![group.as_str(), signed(position.to)])?;
-    if position.to > checkpoint {
-        deleted::move_checkpoint(transaction, group, position, &hash, position.to > exported, Some(sign))?;
+        Ok(count < rows_max * if block.head.id.is_some() { RECORDS_PER_ROW } else { 1 })
+    })?;
+    let Some(last) = last.map(|seq| trail.record(seq)).transpose()?.flatten() else { return Ok(0) };
+    let rows = trail::delete(transaction, group, 0..=last.seq)?;
+    if last.seq > checkpoint {
+        let position = Position { to: last.seq, at: last.at };
+        deleted::move_checkpoint(transaction, group, position, &last.hash, last.seq > exported, Some(sign))?;
         gap::delete_filled(transaction, group)?;
     }
     Ok(rows)
@@ -132,32 +135,7 @@ fn delete_audit_records(
 /// The newest exported audit record; 0 if there is none, or if it belongs to another chain than this one.
 pub fn exported_to(connection: &Connection, group: &GroupId) -> rusqlite::Result<u64> {
     let Some((seq, hash)) = deleted::exported(connection, group)? else { return Ok(0) };
-    let is_known = connection
-        .prepare_cached(
-            "SELECT EXISTS (SELECT 1 FROM audit WHERE grp = ?1 AND seq = ?2 AND hash = ?3)
-             OR EXISTS (SELECT 1 FROM deleted WHERE grp = ?1 AND audit_to >= ?2)",
-        )?
-        .query_row(params![group.as_str(), signed(seq), hash], |row| row.get::<_, bool>(0))?;
+    let is_known = deleted::of_group(connection, group)?.audit.to >= seq
+        || Trail::stored(connection, group).record(seq)?.is_some_and(|record| record.hash == hash);
     Ok(if is_known { seq } else { 0 })
-}
-
-/// The last of the first rows of a group that was written before `until`: its time, which is the first column, and what `read` returns.
-fn last_before<T>(
-    connection: &Connection,
-    query: &str,
-    (group, rows_max): (&GroupId, usize),
-    until: Timestamp,
-    read: impl Fn(&rusqlite::Row<'_>) -> rusqlite::Result<T>,
-) -> rusqlite::Result<Option<(Timestamp, T)>> {
-    let mut statement = connection.prepare_cached(query)?;
-    let mut rows = statement.query(params![group.as_str(), signed(rows_max as u64)])?;
-    let mut last = None;
-    while let Some(row) = rows.next()? {
-        let at = Timestamp(row.get(0)?);
-        if at >= until {
-            break;
-        }
-        last = Some((at, read(row)?));
-    }
-    Ok(last)
 }

@@ -4,11 +4,11 @@ use super::deleted::Signer;
 use super::prune::{self, STEP_ROWS};
 use super::retention::{FREE_MIN, Kind, Order, Retention, next_shed, reserve};
 use super::schema::file_space;
+use super::trail;
 use super::write_error::WriteError;
 use crate::disk::{DiskSpace, ReserveFile};
 use rusqlite::Connection;
 use spalla_broker::clock::wall_now;
-use spalla_shared::time::Timestamp;
 use std::time::{Duration, Instant};
 
 /// Time between two checks while nothing has expired.
@@ -88,7 +88,7 @@ impl Pruner {
             None => {
                 let stored = prune::stored(connection)?;
                 // A wrong clock of this machine must not delete anything.
-                let Some(now) = newest_record_at(connection)?.map(|newest| newest.min(wall_now())) else { return Ok(0) };
+                let Some(now) = trail::newest_at(connection)?.map(|newest| newest.min(wall_now())) else { return Ok(0) };
                 let shed = disk.and_then(|disk| next_shed(&stored, disk, now));
                 if let Some(order) = shed {
                     self.warn(order.kind);
@@ -166,12 +166,6 @@ fn return_space(connection: &Connection, is_disk_low: bool) -> rusqlite::Result<
     connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()))?;
     // Files of older builds cannot shrink.
     Ok(usize::try_from((before.unused - file_space(connection)?.unused) / 4096).unwrap_or(0))
-}
-
-/// The time of the newest audit record in the file.
-fn newest_record_at(connection: &Connection) -> rusqlite::Result<Option<Timestamp>> {
-    let newest: Option<i64> = connection.prepare_cached("SELECT max(at) FROM audit")?.query_row([], |row| row.get(0))?;
-    Ok(newest.map(Timestamp))
 }
 
 #[cfg(test)]

@@ -5,19 +5,15 @@ use super::cancellation::cancellable;
 use super::coverage::{self, HistoryCoverage};
 use super::gap::{self, Gap};
 use super::period::{self, PeriodMark};
-use super::query::{COUNT_MAX, Where, count, page};
 use super::recent::{Recent, View};
 use super::related::{RecordRelations, Relations};
-use super::rows::{
-    AuditFilter, AuditRow, GapPage, INSTANCE_COLUMNS, InstanceFilter, InstanceRow, Page, TaskRow, find_instance, instance_row, page_len,
-};
-use super::schema::{self, signed, unsigned};
+use super::rows::{AuditFilter, AuditRow, GapPage, InstanceFilter, InstanceRow, Page, TaskRow, page_len};
+use super::schema::{self, unsigned};
 use super::verify::{self, Verification};
-use super::{Deleted, HistoryError, HistoryStatus, PolicyReplay, Retention, decisions, deleted, gap_transfer, replay, status, trace_lines};
+use super::{Deleted, HistoryError, PolicyReplay, decisions, deleted, gap_transfer, instances, replay, traces};
 use parking_lot::Mutex;
+use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
-use rusqlite::types::Value as Sql;
-use rusqlite::{Connection, params_from_iter};
 use spalla_engine::State;
 use spalla_shared::id::{DeviceId, GroupId, InstanceId};
 use spalla_shared::resource::Policy;
@@ -97,7 +93,7 @@ impl Reader {
         self.query_in(Lane::of(&filter), move |view| audit(view, &filter)).await
     }
 
-    /// The same, with the number of records on all pages together, at most [`COUNT_MAX`].
+    /// The same, with the number of records on all pages together, at most [`COUNT_MAX`](super::query::COUNT_MAX).
     pub async fn audit_and_total(&self, filter: AuditFilter) -> Result<(Page<AuditRow, u64>, usize), HistoryError> {
         self.query_in(Lane::of(&filter), move |view| audit_and_total(view, &filter)).await
     }
@@ -150,7 +146,7 @@ impl Reader {
         self.query_in(Lane::Long, move |view| decisions::last_admissions(view, &doors, &people, since)).await
     }
 
-    /// The number of records that match `filter` on all pages together, at most [`COUNT_MAX`].
+    /// The number of records that match `filter` on all pages together, at most [`COUNT_MAX`](super::query::COUNT_MAX).
     pub async fn audit_count(&self, filter: AuditFilter) -> Result<usize, HistoryError> {
         self.query_in(Lane::of(&filter), move |view| audit_count(view, &filter)).await
     }
@@ -161,34 +157,30 @@ impl Reader {
     }
 
     pub async fn instances(&self, filter: InstanceFilter) -> Result<Page<InstanceRow, (Timestamp, InstanceId)>, HistoryError> {
-        self.query_committed(move |connection| instances(connection, &filter)).await
+        self.query(move |view| instances::list(view, &filter)).await
     }
 
-    /// The same, with the number of instances on all pages together, at most [`COUNT_MAX`].
+    /// The same, with the number of instances on all pages together, at most [`COUNT_MAX`](super::query::COUNT_MAX).
     pub async fn instances_and_total(
         &self,
         filter: InstanceFilter,
     ) -> Result<(Page<InstanceRow, (Timestamp, InstanceId)>, usize), HistoryError> {
-        self.query_committed(move |connection| Ok((instances(connection, &filter)?, instance_count(connection, &filter)?))).await
+        self.query(move |view| Ok((instances::list(view, &filter)?, instances::total(view, &filter)?))).await
     }
 
     /// Instances that ended after a log entry, in the order of their end.
     pub async fn ended_after(&self, group: GroupId, index: u64, limit: u32) -> Result<Vec<InstanceRow>, HistoryError> {
-        let sql = format!("SELECT {INSTANCE_COLUMNS} FROM instances WHERE grp = ?1 AND ended_index > ?2 ORDER BY ended_index, id LIMIT ?3");
-        self.query_committed(move |connection| {
-            let values = rusqlite::params![group.as_str(), signed(index), limit];
-            connection.prepare_cached(&sql)?.query_map(values, instance_row)?.collect()
-        })
-        .await
+        self.query(move |view| instances::ended_after(view, &group, index, limit)).await
     }
 
     pub async fn instance(&self, id: InstanceId) -> Result<Option<InstanceRow>, HistoryError> {
-        self.query_committed(move |connection| find_instance(connection, &id)).await
+        self.query(move |view| instances::find(view, &id)).await
     }
 
     /// The trace of an instance, oldest first, after `after` = (index, ordinal).
     pub async fn trace(&self, id: InstanceId, after: Option<(u64, u32)>, limit: u32) -> Result<Page<TaskRow, (u64, u32)>, HistoryError> {
-        self.query_committed(move |connection| trace(connection, &id, after, page_len(limit))).await
+        // Indexes begin at 1, so (0, 0) is before everything.
+        self.query(move |view| traces::page_of_instance(view, &id, after.unwrap_or_default(), page_len(limit))).await
     }
 
     /// Verifies the whole audit trail of a group. Reads every record, which takes minutes for years of history.
@@ -200,11 +192,6 @@ impl Reader {
         // The result is about what the disk has.
         self.commit().await?;
         self.query_in(Lane::Long, move |view| verify::verify(view, &group, &percent)).await
-    }
-
-    /// What the history contains. `retention` tells what of it has expired.
-    pub async fn status(&self, retention: Retention) -> Result<HistoryStatus, HistoryError> {
-        self.query(move |connection| status::read(connection, &retention)).await
     }
 
     /// What retention has deleted of a group.
@@ -382,68 +369,6 @@ impl SnapshotReader {
         target.close().map_err(|(_, error)| error_text(error))?;
         if has_erasures { std::fs::rename(rewritten, path).map_err(|error| error.to_string()) } else { Ok(()) }
     }
-}
-
-fn instances(connection: &Connection, filter: &InstanceFilter) -> rusqlite::Result<Page<InstanceRow, (Timestamp, InstanceId)>> {
-    let limit = page_len(filter.limit);
-    let conditions = instance_conditions(filter);
-    let sql =
-        format!("SELECT {INSTANCE_COLUMNS} FROM instances {} ORDER BY started_at DESC, id DESC LIMIT {}", conditions.sql(), limit + 1);
-    let rows =
-        connection.prepare_cached(&sql)?.query_map(params_from_iter(conditions.values), instance_row)?.collect::<Result<Vec<_>, _>>()?;
-    Ok(page(rows, limit, |row| (row.started_at, row.id.clone())))
-}
-
-fn instance_count(connection: &Connection, filter: &InstanceFilter) -> rusqlite::Result<usize> {
-    let conditions = instance_conditions(&InstanceFilter { before: None, ..filter.clone() });
-    let sql = format!("SELECT count(*) FROM (SELECT 1 FROM instances {} LIMIT {COUNT_MAX})", conditions.sql());
-    count(connection, &sql, conditions)
-}
-
-fn instance_conditions(filter: &InstanceFilter) -> Where {
-    let mut conditions = Where::default();
-    conditions.and("grp = ?", filter.group.as_ref().map(|group| group.as_str().to_owned()));
-    conditions.and("status = ?", filter.status.clone());
-    if filter.ended {
-        conditions.text.push("ended_at IS NOT NULL");
-    }
-    conditions.and("instr(namespace || '/' || name || ':' || version, ?) > 0", filter.flow_part.clone());
-    let flows = filter.flows.as_ref().map(|flows| serde_json::json!(flows).to_string());
-    conditions.and("namespace || '/' || name IN (SELECT value FROM json_each(?))", flows);
-    conditions.and("namespace = ?", filter.namespace.clone());
-    conditions.and("name = ?", filter.name.clone());
-    conditions.and("business_key = ?", filter.business_key.clone());
-    // With the condition of the index `instances_by_person`.
-    conditions.and("started_by = ? AND instr(started_by, 'user:') = 1", filter.started_by_person.as_ref().map(ToString::to_string));
-    conditions.and("started_at < ?", filter.started_before.map(Timestamp::millis));
-    if let Some(visible) = &filter.visible {
-        // As `InstanceRow::building`.
-        const IS_VISIBLE: &str = "(iif(instr(grp, 'site:') = 1, substr(grp, 6), site) IN (SELECT value FROM json_each(?)) \
-             OR instr(grp, 'site:') != 1 AND site IS NULL AND started_by = ?)";
-        conditions.text.push(IS_VISIBLE);
-        conditions.values.extend([serde_json::json!(visible.sites).to_string(), visible.started_by.to_string()].map(Sql::from));
-    }
-    if let Some((at, id)) = &filter.before {
-        conditions.text.push("(started_at, id) < (?, ?)");
-        conditions.values.extend([Sql::from(at.millis()), Sql::from(id.as_str().to_owned())]);
-    }
-    conditions
-}
-
-fn trace(connection: &Connection, id: &InstanceId, after: Option<(u64, u32)>, limit: u32) -> rusqlite::Result<Page<TaskRow, (u64, u32)>> {
-    // Indexes begin at 1, so (0, 0) is before everything.
-    let after = after.unwrap_or_default();
-    let sql = format!("SELECT {} FROM tasks WHERE instance = ?1 AND log_index >= ?2 ORDER BY log_index, ordinal", trace_lines::COLUMNS);
-    let mut statement = connection.prepare_cached(&sql)?;
-    let mut found = statement.query(rusqlite::params![id.as_str(), signed(after.0)])?;
-    let mut rows = Vec::new();
-    while rows.len() <= limit as usize
-        && let Some(row) = found.next()?
-    {
-        let lines = trace_lines::read(row)?.into_iter().map(|row| row.line);
-        rows.extend(lines.filter(|line| (line.index, line.ordinal) > after));
-    }
-    Ok(page(rows, limit, |row| (row.index, row.ordinal)))
 }
 
 #[cfg(test)]

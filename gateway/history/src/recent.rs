@@ -2,7 +2,7 @@
 
 use crate::rows::AuditRow;
 use crate::schema;
-use crate::trace_lines::{self, NewRow};
+use crate::traces;
 use crate::trail::{self, Block, Trail};
 use parking_lot::Mutex;
 use rusqlite::Connection;
@@ -26,7 +26,7 @@ pub struct Entry {
     pub index: u64,
     /// Without the trace lines that are in `trace_rows`.
     pub records: Vec<Record>,
-    pub trace_rows: Vec<NewRow>,
+    pub trace_rows: Vec<traces::Row>,
     /// An estimate, in bytes.
     pub size: usize,
 }
@@ -40,7 +40,7 @@ impl Entry {
         if trace_size > ENCODED_SIZE_MAX {
             return Self { group: group.clone(), index, records, trace_rows: Vec::new(), size };
         }
-        let trace_rows = trace_lines::rows_of(&records);
+        let trace_rows = traces::rows_of(&records);
         let mut others = Vec::with_capacity(records.iter().filter(|record| !is_task(record)).count());
         others.extend(records.into_iter().filter(|record| !is_task(record)));
         Self { group: group.clone(), index, records: others, trace_rows, size }

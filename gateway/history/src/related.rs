@@ -2,7 +2,7 @@
 
 use crate::mentions::{Key, Lookup};
 use crate::recent::View;
-use crate::rows::{InstanceRow, find_instance};
+use crate::rows::InstanceRow;
 use crate::trail::{Block, Decoded, Direction, Trail};
 use spalla_shared::id::{GroupId, InstanceId, SiteId};
 use std::collections::{BTreeSet, HashMap};
@@ -87,7 +87,7 @@ impl<'a> Relations<'a> {
     }
 
     fn stored_instance(&self, id: &InstanceId) -> rusqlite::Result<Option<InstanceRow>> {
-        find_instance(self.view, id)
+        crate::instances::find(self.view, id)
     }
 
     /// `None` also if the record is not about a work item.

@@ -2,11 +2,10 @@
 
 use super::mentions::Key;
 use super::recent::View;
-use super::rows::{TaskRow, find_instance};
-use super::schema::{signed, unsigned};
-use super::trace_lines;
+use super::rows::find_instance;
+use super::traces;
 use super::trail::Trail;
-use rusqlite::{Connection, Row};
+use rusqlite::Connection;
 use serde::Serialize;
 use spalla_engine::State;
 use spalla_engine::declare::policy_replay::{Recorded, RecordedInstance, Replay, ReplayResult};
@@ -14,7 +13,6 @@ use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::InstanceId;
 use spalla_shared::resource::Policy;
 use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -59,16 +57,9 @@ pub fn replay(connection: &Connection, states: &[State], policies: &[Policy], si
             }
             true
         };
-        let mut statement = connection.prepare_cached(
-            "SELECT log_index, ordinal, at, instance, what, data FROM tasks
-             WHERE grp = ?1 AND log_index >= ?2 AND what IN ('called', 'answered', '') ORDER BY log_index, ordinal",
-        )?;
-        let mut rows = statement.query(rusqlite::params![state.group_id().as_str(), signed(index)])?;
-        while let Some(row) = rows.next()? {
-            if !pass_on(unsigned(row.get(0)?), Some((Timestamp(row.get(2)?), recorded(row)?))) {
-                break;
-            }
-        }
+        traces::each(connection, state.group_id().as_str(), index..=u64::MAX, |row| {
+            Ok(pass_on(row.index, Some((row.at, recorded(&row)?))))
+        })?;
         pass_on(u64::MAX, None);
         for (name, result) in replay.finish() {
             let known = all.results.entry(name).or_default();
@@ -102,14 +93,9 @@ fn audit_records(trail: &Trail, first: u64) -> rusqlite::Result<VecDeque<(u64, T
     Ok(found)
 }
 
-fn recorded(row: &Row) -> rusqlite::Result<Vec<Recorded>> {
-    let (subject, what): (String, String) = (row.get(3)?, row.get(4)?);
-    let data = Value::from_json(&row.get::<_, String>(5)?).unwrap_or_default();
-    let (index, ordinal, at) = (unsigned(row.get(0)?), row.get(1)?, Timestamp(row.get(2)?));
-    let row = TaskRow { index, ordinal, at, reference: String::new(), name: String::new(), what, data };
-    let lines = trace_lines::unpack(row).unwrap_or_default().into_iter().filter(|line| matches!(&*line.what, "called" | "answered"));
-    let instance = InstanceId::new(subject);
-    Ok(lines.map(|line| Recorded::Task { instance: instance.clone(), what: line.what.into(), data: line.data }).collect())
+fn recorded(row: &traces::Row) -> rusqlite::Result<Vec<Recorded>> {
+    let lines = row.lines()?.into_iter().filter(|line| matches!(&*line.what, "called" | "answered"));
+    Ok(lines.map(|line| Recorded::Task { instance: row.instance.clone(), what: line.what.into(), data: line.data }).collect())
 }
 
 /// How often each policy denied something after `since`, and would have denied it in monitor mode: (policy, decision, count).

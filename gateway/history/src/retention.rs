@@ -4,7 +4,7 @@ use crate::disk::DiskSpace;
 use serde::{Deserialize, Serialize};
 use spalla_shared::time::Timestamp;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+pub const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const MB: u64 = 1_000_000;
 
 /// Free disk space below which history is deleted before its time: a twentieth of the disk, but not more than this.
@@ -18,7 +18,7 @@ const AUDIT_RESERVE_DIVISOR: u64 = 5;
 /// The section `[history]` of the configuration. History is deleted when it is older than its number of days, or when there is more of its
 /// kind than its size allows; the oldest first.
 ///
-/// The defaults fit an SD card of 16 GB and 1,000 visits a day, which write 20 MB of traces, 12 MB of audit records and 1 MB of instances.
+/// The defaults fit an SD card of 16 GB, and hold their days at 1,000 visits and 20,000 cards a day. A test of the tool `decade` checks that.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Retention {
@@ -40,7 +40,7 @@ impl Default for Retention {
             traces_days: 90,
             traces_mb: 2_000,
             instances_days: 365,
-            instances_mb: 500,
+            instances_mb: 1_000,
             audit_days: 365,
             audit_mb: 4_000,
             delete_unexported_audit: false,
@@ -110,7 +110,9 @@ impl Retention {
     pub fn next_expired(&self, stored: &[Stored; 3], now: Timestamp) -> Vec<Order> {
         let expired = Kind::ALL.iter().zip(stored).filter_map(|(kind, stored)| {
             let oldest_at = stored.oldest_at?;
-            let cutoff = self.cutoff(*kind, now);
+            // Whole days expire at once, because each deletion writes pages of the indexes, however little it deletes.
+            let cutoff = self.cutoff(*kind, now).millis();
+            let cutoff = Timestamp(cutoff - cutoff.rem_euclid(DAY_MS.cast_signed()));
             let until = if oldest_at < cutoff {
                 cutoff
             } else if stored.size > self.size_max(*kind) {
@@ -184,10 +186,11 @@ mod tests {
     #[test]
     fn each_kind_is_deleted_at_its_age_or_size() {
         let retention = Retention::default();
-        assert_eq!(days(retention.next_expired(&stored([90, 365, 365], [2_000, 500, 4_000]), NOW)), []);
+        assert_eq!(days(retention.next_expired(&stored([90, 365, 365], [2_000, 1_000, 4_000]), NOW)), []);
         let old = stored([91, 300, 400], [1, 1, 1]);
         assert_eq!(days(retention.next_expired(&old, NOW)), [(Kind::Traces, 90), (Kind::Audit, 365)]);
-        let large = stored([40, 50, 60], [2_001, 501, 4_001]);
+        assert_eq!(retention.next_expired(&stored([90, 365, 365], [1, 1, 1]), NOW.plus(DAY_MS - 1)), [], "only whole days expire");
+        let large = stored([40, 50, 60], [2_001, 1_001, 4_001]);
         assert_eq!(days(retention.next_expired(&large, NOW)), [(Kind::Traces, 39), (Kind::Instances, 49), (Kind::Audit, 59)]);
         assert_eq!(retention.next_expired(&[Stored::default(); 3], NOW), []);
     }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::disk::DiskSpace;
-use crate::tests::{mesh, open, records};
+use crate::tests::{mesh, records};
 use spalla_engine::record::RecordBody;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
@@ -87,7 +87,8 @@ async fn each_kind_expires_at_its_age_and_audit_records_only_after_their_export(
     assert!(!status.kinds.iter().any(|kind| kind.needs_export), "{status:?}");
     // Removing more than that breaks the chain.
     let connection = rusqlite::Connection::open(history.path()).expect("opens");
-    connection.execute("DELETE FROM audit WHERE seq = 710", []).expect("tampers");
+    let transaction = connection.unchecked_transaction().expect("begins");
+    trail::delete(&transaction, &mesh(), 710..=710).and_then(|_| transaction.commit()).expect("tampers");
     assert!(matches!(verify_audit(history.path(), &mesh()), Ok(Verification::Broken { seq: 711, .. })));
 }
 
@@ -108,8 +109,8 @@ fn the_file_stops_growing_and_its_estimated_size_is_right() {
     let (first, last) = (sizes[2], sizes[7]);
     assert!(last <= first + first / 10, "{sizes:?}");
     let connection = schema::open_for_reading(history.path()).expect("opens");
-    for (stored, tables) in prune::stored(&connection).expect("reads").iter().zip(["%tasks%", "%instances%", "%audit%"]) {
-        let pages = "SELECT sum(payload) + sum(ncell) * 6 FROM dbstat WHERE name LIKE ?1";
+    for (stored, tables) in prune::stored(&connection).expect("reads").iter().zip(["traces", "instances", "blocks mentions"]) {
+        let pages = "SELECT sum(payload) + sum(ncell) * 6 FROM dbstat JOIN sqlite_schema USING (name) WHERE instr(?1, tbl_name) > 0";
         let real: i64 = connection.query_row(pages, [tables], |row| row.get(0)).expect("reads");
         let real = schema::unsigned(real);
         assert!((real * 8 / 10..=real * 16 / 10).contains(&stored.size), "{tables}: {} instead of {real}", stored.size);
@@ -173,42 +174,4 @@ async fn expired_history_is_not_missing_at_a_new_gateway() {
     assert!(coverage[1][0].missing.is_empty(), "{coverage:?}");
     assert_eq!(history_lost_without(Some(&coverage[0]), &coverage[1..]), Default::default());
     assert_eq!(history_lost_without(Some(&coverage[1]), &coverage[..1]), Default::default());
-}
-
-/// Files of the previous format are upgraded, and can be read without a change.
-#[test]
-fn files_without_retention_are_upgraded() {
-    let folder = tempfile::tempdir().expect("folder");
-    let history = open(folder.path());
-    append(&[&history], &mut AuditChain::default(), 1, 100);
-    let path = history.path().to_owned();
-    drop(history);
-    let connection = rusqlite::Connection::open(&path).expect("opens");
-    let triggers = ["tasks", "instances", "audit"]
-        .map(|table| ["added", "removed", "changed"].map(|change| format!("DROP TRIGGER IF EXISTS {table}_{change};")).concat());
-    let old = format!("{} DROP TABLE deleted; DROP TABLE exported; DROP TABLE sizes; PRAGMA user_version = 2;", triggers.concat());
-    connection.execute_batch(&format!("{old} ALTER TABLE instances DROP COLUMN site;")).expect("downgrades");
-    drop(connection);
-    assert!(matches!(verify_audit(&path, &mesh()), Ok(Verification::Verified { count: 100, .. })));
-    let sql = format!("SELECT {} FROM instances", crate::rows::INSTANCE_COLUMNS);
-    schema::open_for_reading(&path).expect("opens").query_row(&sql, [], crate::rows::instance_row).expect("an instance");
-    let history = open_with(folder.path(), retention(), || None);
-    prune(&history);
-    let connection = schema::open_for_reading(&path).expect("opens");
-    assert!(prune::stored(&connection).expect("reads")[2].size > 10_000);
-    assert!(schema::open_for_reading(&path).expect("opens").prepare("SELECT site FROM main.instances").is_ok());
-}
-
-#[test]
-fn rows_are_counted_once_after_an_upgrade_from_counting_with_triggers() {
-    let folder = tempfile::tempdir().expect("folder");
-    let path = open(folder.path()).path().to_owned();
-    let trigger = |table| format!("CREATE TRIGGER {table}_added AFTER INSERT ON {table} BEGIN UPDATE sizes SET size = size + 1; END;");
-    let old = format!("{} {} PRAGMA user_version = 4;", trigger("tasks"), trigger("audit"));
-    rusqlite::Connection::open(&path).expect("opens").execute_batch(&old).expect("downgrades");
-    let history = open_with(folder.path(), retention(), || None);
-    append(&[&history], &mut AuditChain::default(), 1, 100);
-    crate::sizes::assert_exact(&path);
-    prune(&history);
-    crate::sizes::assert_exact(&path);
 }

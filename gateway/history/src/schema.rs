@@ -1,6 +1,6 @@
 //! The database schema, and functions to open the file.
 
-use super::{HistoryError, indexes, sizes, trail};
+use super::{HistoryError, indexes, sizes, traces, trail};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ const STATEMENTS_CACHED: usize = 40;
 
 // `audit` has only the records of earlier formats that are not converted yet; `trail.rs` describes the others.
 // `gaps`: log entries that a snapshot made this gateway skip. Audit records are missing from `seq` downwards, and `hash` is the hash of
-// record `seq`; both move down while records are fetched from another gateway. `trace_lines.rs` describes the rows of `tasks`. Times are milliseconds since 1970, UTC. `data`, `input`,
+// record `seq`; both move down while records are fetched from another gateway. `traces/old_rows.rs` describes the rows of `tasks`. Times are milliseconds since 1970, UTC. `data`, `input`,
 // `output` and `problem` are canonical JSON.
 const TABLES: &str = "
 CREATE TABLE meta (
@@ -144,8 +144,8 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     connection.set_prepared_statement_cache_capacity(STATEMENTS_CACHED);
     // Overwrites deleted rows where that costs no further write.
     connection.execute_batch("PRAGMA secure_delete = FAST").map_err(file)?;
-    let blocks = format!("{} PRAGMA user_version = {FORMAT};", trail::TABLES);
-    let retention = || format!("{RETENTION_TABLES} {blocks} {}", sizes::create_triggers());
+    let blocks = format!("{} {} {} PRAGMA user_version = {FORMAT};", trail::TABLES, traces::TABLES, sizes::create_triggers());
+    let retention = || format!("{RETENTION_TABLES} {blocks}");
     match format(&connection).map_err(file)? {
         0 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} {} COMMIT;", retention())).map_err(file)?,
         2 => {
@@ -164,9 +164,10 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
     indexes::update(&connection).map_err(file)?;
-    // Older builds ignore the column, so it needs no new format.
-    if !has_sites(&connection).map_err(file)? {
-        connection.execute_batch("ALTER TABLE instances ADD COLUMN site TEXT").map_err(file)?;
+    for (column, kind) in [("site", "TEXT"), ("started_index", "INTEGER")] {
+        if !instances_have(&connection, column).map_err(file)? {
+            connection.execute_batch(&format!("ALTER TABLE instances ADD COLUMN {column} {kind}")).map_err(file)?;
+        }
     }
     Ok(connection)
 }
@@ -191,22 +192,22 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     connection.pragma_update(None, "cache_size", -READER_CACHE_SIZE).map_err(file)?;
     // An older file, for example of a backup, is read as if it had the later tables, and nothing in them.
     let missing_tables = match format(&connection).map_err(file)? {
-        2 => [RETENTION_TABLES, trail::TABLES].concat(),
-        3..=5 => trail::TABLES.to_owned(),
+        2 => [RETENTION_TABLES, trail::TABLES, traces::TABLES].concat(),
+        3..=5 => [trail::TABLES, traces::TABLES].concat(),
         FORMAT => String::new(),
         found => return Err(HistoryError::Format { path: path.into(), found }),
     };
     let tables = missing_tables.replace("CREATE TABLE", "CREATE TEMP TABLE");
     connection.execute_batch(&format!("PRAGMA temp_store = MEMORY; {tables}")).map_err(file)?;
-    if !has_sites(&connection).map_err(file)? {
+    if !instances_have(&connection, "site").map_err(file)? {
         let view = "PRAGMA temp_store = MEMORY; CREATE TEMP VIEW instances AS SELECT *, NULL AS site FROM main.instances;";
         connection.execute_batch(view).map_err(file)?;
     }
     Ok(connection)
 }
 
-fn has_sites(connection: &Connection) -> rusqlite::Result<bool> {
-    connection.query_row("SELECT count(*) > 0 FROM pragma_table_info('instances') WHERE name = 'site'", [], |row| row.get(0))
+fn instances_have(connection: &Connection, column: &str) -> rusqlite::Result<bool> {
+    connection.query_row("SELECT count(*) > 0 FROM pragma_table_info('instances') WHERE name = ?1", [column], |row| row.get(0))
 }
 
 /// The newest log index whose records are in the file, by group.

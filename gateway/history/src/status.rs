@@ -1,13 +1,17 @@
 //! What the history of this gateway contains, and what retention does with it.
 
+use super::capacity::days_that_fit;
 use super::deleted::{self, Checkpoint};
-use super::prune;
-use super::retention::{Kind, Retention};
+use super::disk::{DiskSpace, disk_space};
+use super::retention::{DAY_MS, Kind, Retention};
 use super::schema::{file_space, unsigned};
+use super::trail::{self, Trail};
+use super::{HistoryError, Reader, prune};
 use rusqlite::Connection;
 use serde::Serialize;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
+use std::path::Path;
 
 /// Sizes are in bytes.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
@@ -27,6 +31,8 @@ pub struct StoredKind {
     pub size: u64,
     pub size_max: u64,
     pub days: u32,
+    /// The days that its limit and the disk have room for. `None` while nothing of it is stored.
+    pub days_that_fit: Option<u32>,
     #[schema(value_type = Option<String>)]
     pub oldest_at: Option<String>,
     /// Whether something has expired but cannot be deleted, because no one has exported it.
@@ -47,38 +53,53 @@ pub struct GroupHistory {
     pub checkpoint: Option<Checkpoint>,
 }
 
-pub(super) fn read(connection: &Connection, retention: &Retention) -> rusqlite::Result<HistoryStatus> {
-    let file = file_space(connection)?;
-    let newest: Option<i64> = connection.query_row("SELECT max(at) FROM audit", [], |row| row.get(0))?;
-    let groups = groups(connection)?;
+impl Reader {
+    /// What the history contains. `retention` tells what of it has expired. Commits first, so it is not for regular checks.
+    pub async fn status(&self, retention: Retention) -> Result<HistoryStatus, HistoryError> {
+        self.query_committed(move |view| {
+            let file = file_space(view)?;
+            let kinds = kinds(view, &retention)?;
+            Ok(HistoryStatus { file_size: unsigned(file.size), unused_size: unsigned(file.unused), kinds, groups: groups(view)? })
+        })
+        .await
+    }
+
+    /// The same for each kind, as of the last commit.
+    pub async fn stored_kinds(&self, retention: Retention) -> Result<Vec<StoredKind>, HistoryError> {
+        self.query(move |view| kinds(view, &retention)).await
+    }
+}
+
+fn kinds(connection: &Connection, retention: &Retention) -> rusqlite::Result<Vec<StoredKind>> {
+    let newest = trail::newest_at(connection)?.unwrap_or_default();
     let stored = prune::stored(connection)?;
-    let kinds = Kind::ALL.into_iter().zip(stored).map(|(kind, stored)| {
-        let cutoff = retention.cutoff(kind, Timestamp(newest.unwrap_or(0)));
-        // Retention deletes what it can within minutes; a day later, something prevents it.
-        let is_old = stored.oldest_at.is_some_and(|at| at.plus(24 * 60 * 60 * 1_000) < cutoff);
+    let unused = unsigned(file_space(connection)?.unused);
+    let disk = connection.path().and_then(|path| disk_space(Path::new(path))).map(|disk| DiskSpace { free: disk.free + unused, ..disk });
+    let fitting = days_that_fit(retention, &stored, newest, disk);
+    let kinds = Kind::ALL.into_iter().zip(stored).zip(fitting).map(|((kind, stored), days_that_fit)| {
+        // Retention deletes a day once all of it has expired; a day later, something prevents it.
+        let is_old = stored.oldest_at.is_some_and(|at| at.plus(2 * DAY_MS) < retention.cutoff(kind, newest));
         let is_large = stored.size > retention.size_max(kind);
-        let needs_export = kind == Kind::Audit && !retention.delete_unexported_audit && (is_old || is_large);
         StoredKind {
             kind,
             size: stored.size,
             size_max: retention.size_max(kind),
             days: retention.days(kind),
+            days_that_fit,
             oldest_at: stored.oldest_at.map(Timestamp::to_rfc3339),
-            needs_export,
+            needs_export: kind == Kind::Audit && !retention.delete_unexported_audit && (is_old || is_large),
         }
     });
-    Ok(HistoryStatus { file_size: unsigned(file.size), unused_size: unsigned(file.unused), kinds: kinds.collect(), groups })
+    Ok(kinds.collect())
 }
 
 fn groups(connection: &Connection) -> rusqlite::Result<Vec<GroupHistory>> {
-    let names = super::verify::groups(connection)?;
     let of_group = |name: String| {
         let group = GroupId::new(name);
         let checkpoint = deleted::checkpoint(connection, &group)?;
-        let newest: Option<i64> =
-            connection.prepare_cached("SELECT max(seq) FROM audit WHERE grp = ?1")?.query_row([group.as_str()], |row| row.get(0))?;
-        let last_seq = unsigned(newest.unwrap_or(0)).max(checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.seq));
+        let newest = Trail::stored(connection, &group).last()?.map_or(0, |head| head.last_seq);
+        let last_seq = newest.max(checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.seq));
         Ok(GroupHistory { last_seq, exported_to: prune::exported_to(connection, &group)?, checkpoint, group })
     };
-    names.into_iter().map(of_group).collect()
+    super::verify::groups(connection)?.into_iter().map(of_group).collect()
 }

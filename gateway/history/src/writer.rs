@@ -12,14 +12,12 @@ use super::reader::SnapshotReader;
 use super::recent::{Entry, Recent};
 use super::rows::AuditRow;
 use super::schema::signed;
-use super::sizes::AddedSizes;
 use super::write_error::WriteError;
-use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, rewrite, trace_lines, trail};
+use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, instances, rewrite, traces, trail};
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
-use spalla_engine::Record;
-use spalla_engine::record::{InstanceStatus, RecordBody};
+use spalla_engine::record::RecordBody;
 use spalla_engine::state::audit::AuditChain;
 use spalla_shared::id::GroupId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -311,7 +309,8 @@ impl Writer {
             }
         }
         write_audit(&transaction, &entries)?;
-        write_flows(&transaction, &entries)?;
+        instances::write(&transaction, &entries)?;
+        traces::write(&transaction, &entries)?;
         // Any other job ends its batch, so it comes after all entries.
         for job in jobs {
             match job {
@@ -462,79 +461,6 @@ fn write_audit(transaction: &Transaction<'_>, entries: &[&Entry]) -> Result<(), 
         }
     }
     Ok(())
-}
-
-fn write_flows(transaction: &Transaction<'_>, entries: &[&Entry]) -> Result<(), WriteError> {
-    let mut added = AddedSizes::default();
-    for Entry { group, index, records, trace_rows, .. } in entries {
-        for record in records {
-            insert(transaction, group, record)?;
-        }
-        for row in trace_rows.iter().chain(&trace_lines::rows_of(records)) {
-            trace_lines::insert(transaction, group, *index, row, &mut added)?;
-        }
-    }
-    Ok(added.store(transaction)?)
-}
-
-fn insert(transaction: &Transaction<'_>, group: &GroupId, record: &Record) -> Result<(), WriteError> {
-    let at = record.at.millis();
-    match &record.body {
-        RecordBody::InstanceStarted { instance, flow, business_key, input, by } => transaction
-            .prepare_cached(
-                "INSERT INTO instances (id, grp, namespace, name, version, business_key, status, started_at, started_by, input)
-                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, 'running', ?7, ?8, ?9)
-                 ON CONFLICT (id) DO NOTHING",
-            )
-            .and_then(|mut statement| {
-                statement.execute(params![
-                    instance.as_str(),
-                    group.as_str(),
-                    &*flow.namespace,
-                    &*flow.name,
-                    &*flow.version,
-                    business_key.as_deref(),
-                    at,
-                    by.as_str(),
-                    input.to_json()
-                ])
-            })
-            .map_err(WriteError::from),
-        // The start of the instance is missing here if a snapshot made this gateway skip it.
-        RecordBody::InstanceEnded { instance, status, output, problem, site } => transaction
-            .prepare_cached(
-                "INSERT INTO instances
-                 (id, grp, namespace, name, version, status, started_at, started_by, input, ended_at, output, problem, ended_index, site)
-                 VALUES (?1, ?2, '', '', '', ?3, ?4, '', 'null', ?4, ?5, ?6, ?7, ?8)
-                 ON CONFLICT (id) DO UPDATE SET status = ?3, ended_at = ?4, output = ?5, problem = ?6, ended_index = ?7, site = ?8",
-            )
-            .and_then(|mut statement| {
-                statement.execute(params![
-                    instance.as_str(),
-                    group.as_str(),
-                    status_text(*status),
-                    at,
-                    output.to_json(),
-                    problem.as_ref().map(|problem| problem.to_json()),
-                    signed(record.index),
-                    site.as_ref().map(|site| site.as_str())
-                ])
-            })
-            .map_err(WriteError::from),
-        RecordBody::Task(_) | RecordBody::Audit(_) => Ok(0),
-    }
-    .map(|_rows| ())
-}
-
-/// The values of the `status` column, as serde writes them.
-pub fn status_text(status: InstanceStatus) -> &'static str {
-    match status {
-        InstanceStatus::Running => "running",
-        InstanceStatus::Suspended => "suspended",
-        InstanceStatus::Completed => "completed",
-        InstanceStatus::Faulted => "faulted",
-        InstanceStatus::Cancelled => "cancelled",
-    }
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@ use super::*;
 use crate::disk::ReserveFile;
 use crate::{History, HistoryError, Retention, Verification, schema, verify_audit};
 use spalla_consensus::RecordSink;
+use spalla_engine::Record;
 use spalla_engine::record::TaskRecord;
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
@@ -65,7 +66,8 @@ fn only_small_trace_lines_are_queued_as_json_and_all_are_written() {
     }
     history.flush(&group, 2).expect("flushes");
     let connection = Connection::open(history.path()).expect("opens");
-    assert_eq!(connection.query_row("SELECT sum(length(data)) FROM tasks", [], |row| row.get(0)), Ok(100_104));
+    let lines = traces::page_of_instance(&crate::recent::View::stored(&connection), &"a".into(), (0, 0), 9).expect("reads").rows;
+    assert_eq!(lines.iter().map(|line| line.data.to_json().len()).collect::<Vec<_>>(), [102, 100_002]);
 }
 
 #[test]
