@@ -18,8 +18,8 @@ pub struct ProblemList(Arc<Mutex<Option<Vec<Problem>>>>);
 #[derive(Default)]
 pub struct Observations {
     pub is_heartbeat_failing: AtomicBool,
-    /// Expired audit records can only be deleted after their export.
-    pub needs_export: AtomicBool,
+    /// Empty until the first check.
+    pub history: Mutex<Vec<spalla_history::StoredKind>>,
 }
 
 impl ProblemList {

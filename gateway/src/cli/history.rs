@@ -60,9 +60,15 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
     let rows = data.kinds.iter().map(|kind| {
         let oldest = kind.oldest_at.as_ref().and_then(|at| at.get(..10)).unwrap_or("-").to_owned();
         let note = if kind.needs_export { "waits for `spalla history export`" } else { "" };
-        vec![cell(&kind.kind), format_size(kind.size), format_size(kind.size_max), format!("{} days", kind.days), oldest, note.to_owned()]
+        let room = match kind.days_that_fit {
+            None => "-".into(),
+            Some(days) if days < kind.days => format!("only {days} days"),
+            Some(days) if days > 3_650 => "over 10 years".into(),
+            Some(days) => format!("{days} days"),
+        };
+        vec![cell(&kind.kind), format_size(kind.size), format_size(kind.size_max), format!("{} days", kind.days), room, oldest, note.into()]
     });
-    output::table(&["KIND", "SIZE", "LIMIT", "KEPT FOR", "SINCE", ""], &rows.collect::<Vec<_>>(), "no history");
+    output::table(&["KIND", "SIZE", "LIMIT", "KEPT FOR", "ROOM FOR", "SINCE", ""], &rows.collect::<Vec<_>>(), "no history");
     outln!("");
     let rows = data.groups.iter().map(|group| {
         let first = group.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.seq) + 1;

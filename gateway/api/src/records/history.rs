@@ -56,6 +56,9 @@ pub struct HistoryOfKind {
     pub size: u64,
     pub size_max: u64,
     pub days: u32,
+    /// The days that `size_max` and the disk have room for, at the average rate of what is stored. Null while nothing is.
+    #[serde(default)]
+    pub days_that_fit: Option<u32>,
     /// RFC 3339.
     pub oldest_at: Option<String>,
     /// Whether something has expired but cannot be deleted, because no one has exported it.

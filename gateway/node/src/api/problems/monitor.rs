@@ -7,7 +7,6 @@ use crate::effects::work_item_mail::WorkItemMail;
 use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -58,8 +57,8 @@ pub async fn watch_problems(app: App, mail: WorkItemMail) {
         }
         if history_due <= Instant::now() {
             history_due = Instant::now() + HISTORY_INTERVAL;
-            if let Ok(stored) = app.history.status(app.config.history.clone()).await {
-                app.observations.needs_export.store(stored.kinds.iter().any(|kind| kind.needs_export), Ordering::Relaxed);
+            if let Ok(stored) = app.history.stored_kinds(app.config.history.clone()).await {
+                *app.observations.history.lock() = stored;
             }
         }
         // The list of the leader does not have the change yet.

@@ -31,6 +31,7 @@ async fn status(app: App, _: ShowHistory) -> Result<Read<HistoryUsage>, ApiError
         size: stored.size,
         size_max: stored.size_max,
         days: stored.days,
+        days_that_fit: stored.days_that_fit,
         oldest_at: stored.oldest_at,
         needs_export: stored.needs_export,
     });

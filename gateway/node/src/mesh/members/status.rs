@@ -69,8 +69,8 @@ impl Members {
             (folder_size(&config.data), disk_space(&config.data), first_to_expire(&config).map(|(at, _)| at))
         });
         let history = self.own_history().await;
-        let stored = self.history.status(self.config.history.clone()).await;
-        let needs_export = stored.is_ok_and(|stored| stored.kinds.iter().any(|kind| kind.needs_export));
+        let stored = self.history.stored_kinds(self.config.history.clone()).await;
+        let needs_export = stored.is_ok_and(|kinds| kinds.iter().any(|kind| kind.needs_export));
         let measured = measured.await;
         let (data_size, disk, certificate_expires_at) = measured.unwrap_or_default();
         // Zero if the operating system does not report it.

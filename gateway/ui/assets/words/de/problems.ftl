@@ -16,6 +16,12 @@ problem-certificate-expiring = Ein Zertifikat in { $place } läuft binnen vier W
 problem-certificate-expiring-step = Erneuern Sie es. Nach dem Ablauf können sich Geräte, Browser oder andere Gateways nicht mehr verbinden.
 problem-backup-failed = Die geplante Sicherung in { $place } ist fehlgeschlagen
 problem-backup-failed-step = Lesen Sie den Grund nach und beheben Sie ihn. Bis dahin entsteht dort keine neue Sicherung.
+problem-history-does-not-fit = { $subject ->
+    [traces] Die Schritte von Besuchen und Abläufen
+    [instances] Beendete Besuche und Abläufe
+   *[audit] Die Einträge
+} in { $place } haben nur für { $fitting } von { $days } Tagen Platz
+problem-history-does-not-fit-step = Erhöhen Sie ihre Grenze in der Konfiguration von Gateway { $gateway }, geben Sie ihm mehr Speicherplatz, oder wählen Sie eine kürzere Frist.
 problem-export-needed = Alte Aufzeichnungen in { $place } warten auf ihren Export
 problem-export-needed-step = Sie werden erst gelöscht, nachdem Sie sie exportiert haben.
 problem-backup-overdue = Die geplante Sicherung in { $place } ist überfällig

@@ -16,6 +16,12 @@ problem-certificate-expiring = A certificate at { $place } expires within four w
 problem-certificate-expiring-step = Renew it. Once it has expired, devices, browsers or other gateways can no longer connect.
 problem-backup-failed = The scheduled backup at { $place } has failed
 problem-backup-failed-step = Read why and remove the cause. Until then, no new backup is made there.
+problem-history-does-not-fit = { $subject ->
+    [traces] The steps of visits and flows
+    [instances] Finished visits and flows
+   *[audit] The records
+} at { $place } have room for only { $fitting } of { $days } days
+problem-history-does-not-fit-step = Raise their limit in the configuration of gateway { $gateway }, give it more disk space, or choose a shorter period.
 problem-export-needed = Old records at { $place } wait for their export
 problem-export-needed-step = They are deleted only after you have exported them.
 problem-backup-overdue = The scheduled backup at { $place } is overdue

@@ -24,23 +24,32 @@ const CLOUD: ProblemKind =
     ProblemKind::warning("cloud-unreachable", Verb::Mesh, "/help/troubleshooting/warnings#the-cloud-cannot-be-reached");
 const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems#a-single-gateway");
 const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/operations#how-long-history-is-kept");
+const HISTORY_ROOM: ProblemKind = ProblemKind::warning("history-does-not-fit", Verb::Mesh, "/help/operations#how-long-history-is-kept");
 const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/security");
 
-pub const SOURCE: Source =
-    Source { kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, PLAIN_MQTT], find: Find::AtEachGateway(find) };
+pub const SOURCE: Source = Source {
+    kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, HISTORY_ROOM, PLAIN_MQTT],
+    find: Find::AtEachGateway(find),
+};
 
 fn find(app: &App) -> Vec<Problem> {
     let now = wall_now();
+    let history = app.observations.history.lock().clone();
     let checks = [
         (CERTIFICATE, first_to_expire(&app.config).is_some_and(|(at, _)| at < now.plus(CERTIFICATE_NOTICE_MS))),
         (CLOUD, app.gauges.is_cloud_connected() == Some(false)),
         (HEARTBEAT, app.observations.is_heartbeat_failing.load(Ordering::Relaxed)),
-        (EXPORT, app.observations.needs_export.load(Ordering::Relaxed)),
+        (EXPORT, history.iter().any(|kind| kind.needs_export)),
         (PLAIN_MQTT, app.config.devices.is_plain_mqtt_open()),
     ];
     let backup = app.members.backups.lock().as_ref().and_then(|stored| judge_backups(stored, now));
     let kinds = checks.into_iter().filter(|(_, is_wrong)| *is_wrong).map(|(kind, _)| kind).chain(backup);
-    kinds.map(|kind| kind.at(&app.config.site).on_gateway(app.config.node)).collect()
+    let here = |kind: ProblemKind| kind.at(&app.config.site).on_gateway(app.config.node);
+    let cut_short = history.iter().filter_map(|stored| {
+        let fitting = stored.days_that_fit.filter(|fitting| *fitting < stored.days)?;
+        Some(here(HISTORY_ROOM).about(stored.kind.as_str()).with("fitting", fitting).with("days", stored.days))
+    });
+    kinds.map(here).chain(cut_short).collect()
 }
 
 fn judge_backups(stored: &StoredBackups, now: Timestamp) -> Option<ProblemKind> {
