@@ -90,12 +90,7 @@ async fn run(node: &Node, arguments: &[&str]) -> String {
 
 /// Whether a file below `folder` contains the text.
 fn is_stored(folder: &Path, text: &str) -> bool {
-    folder.read_dir().expect("a folder").map(|entry| entry.expect("an entry").path()).any(|path| {
-        if path.is_dir() {
-            return is_stored(&path, text);
-        }
-        String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).contains(text)
-    })
+    !spalla_tests::file_search::files_with(folder, &[text]).is_empty()
 }
 
 #[tokio::test]

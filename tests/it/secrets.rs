@@ -3,6 +3,7 @@
 use crate::failover::erp::Erp;
 use crate::{PROGRAM, SITES};
 use serde_json::json;
+use spalla_tests::file_search::search;
 use spalla_tests::{Mesh, until};
 use std::path::Path;
 
@@ -91,7 +92,7 @@ async fn secrets_appear_only_in_the_requests_that_need_them() {
     }
     // Other text of the flow must be found in the files; otherwise secrets could be hidden by compression.
     for name in ["raftlog", ".snapshot", "history.db"] {
-        let read = |file: &String| std::fs::read(file).is_ok_and(|bytes| contains_text(&bytes, "it-plain-to-see"));
+        let read = |file: &String| !search(Path::new(file), &["it-plain-to-see"]).is_empty();
         assert!(files.iter().filter(|file| file.contains(name)).any(read), "{name} does not contain the expected plain text");
     }
 }
@@ -103,8 +104,8 @@ fn check_files(folder: &Path, tokens: &[String]) -> Vec<String> {
         let path = entry.expect("an entry").path();
         if path.is_dir() {
             all.extend(check_files(&path, tokens));
-        } else if let Ok(bytes) = std::fs::read(&path) {
-            assert_no_secret(&path.display().to_string(), &bytes, tokens);
+        } else {
+            assert_eq!(search(&path, &secrets(tokens)), [].into(), "{} contains a secret", path.display());
             all.push(path.display().to_string());
         }
     }
@@ -120,8 +121,12 @@ fn tokens_in(request: &str) -> [String; 2] {
     [after("?code=", ' '), after("{\"code\":\"", '"')]
 }
 
+fn secrets(tokens: &[String]) -> Vec<&str> {
+    [BEARER, PASSWORD, BASIC, KEY, ENCODED_KEY].into_iter().chain(tokens.iter().map(String::as_str)).collect()
+}
+
 fn assert_no_secret(source: &str, bytes: &[u8], tokens: &[String]) {
-    for secret in [BEARER, PASSWORD, BASIC, KEY, ENCODED_KEY].into_iter().chain(tokens.iter().map(String::as_str)) {
+    for secret in secrets(tokens) {
         assert!(!contains_text(bytes, secret), "{source} contains the secret {secret}");
     }
 }

@@ -10,6 +10,7 @@ pub mod control_plane;
 pub mod device;
 pub mod entrance;
 pub mod failover;
+pub mod file_search;
 pub mod idle;
 pub mod kept_visits;
 pub mod latency;

@@ -4,8 +4,9 @@ use super::{Browser, between};
 use crate::isolated_site::declare_device;
 use crate::{PROGRAM, stub_system};
 use serde_json::{Value, json};
+use spalla_tests::file_search::files_with;
 use spalla_tests::{Api, Mesh, until};
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -83,9 +84,9 @@ async fn a_desk_reads_documents_prints_badges_and_sends_texts() {
     desk.a_fire_release_without_an_evacuation_warns_visitors().await;
 
     let node = &desk.mesh.nodes[0];
-    let stored = contents(&node.data) + &node.log();
-    assert!(stored.contains("9T47"), "the files can be searched");
-    assert_eq!(NEVER_STORED.iter().find(|text| stored.contains(**text)), None);
+    assert!(!files_with(&node.data, &["9T47"]).is_empty(), "the files can be searched");
+    assert_eq!(files_with(&node.data, &NEVER_STORED), [] as [PathBuf; 0]);
+    assert_eq!(NEVER_STORED.iter().find(|text| node.log().contains(**text)), None);
 }
 
 impl Desk {
@@ -103,7 +104,8 @@ impl Desk {
         let resources = RESOURCES.replace("SERVICE", &service.await).replace("PRINTER", &printer(labels.clone(), is_empty.clone()).await);
         let node = &mesh.nodes[0];
         declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
-        let flows = ["flows/visitor.yaml", "flows/invitation.yaml"].map(|file| contents(&spalla_tests::mesh::config_folder().join(file)));
+        let flows = ["flows/visitor.yaml", "flows/invitation.yaml"]
+            .map(|file| std::fs::read_to_string(spalla_tests::mesh::config_folder().join(file)).expect("a flow"));
         node.api.declare(&format!("{}\n---{resources}", flows.join("\n---\n"))).await;
         Self { rita: Browser::log_in(&node.api, "rita").await, mesh, texts, labels, is_empty }
     }
@@ -284,12 +286,4 @@ async fn printer(labels: Received, is_empty: Arc<AtomicBool>) -> String {
         }
     });
     address
-}
-
-/// Of a file, or of all files in a folder.
-fn contents(path: &Path) -> String {
-    match std::fs::read_dir(path) {
-        Ok(entries) => entries.flatten().map(|entry| contents(&entry.path())).collect(),
-        Err(_) => String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned(),
-    }
 }
