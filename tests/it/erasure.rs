@@ -9,6 +9,7 @@ use spalla_engine::Outcome;
 use spalla_shared::value::Value;
 use spalla_systems::workbook::Workbooks;
 use spalla_tests::control_plane::ControlPlane;
+use spalla_tests::file_search::{Found, files_with, search};
 use spalla_tests::mesh::json_output;
 use spalla_tests::{Device, Login, Mesh, Node, until, until_within};
 use std::path::{Path, PathBuf};
@@ -40,25 +41,6 @@ do:
 document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0', metadata: { spalla/scope: site } }
 do: [ { note: { call: audit.note, with: { subject: reception, text: '${ .name + \" got the key of room 4\" }' } } } ]
 ";
-
-/// The files below `folder` that have one of `texts`.
-fn files_with(folder: &Path, texts: &[&str]) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for path in std::fs::read_dir(folder).expect("a folder").flatten().map(|file| file.path()) {
-        if path.is_dir() {
-            found.extend(files_with(&path, texts));
-        } else if has_text(&path, texts) {
-            found.push(path);
-        }
-    }
-    found
-}
-
-/// A file that has just been deleted has none.
-fn has_text(file: &Path, texts: &[&str]) -> bool {
-    let content = String::from_utf8_lossy(&std::fs::read(file).unwrap_or_default()).to_ascii_lowercase();
-    texts.iter().any(|text| content.contains(text))
-}
 
 fn data(node: &Node) -> PathBuf {
     node.config.with_file_name("data")
@@ -110,7 +92,9 @@ async fn no_file_of_gateways_backups_and_the_control_plane_keeps_an_erased_perso
     backup(&mesh.nodes[0], "old.backup");
     let before = format!("{:?}", files_with(&data(&mesh.nodes[0]), &ERASED));
     assert!(["raftlog", "history.db", "broker.db"].iter().all(|name| before.contains(name)), "{before}");
-    assert!(has_text(&backups.join("old.backup"), &ERASED));
+    for file in [data(&mesh.nodes[0]).join("history.db"), backups.join("old.backup")] {
+        assert!(search(&file, &["zora quarz got the key"]).contains(&Found::InBlock), "the search does not see the blocks of {file:?}");
+    }
 
     // The third gateway is away, and finds the log purged.
     mesh.nodes[2].stop().await;
@@ -119,7 +103,7 @@ async fn no_file_of_gateways_backups_and_the_control_plane_keeps_an_erased_perso
     erase_on_the_command_line(node).await;
     erase_on_the_page(node).await;
     backup(node, "new.backup");
-    assert!(!has_text(&backups.join("new.backup"), &ERASED));
+    assert_eq!(search(&backups.join("new.backup"), &ERASED), [].into());
     // Looking for them writes nothing.
     for path in ["/people/Zora%20Quarz/data", "/people/zora@example.com/erasure", "/audit/export?person=zora@example.com"] {
         assert_eq!(node.api.get(path).await.status, 200, "{path}");

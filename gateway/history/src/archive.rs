@@ -1,10 +1,12 @@
 //! Archives history that no longer belongs to a group by renaming its group: the history of groups that a restored mesh starts without a
 //! state, and the audit records that a replica had of a site group that continued from another replica.
 
+use super::trail::{self, Direction, Trail};
 use super::{HistoryError, schema};
 use rusqlite::{Connection, Transaction, params};
 use spalla_engine::state::incarnation::SwitchPoint;
 use spalla_shared::id::GroupId;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Renames every group except `active` to `<group><suffix>`, and its instances accordingly. No gateway may use the file meanwhile. Returns
@@ -19,14 +21,14 @@ pub fn archive_groups(path: &Path, active: &[GroupId], suffix: &str) -> Result<V
 
 fn rename(connection: &mut Connection, active: &[GroupId], suffix: &str) -> rusqlite::Result<Vec<String>> {
     let transaction = connection.transaction()?;
+    let mut groups: BTreeSet<GroupId> = schema::applied(&transaction)?.into_keys().chain(trail::groups(&transaction)?).collect();
     // The empty name is the transaction counter.
-    let all = "SELECT DISTINCT grp FROM audit UNION SELECT grp FROM meta WHERE grp <> '' ORDER BY 1";
-    let groups: Vec<String> = transaction.prepare(all)?.query_map([], |row| row.get(0))?.collect::<rusqlite::Result<_>>()?;
+    groups.remove(&GroupId::new(""));
     // Groups that an earlier restore archived keep their names.
     let is_kept = |group: &String| is_archived(group) || active.iter().any(|active| active.as_str() == group);
-    let groups: Vec<String> = groups.into_iter().filter(|group| !is_kept(group)).collect();
+    let groups: Vec<String> = groups.iter().map(GroupId::to_string).filter(|group| !is_kept(group)).collect();
     for group in &groups {
-        for table in ["audit", "gaps", "tasks", "instances", "deleted", "exported"] {
+        for table in ["blocks", "audit", "gaps", "traces", "tasks", "instances", "deleted", "exported"] {
             transaction.execute(&format!("UPDATE {table} SET grp = grp || ?2 WHERE grp = ?1"), params![group, suffix])?;
         }
         let archived = format!("{group}{suffix}");
@@ -38,17 +40,23 @@ fn rename(connection: &mut Connection, active: &[GroupId], suffix: &str) -> rusq
     Ok(groups.into_iter().map(|group| format!("{group}{suffix}")).collect())
 }
 
-/// Stops at the first record of the new incarnation: every later snapshot has the same switch point, and new records wait meanwhile.
-const ARCHIVE_RECORDS: &str = "UPDATE audit SET grp = ?2 WHERE grp = ?1 AND seq > ?3 AND seq < coalesce(
-    (SELECT seq FROM audit WHERE grp = ?1 AND seq > ?3 AND log_index >= ?4 ORDER BY seq LIMIT 1),
-    (SELECT max(seq) + 1 FROM audit WHERE grp = ?1))";
-
 /// Archives the audit records of entries before `switch_point` that the group continued without, under the name `<group>~<index>`. Returns
 /// their number.
 pub fn archive_audit_records(transaction: &Transaction<'_>, group: &GroupId, switch_point: SwitchPoint) -> rusqlite::Result<usize> {
-    let archived = format!("{group}{}", archive_suffix(switch_point.index));
-    let params = params![group.as_str(), archived, schema::signed(switch_point.audit_seq), schema::signed(switch_point.index)];
-    transaction.prepare_cached(ARCHIVE_RECORDS)?.execute(params)
+    let archived = GroupId::new(format!("{group}{}", archive_suffix(switch_point.index)));
+    let trail = Trail::stored(transaction, group);
+    let mut count = 0;
+    // It stops at the first record of the new incarnation: every later snapshot has the same switch point, and new records wait meanwhile.
+    while let Some(head) = trail.next(switch_point.audit_seq + 1.., Direction::OldestFirst)?
+        && head.first_index < switch_point.index
+    {
+        let mut rows = trail.read(&head)?.rows()?;
+        rows.retain(|row| row.seq > switch_point.audit_seq && row.index < switch_point.index);
+        let (Some(first), Some(last)) = (rows.first(), rows.last()) else { break };
+        trail::delete(transaction, group, first.seq..=last.seq)?;
+        count += trail::insert(transaction, &archived, &rows)?;
+    }
+    Ok(count)
 }
 
 /// Names of active groups never contain this character.
@@ -67,21 +75,28 @@ pub fn archive_suffix(epoch: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rusqlite::StatementStatus;
+    use crate::conversion::tests::note;
 
     #[test]
-    fn only_abandoned_records_are_archived_and_later_ones_are_not_read() {
-        for (abandoned, later) in [(0, 0), (3, 0), (0, 5_000), (3, 5_000)] {
+    fn only_abandoned_records_are_archived() {
+        for (abandoned, later) in [(0, 0), (3, 0), (0, 300), (3, 300), (300, 3)] {
             let folder = tempfile::tempdir().unwrap();
             let mut connection = schema::open_for_writing(&folder.path().join("history.db")).unwrap();
             let transaction = connection.transaction().unwrap();
-            let mut insert = transaction.prepare("INSERT INTO audit VALUES ('site:hq', ?1, ?2, 0, '', '', '', '{}', '', '')").unwrap();
-            for (seq, index) in (1..).zip((1..=10 + abandoned).chain(100..100 + later)) {
-                insert.execute([seq, index]).unwrap();
+            let mut chain = Default::default();
+            let rows: Vec<_> = (1..=10 + abandoned).chain(1_000..1_000 + later).map(|index| note(&mut chain, index, "")).collect();
+            trail::insert(&transaction, &GroupId::mesh(), &rows).unwrap();
+            let switch_point = SwitchPoint { index: 1_000, audit_seq: 10, copied: 10 };
+            assert_eq!(archive_audit_records(&transaction, &GroupId::mesh(), switch_point).unwrap(), abandoned as usize);
+            for (group, expected) in [("mesh", 10 + later), ("mesh~1000", abandoned)] {
+                let mut count = 0;
+                let add = |head: trail::Head| {
+                    count += head.records();
+                    Ok(true)
+                };
+                Trail::stored(&transaction, &GroupId::new(group)).heads(.., Direction::OldestFirst, add).unwrap();
+                assert_eq!(count, expected, "{group}");
             }
-            let switch_point = SwitchPoint { index: 100, audit_seq: 10, copied: 10 };
-            assert_eq!(archive_audit_records(&transaction, &GroupId::new("site:hq"), switch_point).unwrap(), abandoned as usize);
-            assert!(transaction.prepare_cached(ARCHIVE_RECORDS).unwrap().get_status(StatementStatus::VmStep) < 5_000);
         }
     }
 }

@@ -5,20 +5,18 @@
 
 use super::erasure::progress::{self, Progress};
 use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
-use super::schema::signed;
-use super::trace_lines;
+use super::schema::with_secure_delete;
+use super::{traces, trail};
 use rusqlite::{Transaction, params};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::Actor;
+use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::value::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Key of the pseudonym in the data of an erased audit record.
 const ERASED_KEY: &str = "erased";
-/// Among the places of [`History::not_erased_from`](crate::History::not_erased_from): the unused parts of the file.
-pub const UNUSED_SPACE: &str = "unused space";
 
 /// A row that can name a person.
 #[derive(Clone, Debug)]
@@ -112,21 +110,29 @@ pub fn write(transaction: &Transaction<'_>, erased: &ErasedRows) -> rusqlite::Re
         ErasedRows::Remembered(pseudonyms) => return progress::keep_only(transaction, pseudonyms),
     };
     // Overwrites the old content in the file.
-    transaction.execute_batch("PRAGMA secure_delete = ON")?;
+    let changed = with_secure_delete(transaction, "ON", || write_rows(transaction, rows))?;
+    pseudonyms.iter().try_for_each(|pseudonym| progress::require_wipe(transaction, pseudonym))?;
+    Ok(changed)
+}
+
+/// Writes each block once.
+fn write_rows(transaction: &Transaction<'_>, rows: &[NamingRow]) -> rusqlite::Result<usize> {
+    let mut records: BTreeMap<&GroupId, Vec<AuditRow>> = BTreeMap::new();
+    let mut lines: BTreeMap<&str, Vec<GapRow>> = BTreeMap::new();
     let mut changed = 0;
     for row in rows {
-        changed += match row {
-            NamingRow::Audit(row) => transaction
-                .prepare_cached("UPDATE audit SET actor = ?3, subject = ?4, data = ?5 WHERE grp = ?1 AND seq = ?2")?
-                .execute(params![row.group.as_str(), signed(row.seq), row.actor.as_str(), row.subject, row.data.to_json()])?,
-            NamingRow::Task { group, row } => trace_lines::replace_data(transaction, group, &row.line)?,
-            NamingRow::Instance(row) => write_instance(transaction, row)?,
-        };
+        match row {
+            NamingRow::Audit(row) => records.entry(&row.group).or_default().push((**row).clone()),
+            NamingRow::Task { group, row } => lines.entry(group).or_default().push((**row).clone()),
+            NamingRow::Instance(row) => changed += write_instance(transaction, row)?,
+        }
     }
-    for pseudonym in pseudonyms {
-        transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp = ?2", [&**pseudonym, UNUSED_SPACE])?;
+    for (group, records) in records {
+        changed += trail::update(transaction, group, &records)?;
     }
-    transaction.execute_batch("PRAGMA secure_delete = FAST")?;
+    for (group, lines) in lines {
+        changed += traces::replace(transaction, group, &lines)?;
+    }
     Ok(changed)
 }
 

@@ -5,10 +5,12 @@ mod pace;
 mod plan;
 pub(crate) mod progress;
 mod search;
+mod unused_space;
 
 use super::archive::ARCHIVE_MARKER;
 use super::erased_rows::{ErasedRows, NamingRow};
 use super::schema::{self, signed, unsigned};
+use super::trail::{self, Trail};
 use super::writer::{Job, RowsReply};
 use super::{History, HistoryError, settle};
 use pace::Pace;
@@ -79,9 +81,9 @@ impl History {
         pace: &mut Pace,
     ) -> Result<usize, HistoryError> {
         let (mut names, mut filter, mut changed) = (Vec::new(), NameFilter::new([]), ChangedRows::new());
-        let (path, needs_all_running) = (self.path(), pass.needs_all_running);
+        let path = self.path();
         let file = |error| HistoryError::File { path: path.into(), error };
-        let (mut erasures, mut until, mut audit_end) = (Vec::new(), Timestamp::default(), i64::MAX);
+        let (mut erasures, mut until, mut audit_end) = (Vec::new(), Timestamp::default(), u64::MAX);
         let mut next = pass.joining.keys().next().copied();
         while let Some(from) = next {
             if let Some(joining) = pass.joining.remove(&from) {
@@ -89,11 +91,11 @@ impl History {
                 filter = NameFilter::new(erasures.iter().chain(joining.iter().map(|scoped| scoped.erasure)));
                 erasures = filter.erasures().to_vec();
                 until = erasures.iter().map(|erasure| erasure.at).max().unwrap_or_default();
-                audit_end = since.map_or(Ok(i64::MAX), |since| end_of_period(connection, group, since, until)).map_err(file)?;
+                audit_end = if since.is_some() { end_of_period(connection, group, until).map_err(file)? } else { u64::MAX };
             }
             let to = pass.end_of_step(connection, group, from).map_err(file)?.min(signed(newest));
             let is_last = to == signed(newest) && pass.joining.is_empty();
-            Search { connection, path, group, from, to, is_last, audit_end, until, needs_all_running }.run(&mut filter, &mut |page| {
+            Search { connection, path, group, from, to, is_last, audit_end, since, until }.run(&mut filter, &mut |page| {
                 self.erase_page(page, &erasures, &mut changed)?;
                 pace.rest();
                 Ok(true)
@@ -145,17 +147,6 @@ impl History {
         self.import(job)
     }
 
-    /// Writes the file anew if it has at most `size_max` bytes, and returns whether it has: SQLite leaves copies of moved rows in unused
-    /// parts of its pages. New records wait meanwhile. Blocks.
-    pub fn rewrite(&self, size_max: u64) -> Result<bool, HistoryError> {
-        self.import(|reply_tx| Job::Rewrite { size_max, reply_tx }).map(|files| files > 0)
-    }
-
-    /// Empties the write-ahead log, which has earlier versions of pages. Returns false if a reader has prevented it. Blocks.
-    pub fn empty_write_ahead_log(&self) -> Result<bool, HistoryError> {
-        self.import(|reply_tx| Job::EmptyLog { reply_tx }).map(|files| files > 0)
-    }
-
     /// The rows that name a person, at most `limit`. Blocks.
     pub fn find_person(&self, person: &Erasure, limit: usize) -> Result<Vec<NamingRow>, HistoryError> {
         settle(&self.inner.job_tx);
@@ -163,17 +154,7 @@ impl History {
         let (mut found, mut filter) = (Vec::new(), NameFilter::new([person]));
         for (group, newest) in groups(&connection).map_err(|error| HistoryError::File { path: self.path().into(), error })? {
             let (connection, path, to, until) = (&connection, self.path(), signed(newest), person.at);
-            let search = Search {
-                connection,
-                path,
-                group: &group,
-                from: -1,
-                to,
-                is_last: true,
-                audit_end: i64::MAX,
-                until,
-                needs_all_running: true,
-            };
+            let search = Search { connection, path, group: &group, from: -1, to, is_last: true, audit_end: u64::MAX, since: None, until };
             search.run(&mut filter, &mut |page| {
                 found.extend(page.into_iter().filter(|candidate| candidate.erase(person).is_some()).map(|candidate| candidate.row));
                 Ok(found.len() < limit)
@@ -212,15 +193,14 @@ impl History {
 
 /// All groups in the file, also archived ones, each with its newest log entry.
 fn groups(connection: &Connection) -> rusqlite::Result<Vec<(String, u64)>> {
-    // Finds each name in the index, without reading all records.
-    let names = "WITH RECURSIVE names(grp) AS (SELECT min(grp) FROM audit UNION ALL
-                 SELECT (SELECT min(grp) FROM audit WHERE audit.grp > names.grp) FROM names WHERE grp IS NOT NULL)
-                 SELECT grp FROM names WHERE grp IS NOT NULL UNION SELECT grp FROM meta WHERE grp <> ''";
-    let names: Vec<String> = connection.prepare_cached(names)?.query_map([], |row| row.get(0))?.collect::<rusqlite::Result<_>>()?;
-    let newest = "SELECT max(ifnull((SELECT applied_index FROM meta WHERE grp = ?1), 0),
-                  ifnull((SELECT log_index FROM audit WHERE grp = ?1 ORDER BY seq DESC LIMIT 1), 0))";
-    let mut newest = connection.prepare_cached(newest)?;
-    names.into_iter().map(|name| newest.query_row([&name], |row| row.get(0)).map(|index| (name.clone(), unsigned(index)))).collect()
+    let mut groups: BTreeMap<GroupId, u64> = schema::applied(connection)?;
+    // The empty name is the transaction counter.
+    groups.remove(&GroupId::new(""));
+    for group in trail::groups(connection)? {
+        let of_trail = Trail::stored(connection, &group).last()?.map_or(0, |head| head.last_index);
+        groups.entry(group).and_modify(|newest| *newest = of_trail.max(*newest)).or_insert(of_trail);
+    }
+    Ok(groups.into_iter().map(|(group, newest)| (group.to_string(), newest)).collect())
 }
 
 /// Flows that were running in a restored backup still write what they know, so the oldest running one sets a limit too. Those of

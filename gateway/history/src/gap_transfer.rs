@@ -5,7 +5,7 @@
 use super::erasure::progress;
 use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, find_instance, instance_row};
 use super::schema::signed;
-use super::{deleted, erased_rows, traces};
+use super::{deleted, erased_rows, traces, trail};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use spalla_engine::record::AuditRecord;
 use spalla_engine::state::audit::record_hash;
@@ -39,19 +39,9 @@ pub fn import_audit_records(
         .optional()?;
     let Some(to_index) = gap else { return Ok(Err(format!("audit record {} is not the one that is missing here", last.seq))) };
     progress::reopen(transaction, group.as_str(), first.index)?;
-    let mut new = 0;
-    for record in records {
-        // Existing records were verified when they were added; the chain proves that they are equal.
-        deleted::note_export(transaction, &record.action, &record.data)?;
-        let AuditRow { seq, index, at, actor, action, subject, previous, hash, .. } = record;
-        let data = record.data.to_json();
-        let values =
-            params![group.as_str(), signed(*seq), signed(*index), at.millis(), actor.as_str(), action, subject, data, previous, hash];
-        if transaction.prepare_cached("INSERT OR IGNORE INTO audit VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")?.execute(values)? > 0
-        {
-            new += 1;
-        }
-    }
+    records.iter().try_for_each(|record| deleted::note_export(transaction, &record.action, &record.data))?;
+    // Existing records were verified when they were added; the chain proves that they are equal.
+    let new = trail::insert(transaction, group, records)?;
     transaction.execute(
         "UPDATE gaps SET seq = ?3, hash = ?4 WHERE grp = ?1 AND to_index = ?2",
         params![group.as_str(), to_index, signed(first.seq.saturating_sub(1)), first.previous],

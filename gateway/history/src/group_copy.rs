@@ -1,35 +1,50 @@
 //! Copies the history of whole groups from one file to another, for a restore from several backups.
 
-use super::sizes::ROW_SIZES;
-use super::{HistoryError, schema};
-use rusqlite::Connection;
+use super::erasure::progress;
+use super::trail::{self, Block, Direction, Trail};
+use super::{HistoryError, schema, traces};
+use rusqlite::{Connection, Transaction};
 use spalla_shared::id::GroupId;
 use std::path::Path;
+
+/// Trace lines that are written at once.
+const LINES_MAX: usize = 2_000;
 
 /// `to` must have no history of `groups`. No gateway may use either file meanwhile.
 pub fn copy_groups(from: &Path, to: &Path, groups: &[GroupId]) -> Result<(), HistoryError> {
     // Gives both files the same columns.
-    drop(schema::open_for_writing(from)?);
+    let source = schema::open_for_writing(from)?;
     let file = |error| HistoryError::File { path: to.into(), error };
     let mut connection = schema::open_for_writing(to)?;
-    copy(&mut connection, from, groups).map_err(file)?;
+    connection.execute("ATTACH ?1 AS other", [from.to_string_lossy()]).map_err(file)?;
+    copy(&source, &mut connection, groups).map_err(file)?;
     connection.close().map_err(|(_, error)| file(error))
 }
 
-fn copy(connection: &mut Connection, from: &Path, groups: &[GroupId]) -> rusqlite::Result<()> {
-    connection.execute("ATTACH ?1 AS other", [from.to_string_lossy()])?;
+fn copy(source: &Connection, connection: &mut Connection, groups: &[GroupId]) -> rusqlite::Result<()> {
     let transaction = connection.transaction()?;
-    for group in groups.iter().map(GroupId::as_str) {
-        for table in ["meta", "audit", "gaps", "tasks", "instances", "deleted", "exported"] {
-            transaction.execute(&format!("INSERT INTO main.{table} SELECT * FROM other.{table} WHERE grp = ?1"), [group])?;
+    for group in groups {
+        for table in ["meta", "gaps", "instances", "deleted", "exported"] {
+            transaction.execute(&format!("INSERT INTO main.{table} SELECT * FROM other.{table} WHERE grp = ?1"), [group.as_str()])?;
         }
-        // Triggers count new rows only for instances.
-        for (kind, table, size) in ROW_SIZES.into_iter().filter(|(_, table, _)| *table != "instances") {
-            let added = format!("SELECT ifnull(sum({}), 0) FROM other.{table} AS copied WHERE grp = ?1", size.replace("{row}", "copied"));
-            transaction.execute(&format!("UPDATE main.sizes SET size = size + ({added}) WHERE kind = ?2"), [group, kind])?;
-        }
+        // The source can have rows of an earlier format, and each file has its own index of mentions.
+        let insert = |block: Block| trail::insert(&transaction, group, &block.rows()?).map(|_| true);
+        Trail::stored(source, group).blocks(.., Direction::OldestFirst, insert)?;
+        copy_traces(source, &transaction, group.as_str())?;
         // The other gateway may not have erased everybody yet.
-        super::erasure::progress::reopen(&transaction, group, 0)?;
+        progress::reopen(&transaction, group.as_str(), 0)?;
     }
     transaction.commit()
+}
+
+fn copy_traces(source: &Connection, transaction: &Transaction<'_>, group: &str) -> rusqlite::Result<()> {
+    let mut lines = Vec::new();
+    traces::each(source, group, 0..=u64::MAX, |row| {
+        lines.extend(row.gap_rows()?);
+        if lines.len() >= LINES_MAX {
+            traces::import(transaction, group, &std::mem::take(&mut lines))?;
+        }
+        Ok(true)
+    })?;
+    traces::import(transaction, group, &lines).map(drop)
 }

@@ -12,9 +12,11 @@
 mod archive;
 mod audit_query;
 mod backfill;
+mod background;
 mod cancellation;
 mod capacity;
 mod checks;
+mod conversion;
 mod coverage;
 mod decisions;
 mod deflate;
@@ -44,11 +46,11 @@ mod rows;
 mod schema;
 mod sizes;
 mod status;
-mod trace_lines;
 mod traces;
 mod trail;
 mod verify;
 mod visits;
+mod wipe;
 mod write_error;
 mod writer;
 
@@ -57,7 +59,7 @@ pub use backfill::{Backfill, BackfillService, PREFIX as BACKFILL_PREFIX};
 pub use checks::{CheckStatus, Checks};
 pub use coverage::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
 pub use deleted::{Checkpoint, Deleted, Position, Signer, checkpoint_text, export_text};
-pub use erased_rows::{NamingRow, UNUSED_SPACE};
+pub use erased_rows::NamingRow;
 pub use erasure::ScopedErasure;
 pub use export_file::{ExportedTrail, verify_export};
 pub use gap::Gap;
@@ -75,6 +77,7 @@ pub use status::{GroupHistory, HistoryStatus, StoredKind};
 pub use verify::{Verification, trails_in_file, verify_audit};
 
 use crate::disk::{ReserveFile, disk_space};
+use background::Background;
 use parking_lot::Mutex;
 use pruner::Pruner;
 use recent::{Entry, Recent};
@@ -116,6 +119,8 @@ pub enum HistoryError {
     NoGroup { path: PathBuf, group: GroupId, available: String },
     #[error("the history is closed: {0}")]
     Stopped(String),
+    #[error("the disk is almost full, or a long query keeps the write-ahead log of the history from shrinking")]
+    NoRoom,
 }
 
 /// A cheap handle. Dropping the last one waits until the writer has written all queued records.
@@ -146,11 +151,14 @@ impl History {
         Self::open_with(folder, None, on_failure)
     }
 
-    /// The same for a running gateway: deletes what has expired, and continues on a full disk. `sign` signs the checkpoints of audit trails.
+    /// The same for a running gateway: converts the rows of earlier formats, deletes what has expired, and continues on a full disk. `sign`
+    /// signs the checkpoints of audit trails.
     pub fn open_with_retention(folder: &Path, retention: Retention, sign: Signer, on_failure: OnFailure) -> Result<Self, HistoryError> {
         let measured = folder.to_owned();
         let pruner = Pruner::new(retention, sign, ReserveFile::open(folder, RESERVE_SIZE), move || disk_space(&measured));
-        Self::open_with(folder, Some(pruner), on_failure)
+        let history = Self::open_with(folder, Some(pruner), on_failure)?;
+        conversion::start(history.background())?;
+        Ok(history)
     }
 
     fn open_with(folder: &Path, pruner: Option<Pruner>, on_failure: OnFailure) -> Result<Self, HistoryError> {
@@ -240,6 +248,10 @@ impl History {
         reply_rx
     }
 
+    fn background(&self) -> Background {
+        Background { job_tx: self.inner.job_tx.clone(), path: self.inner.path.clone() }
+    }
+
     fn import(&self, job: impl FnOnce(RowsReply) -> Job) -> Result<usize, HistoryError> {
         let (reply_tx, reply_rx) = sync_channel(1);
         let sent = self.inner.job_tx.send(job(reply_tx));
@@ -307,6 +319,9 @@ impl Drop for Inner {
     }
 }
 
+#[cfg(test)]
+#[path = "../../../tests/src/file_search.rs"]
+mod file_search;
 #[cfg(test)]
 mod retention_tests;
 #[cfg(test)]

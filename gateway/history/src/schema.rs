@@ -9,11 +9,6 @@ use std::time::Duration;
 
 /// `PRAGMA user_version`. Files with format 2 to 5 are upgraded; all others are rejected.
 pub const FORMAT: i64 = 6;
-/// Formats 3 and 4 counted new rows with triggers. In format 3, each trace line has a row of its own, which the current one can also have.
-const UPGRADE_FROM_3_AND_4: &str = "DROP TRIGGER tasks_added; DROP TRIGGER audit_added;";
-/// Largest file of format 2 that is rewritten so that it can shrink; that takes a second or two. A larger one keeps its size: deleted rows
-/// leave free pages in it, which new rows use.
-const REWRITTEN_SIZE_MAX: i64 = 64 * 1024 * 1024;
 
 /// A reader may block the file for this long while it is checkpointed.
 pub const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -144,23 +139,16 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     connection.set_prepared_statement_cache_capacity(STATEMENTS_CACHED);
     // Overwrites deleted rows where that costs no further write.
     connection.execute_batch("PRAGMA secure_delete = FAST").map_err(file)?;
-    let blocks = format!("{} {} {} PRAGMA user_version = {FORMAT};", trail::TABLES, traces::TABLES, sizes::create_triggers());
-    let retention = || format!("{RETENTION_TABLES} {blocks}");
-    match format(&connection).map_err(file)? {
-        0 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} {} COMMIT;", retention())).map_err(file)?,
-        2 => {
-            connection.execute_batch(&format!("BEGIN IMMEDIATE; {} COMMIT;", retention())).map_err(file)?;
-            if file_space(&connection).map_err(file)?.size <= REWRITTEN_SIZE_MAX {
-                connection.execute_batch("VACUUM").map_err(file)?;
-            }
-        }
-        3 | 4 => {
-            let upgrade = format!("BEGIN IMMEDIATE; {UPGRADE_FROM_3_AND_4} {blocks} COMMIT;");
-            connection.execute_batch(&upgrade).map_err(file)?;
-        }
-        5 => connection.execute_batch(&format!("BEGIN IMMEDIATE; {blocks} COMMIT;")).map_err(file)?,
-        FORMAT => {}
+    let earlier = match format(&connection).map_err(file)? {
+        0 => Some([TABLES, RETENTION_TABLES].concat()),
+        2 => Some(format!("{RETENTION_TABLES} {}", sizes::count_old_rows(true))),
+        3..=5 => Some(sizes::count_old_rows(false)),
+        FORMAT => None,
         found => return Err(HistoryError::Format { path: path.into(), found }),
+    };
+    if let Some(earlier) = earlier {
+        let blocks = [trail::TABLES, traces::TABLES, &sizes::create_triggers()].concat();
+        connection.execute_batch(&format!("BEGIN IMMEDIATE; {earlier} {blocks} PRAGMA user_version = {FORMAT}; COMMIT;")).map_err(file)?;
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
     indexes::update(&connection).map_err(file)?;
@@ -182,6 +170,15 @@ pub fn file_space(connection: &Connection) -> rusqlite::Result<FileSpace> {
     let read = |pragma: &str| connection.query_row(&format!("PRAGMA {pragma}"), [], |row| row.get::<_, i64>(0));
     let page_size = read("page_size")?;
     Ok(FileSpace { size: read("page_count")? * page_size, unused: read("freelist_count")? * page_size })
+}
+
+/// Does `work` with this value of `PRAGMA secure_delete`, and restores the earlier one.
+pub fn with_secure_delete<T>(connection: &Connection, mode: &str, work: impl FnOnce() -> rusqlite::Result<T>) -> rusqlite::Result<T> {
+    let was_on = connection.pragma_query_value(None, "secure_delete", |row| row.get::<_, i64>(0))? == 1;
+    connection.pragma_update(None, "secure_delete", mode)?;
+    let result = work();
+    connection.pragma_update(None, "secure_delete", if was_on { "ON" } else { "FAST" })?;
+    result
 }
 
 pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {

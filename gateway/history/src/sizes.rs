@@ -42,6 +42,43 @@ pub fn create_triggers() -> String {
     ROW_SIZES.iter().map(of_table).collect()
 }
 
+/// The estimated sizes of old rows, as the releases counted them. `{row}` is `old` or the table.
+const OLD_ROW_SIZES: [(&str, &str); 2] = [
+    (
+        "tasks",
+        "(octet_length({row}.data) + octet_length({row}.reference) + octet_length({row}.name) + octet_length({row}.what)
+          + 2 * octet_length({row}.instance) + 2 * octet_length({row}.grp) + 45) * 9 / 8",
+    ),
+    (
+        "audit",
+        "(octet_length({row}.data) + octet_length({row}.actor) + octet_length({row}.action) + 2 * octet_length({row}.subject)
+          + 3 * octet_length({row}.grp) + 128 + 60) * 9 / 8",
+    ),
+];
+
+/// For the upgrade of a file: its rows count as `unconverted`, and not against the limits of retention, which are meant for blocks.
+/// `is_uncounted`: the file has no sizes yet.
+pub fn count_old_rows(is_uncounted: bool) -> String {
+    let mut sql =
+        String::from("INSERT INTO sizes SELECT 'unconverted', ifnull(sum(size), 0) FROM sizes WHERE kind IN ('traces', 'audit');");
+    sql += "DELETE FROM sizes WHERE kind IN ('traces', 'audit');";
+    for (table, size) in OLD_ROW_SIZES {
+        if is_uncounted {
+            let size = size.replace("{row}", table);
+            sql += &format!("UPDATE sizes SET size = size + (SELECT ifnull(sum({size}), 0) FROM {table}) WHERE kind = 'unconverted';");
+        }
+        for trigger in ["added", "removed", "changed"] {
+            sql += &format!("DROP TRIGGER IF EXISTS {table}_{trigger};");
+        }
+        let size = size.replace("{row}", "old");
+        sql += &format!(
+            "CREATE TRIGGER {table}_converted AFTER DELETE ON {table} BEGIN
+             UPDATE sizes SET size = size - {size} WHERE kind = 'unconverted'; END;"
+        );
+    }
+    sql
+}
+
 /// Panics unless the stored sizes are those of all rows.
 #[cfg(test)]
 pub fn assert_exact(path: &std::path::Path) {

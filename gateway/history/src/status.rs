@@ -6,7 +6,7 @@ use super::disk::{DiskSpace, disk_space};
 use super::retention::{DAY_MS, Kind, Retention};
 use super::schema::{file_space, unsigned};
 use super::trail::{self, Trail};
-use super::{HistoryError, Reader, prune};
+use super::{HistoryError, Reader, conversion, prune};
 use rusqlite::Connection;
 use serde::Serialize;
 use spalla_shared::id::GroupId;
@@ -19,6 +19,8 @@ pub struct HistoryStatus {
     pub file_size: u64,
     /// The part of the file that new rows use before it grows.
     pub unused_size: u64,
+    /// An estimate of the rows of an earlier release that are still to be converted. `None` if no conversion is under way.
+    pub unconverted_size: Option<u64>,
     pub kinds: Vec<StoredKind>,
     pub groups: Vec<GroupHistory>,
 }
@@ -59,7 +61,13 @@ impl Reader {
         self.query_committed(move |view| {
             let file = file_space(view)?;
             let kinds = kinds(view, &retention)?;
-            Ok(HistoryStatus { file_size: unsigned(file.size), unused_size: unsigned(file.unused), kinds, groups: groups(view)? })
+            Ok(HistoryStatus {
+                file_size: unsigned(file.size),
+                unused_size: unsigned(file.unused),
+                unconverted_size: conversion::remaining_size(view)?,
+                kinds,
+                groups: groups(view)?,
+            })
         })
         .await
     }

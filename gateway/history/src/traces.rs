@@ -19,6 +19,7 @@ use rusqlite::Transaction;
 use spalla_shared::time::Timestamp;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 /// Large lines share their values with the state until they are written. After this many bytes of their JSON, a commit deflates what it has.
 const ENCODED_LEN_MAX: usize = 2 * 1024 * 1024;
@@ -122,7 +123,7 @@ pub fn replace(transaction: &Transaction<'_>, group: &str, lines: &[GapRow]) -> 
         changes.entry(row.line.index).or_default().push(row);
     }
     for index in changes.keys() {
-        convert(transaction, group, &old_rows::first(transaction, group, *index..=*index, |_, _| true)?)?;
+        convert_entries(transaction, group, *index..=*index)?;
     }
     let mut replaced = 0;
     let mut from = 0;
@@ -150,17 +151,11 @@ pub fn replace(transaction: &Transaction<'_>, group: &str, lines: &[GapRow]) -> 
     Ok(replaced)
 }
 
-/// Moves about `rows_max` of the oldest rows of an earlier format into blocks. Returns their number; 0 if none is left.
-pub fn convert_oldest(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite::Result<usize> {
-    let group: Option<String> = transaction.prepare_cached("SELECT min(grp) FROM tasks")?.query_row([], |row| row.get(0))?;
-    let Some(group) = group else { return Ok(0) };
-    let rows = old_rows::first(transaction, &group, 0..=u64::MAX, |_, count| count < rows_max)?;
-    convert(transaction, &group, &rows).map(|()| rows.len())
-}
-
-fn convert(transaction: &Transaction<'_>, group: &str, rows: &[Row]) -> rusqlite::Result<()> {
+/// Moves the rows of an earlier format that these log entries have into blocks.
+pub fn convert_entries(transaction: &Transaction<'_>, group: &str, entries: RangeInclusive<u64>) -> rusqlite::Result<()> {
+    let rows = old_rows::first(transaction, group, entries, |_, _| true)?;
     // The old rows go first, so that the blocks can use their pages.
-    old_rows::delete(transaction, group, rows)?;
+    old_rows::delete(transaction, group, &rows)?;
     add(transaction, group, &rows.iter().collect::<Vec<_>>()).map(drop)
 }
 

@@ -13,7 +13,7 @@ use super::recent::{Entry, Recent};
 use super::rows::AuditRow;
 use super::schema::signed;
 use super::write_error::WriteError;
-use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, instances, rewrite, traces, trail};
+use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, instances, traces, trail};
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
@@ -168,10 +168,7 @@ impl Writer {
                 let _ = reply_tx.send(SnapshotReader::open(std::path::Path::new(&self.file)));
             }
             Some(Job::Settle { reply_tx }) => drop(reply_tx.send(())),
-            Some(Job::Rewrite { size_max, reply_tx }) => {
-                let _ = reply_tx.send(rewrite::rewrite(&self.connection, std::path::Path::new(&self.file), size_max).map(usize::from));
-            }
-            Some(Job::EmptyLog { reply_tx }) => drop(reply_tx.send(rewrite::empty_log(&self.connection).map(usize::from))),
+            Some(Job::Run(work)) => work(&mut self.connection),
             Some(Job::Prune { order, reply_tx }) => {
                 let rows = match &mut self.pruner {
                     Some(pruner) => match pruner.step(&mut self.connection, order) {
@@ -248,7 +245,7 @@ impl Writer {
             | Job::Erase { reply_tx, .. } => {
                 return drop(reply_tx.send(Err("the disk of this gateway is full".into())));
             }
-            Job::Prune { .. } | Job::Snapshot { .. } | Job::Settle { .. } | Job::Rewrite { .. } | Job::EmptyLog { .. } | Job::Stop => {
+            Job::Prune { .. } | Job::Snapshot { .. } | Job::Settle { .. } | Job::Run(_) | Job::Stop => {
                 return;
             }
         };
@@ -356,8 +353,7 @@ impl Writer {
                 | Job::Prune { .. }
                 | Job::Snapshot { .. }
                 | Job::Settle { .. }
-                | Job::Rewrite { .. }
-                | Job::EmptyLog { .. }
+                | Job::Run(_)
                 | Job::Stop => {}
             }
         }

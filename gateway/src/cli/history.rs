@@ -56,6 +56,9 @@ async fn status(client: &Client, json: bool) -> Result<ExitCode> {
         data.disk.as_ref().map_or("-".into(), |disk| format_size(disk.free)),
         data.disk.as_ref().map_or("-".into(), |disk| format_size(disk.size))
     );
+    if let Some(size) = data.unconverted_size {
+        outln!("converting the history of the earlier release: about {} are left, which the sizes below leave out", format_size(size));
+    }
     outln!("");
     let rows = data.kinds.iter().map(|kind| {
         let oldest = kind.oldest_at.as_ref().and_then(|at| at.get(..10)).unwrap_or("-").to_owned();

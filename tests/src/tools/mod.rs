@@ -5,6 +5,7 @@
 
 mod chaos;
 mod company;
+mod conversion;
 mod decade;
 mod doors;
 mod endurance;
@@ -33,6 +34,7 @@ use tokio::runtime::Builder;
 #[command(name = "spalla-tests", about = "Long checks and measurements of Spalla")]
 enum Tool {
     Chaos(chaos::Args),
+    Conversion(conversion::Args),
     Decade(decade::Args),
     Doors(doors::Args),
     Endurance(endurance::Args),
@@ -61,6 +63,7 @@ pub fn run() -> Option<ExitCode> {
     let report = &mut Report::default();
     match Tool::parse() {
         Tool::Chaos(args) => block_on(chaos::run(args, report)),
+        Tool::Conversion(args) => conversion::run(args, report),
         Tool::Decade(args) => decade::run(args, report),
         Tool::Doors(args) => block_on_one_thread(doors::run(args, report)),
         Tool::Endurance(args) => block_on(endurance::run(args, report)),

@@ -41,6 +41,9 @@ pub struct HistoryUsage {
     pub file_size: u64,
     /// The part of the file that new rows use before it grows.
     pub unused_size: u64,
+    /// An estimate of the history of an earlier release that is still to be converted; `kinds` does not count it. Absent afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unconverted_size: Option<u64>,
     pub kinds: Vec<HistoryOfKind>,
     pub groups: Vec<HistoryOfGroup>,
     /// Null if it is not known.

@@ -4,37 +4,34 @@ use super::ScopedErasure;
 use super::progress::{reopened_after, searched};
 use super::search::first_record_after;
 use crate::schema::signed;
-use rusqlite::{Connection, OptionalExtension, params};
+use crate::trail::{Direction, Trail};
+use rusqlite::Connection;
+use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
-/// Progress is stored after about this many audit records or rows of traces. Log entries are no measure, because their numbers can jump.
-const STEP_ROWS: i64 = if cfg!(test) { 100 } else { 20_000 };
+/// Progress is stored after about this many audit records. Log entries are no measure, because their numbers can jump.
+const STEP_RECORDS: u64 = if cfg!(test) { 100 } else { 50_000 };
 
 /// One reading of a group, from old to new. Each erasure joins it where its last search has ended.
 #[derive(Default)]
 pub struct Pass<'a> {
     /// By the log entry after which they join.
     pub joining: BTreeMap<i64, Vec<ScopedErasure<'a>>>,
-    pub needs_all_running: bool,
 }
 
 impl Pass<'_> {
     /// The last log entry of the step that begins after `from`.
     pub fn end_of_step(&self, connection: &Connection, group: &str, from: i64) -> rusqlite::Result<i64> {
-        let mut end = self.joining.keys().next().map_or(i64::MAX, |next| *next);
-        for (query, first) in [
-            (
-                "SELECT log_index FROM audit WHERE grp = ?1 AND seq >= ?2 ORDER BY seq LIMIT 1 OFFSET ?3",
-                first_record_after(connection, group, from)?,
-            ),
-            ("SELECT log_index FROM tasks WHERE grp = ?1 AND log_index > ?2 ORDER BY log_index LIMIT 1 OFFSET ?3", from),
-        ] {
-            let entry: Option<i64> =
-                connection.prepare_cached(query)?.query_row(params![group, first, STEP_ROWS], |row| row.get(0)).optional()?;
-            end = entry.filter(|entry| *entry > from).map_or(end, |entry| entry.min(end));
-        }
-        Ok(end)
+        let next_joining = self.joining.keys().next().map_or(i64::MAX, |next| *next);
+        let first = first_record_after(connection, group, from)?;
+        let group = GroupId::new(group);
+        let mut entry = None;
+        Trail::stored(connection, &group).heads(first.saturating_add(STEP_RECORDS).., Direction::OldestFirst, |head| {
+            entry = Some(signed(head.last_index));
+            Ok(false)
+        })?;
+        Ok(entry.filter(|entry| *entry > from).map_or(next_joining, |entry| entry.min(next_joining)))
     }
 }
 
@@ -68,12 +65,15 @@ pub fn plan<'a>(
         let after_entry = reopened_after(connection, &scoped.name(), group)?.max(too_early).unwrap_or(-1);
         let pass = passes.entry(since).or_default();
         pass.joining.entry(after_entry.min(signed(newest))).or_default().push(scoped);
-        pass.needs_all_running |= too_early.is_none();
     }
     Ok(passes)
 }
 
 fn last_entry_before(connection: &Connection, group: &str, time: Timestamp) -> rusqlite::Result<Option<i64>> {
-    let query = "SELECT log_index FROM audit INDEXED BY audit_by_at WHERE at < ?2 AND grp = ?1 ORDER BY at DESC LIMIT 1";
-    connection.prepare_cached(query)?.query_row(params![group, time.millis()], |row| row.get(0)).optional()
+    let transaction = connection.unchecked_transaction()?;
+    let group = GroupId::new(group);
+    let trail = Trail::stored(&transaction, &group);
+    let first = trail.first_seq_since(time)?.unwrap_or(u64::MAX);
+    let Some(before) = trail.newest_seq_up_to(first.saturating_sub(1))? else { return Ok(None) };
+    Ok(trail.record(before)?.map(|record| signed(record.index)))
 }

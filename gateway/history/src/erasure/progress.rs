@@ -7,6 +7,11 @@ use crate::schema::{signed, unsigned};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use std::sync::Arc;
 
+/// Among the places: the unused parts of the file.
+pub const UNUSED_SPACE: &str = "unused space";
+/// The same while they are wiped. A row that is erased meanwhile can leave a copy in the part that is done.
+const BEING_WIPED: &str = "unused space, being wiped";
+
 /// Searches that run together.
 pub struct Progress {
     pub names: Vec<String>,
@@ -52,6 +57,24 @@ pub fn keep_only(transaction: &Transaction<'_>, pseudonyms: &[Arc<str>]) -> rusq
     let delete =
         "DELETE FROM erasures WHERE substr(pseudonym, 1, instr(pseudonym || ' ', ' ') - 1) NOT IN (SELECT value FROM json_each(?))";
     transaction.execute(delete, [serde_json::json!(pseudonyms).to_string()])
+}
+
+pub fn begin_wipe(transaction: &Transaction<'_>, pseudonyms: &[Arc<str>]) -> rusqlite::Result<()> {
+    transaction.execute("DELETE FROM erasures WHERE grp = ?1", [BEING_WIPED])?;
+    let mut insert = transaction.prepare("INSERT OR REPLACE INTO erasures VALUES (?1, ?2, 0)")?;
+    pseudonyms.iter().try_for_each(|pseudonym| insert.execute([&**pseudonym, BEING_WIPED]).map(drop))
+}
+
+pub fn end_wipe(connection: &Connection) -> rusqlite::Result<()> {
+    connection.execute("UPDATE OR REPLACE erasures SET grp = ?2 WHERE grp = ?1", [BEING_WIPED, UNUSED_SPACE]).map(drop)
+}
+
+pub fn require_wipe(transaction: &Transaction<'_>, pseudonym: &str) -> rusqlite::Result<()> {
+    transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp IN (?2, ?3)", [pseudonym, UNUSED_SPACE, BEING_WIPED]).map(drop)
+}
+
+pub fn require_wipe_for_all(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    transaction.execute("DELETE FROM erasures WHERE grp IN (?1, ?2)", [UNUSED_SPACE, BEING_WIPED]).map(drop)
 }
 
 fn reopened(group: &str) -> String {

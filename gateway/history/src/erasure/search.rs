@@ -1,18 +1,21 @@
 //! Finds the rows of one group that match a [`NameFilter`], page by page.
 
 use crate::erased_rows::NamingRow;
-use crate::rows::{GapRow, INSTANCE_COLUMNS, audit_row, instance_row};
-use crate::{HistoryError, trace_lines};
-use rusqlite::{Connection, OptionalExtension, Row, Rows, params};
+use crate::rows::{GapRow, INSTANCE_COLUMNS, instance_row};
+use crate::schema::{signed, unsigned};
+use crate::trail::{Block, Direction, Trail};
+use crate::{HistoryError, traces};
+use rusqlite::{Connection, OptionalExtension, Rows, params};
 use spalla_shared::erasure::{Erasure, NameFilter};
+use spalla_shared::id::{GroupId, InstanceId};
 use spalla_shared::time::Timestamp;
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 
 /// Rows that are searched at once.
-const PAGE_ROWS_MAX: i64 = 500;
+const PAGE_ROWS_MAX: u32 = 500;
 
 /// A row that has passed the filter.
 pub struct Candidate {
@@ -37,48 +40,15 @@ pub type Page = Vec<Candidate>;
 #[derive(Default)]
 struct Cursor {
     number: i64,
-    ordinal: i64,
     text: String,
 }
 
 type Found = rusqlite::Result<Option<(Page, Cursor)>>;
 type ReadPage<'a, S> = dyn Fn(&S, &mut NameFilter, Option<&Cursor>) -> Found + 'a;
 
-/// How the result of a query is read. The columns are those of [`NamingRow::content`].
-struct Table<'a> {
-    text_columns: &'a [usize],
-    json_columns: &'a [usize],
-    time_column: usize,
-    key: fn(&Row) -> rusqlite::Result<Cursor>,
-    read: fn(&str, &Row) -> rusqlite::Result<Vec<NamingRow>>,
-}
-
-const AUDIT: Table = Table {
-    text_columns: &[4, 6],
-    json_columns: &[7],
-    time_column: 3,
-    key: |row| Ok(Cursor { number: row.get(1)?, ..Cursor::default() }),
-    read: |_, row| Ok(vec![NamingRow::Audit(Box::new(audit_row(row)?))]),
-};
-
-const TASKS: Table = Table {
-    text_columns: &[],
-    json_columns: &[6],
-    time_column: 8,
-    key: |row| Ok(Cursor { number: row.get(0)?, ordinal: row.get(1)?, ..Cursor::default() }),
-    read: |group, row| {
-        let task = |row: GapRow| NamingRow::Task { group: group.into(), row: Box::new(row) };
-        Ok(trace_lines::read(row)?.into_iter().map(task).collect())
-    },
-};
-
-const INSTANCES: Table = Table {
-    text_columns: &[5, 8],
-    json_columns: &[9, 11, 12],
-    time_column: 7,
-    key: |row| Ok(Cursor { number: row.get::<_, Option<i64>>(13)?.unwrap_or(0), text: row.get(0)?, ..Cursor::default() }),
-    read: |_, row| Ok(vec![NamingRow::Instance(Box::new(instance_row(row)?))]),
-};
+/// The columns of [`INSTANCE_COLUMNS`] that [`NamingRow::content`] has.
+const TEXT_COLUMNS: [&str; 2] = ["business_key", "started_by"];
+const JSON_COLUMNS: [&str; 3] = ["input", "output", "problem"];
 
 /// One group, and the log entries after `from` up to `to`. What happened after `until` is left out, except in instances that are older.
 pub struct Search<'a> {
@@ -87,13 +57,13 @@ pub struct Search<'a> {
     pub group: &'a str,
     pub from: i64,
     pub to: i64,
-    /// No search of later entries follows, so this one has the instances that have ended meanwhile too.
+    /// No search of later entries follows, so this one has the instances that run, and those that have ended meanwhile.
     pub is_last: bool,
     /// No audit record from this number on is needed.
-    pub audit_end: i64,
+    pub audit_end: u64,
+    /// Instances that started before this time, and still run, are left out.
+    pub since: Option<Timestamp>,
     pub until: Timestamp,
-    /// Also the running instances without a trace line in these entries. The last search has them all.
-    pub needs_all_running: bool,
 }
 
 impl Search<'_> {
@@ -105,7 +75,7 @@ impl Search<'_> {
         let tables: [&ReadPage<Self>; 4] = [&audit, &Self::tasks, &Self::instances, &Self::running_instances];
         for table in tables {
             let mut after = None;
-            while let Some((rows, last)) = table(self, filter, after.as_ref()).map_err(file)? {
+            while let Some((rows, last)) = self.read_page(table, filter, after.as_ref()).map_err(file)? {
                 after = Some(last);
                 if !next(rows)? {
                     return Ok(());
@@ -115,33 +85,88 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// The newest records first.
-    fn audit(&self, records: &Range<i64>, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
-        let mut statement = self.connection.prepare_cached(
-            "SELECT grp, seq, log_index, at, actor, action, subject, data, previous, hash FROM audit
-             WHERE grp = ?1 AND seq >= ?2 AND seq < ?3 ORDER BY seq DESC LIMIT ?4",
-        )?;
-        let before = after.map_or(records.end, |last| last.number);
-        self.page(&AUDIT, filter, statement.query(params![self.group, records.start, before, PAGE_ROWS_MAX])?)
+    /// In one transaction, because the writer moves rows into blocks meanwhile. It ends before the page is changed, so that the
+    /// write-ahead log does not grow with the search.
+    fn read_page(&self, table: &ReadPage<Self>, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
+        let _transaction = self.connection.unchecked_transaction()?;
+        table(self, filter, after)
     }
 
-    fn audit_records(&self) -> rusqlite::Result<Range<i64>> {
-        let end = if self.is_last { i64::MAX } else { first_record_after(self.connection, self.group, self.to)? };
+    /// The newest records first.
+    fn audit(&self, records: &Range<u64>, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
+        let seqs = records.start..after.map_or(records.end, |last| unsigned(last.number));
+        if seqs.is_empty() {
+            return Ok(None);
+        }
+        let group = GroupId::new(self.group);
+        let mut page = Page::new();
+        let mut oldest = None;
+        Trail::stored(self.connection, &group).blocks(seqs.clone(), Direction::NewestFirst, |block| {
+            if block.head.min_at <= self.until {
+                page.extend(self.candidates_in(&block, &seqs, filter)?);
+            }
+            oldest = Some(block.head.first_seq);
+            Ok(seqs.end.saturating_sub(block.head.first_seq) < PAGE_ROWS_MAX.into())
+        })?;
+        Ok(oldest.map(|seq| (page, Cursor { number: signed(seq), ..Cursor::default() })))
+    }
+
+    /// Parses the records, and computes their hashes, only if one of them matches.
+    fn candidates_in(&self, block: &Block, seqs: &Range<u64>, filter: &mut NameFilter) -> rusqlite::Result<Page> {
+        let mut matches = BTreeMap::new();
+        for line in block.lines().filter(|line| seqs.contains(&line.seq) && line.at <= self.until) {
+            let texts = matching_texts(filter, [line.actor, line.subject, line.data]);
+            if !texts.is_empty() {
+                matches.insert(line.seq, texts);
+            }
+        }
+        if matches.is_empty() {
+            return Ok(Page::new());
+        }
+        let candidates = block.rows()?.into_iter().rev().filter_map(|row| {
+            let texts = matches.remove(&row.seq)?;
+            Some(Candidate { at: row.at, texts, row: NamingRow::Audit(Box::new(row)) })
+        });
+        Ok(candidates.collect())
+    }
+
+    fn audit_records(&self) -> rusqlite::Result<Range<u64>> {
+        let end = if self.is_last { u64::MAX } else { first_record_after(self.connection, self.group, self.to)? };
         Ok(first_record_after(self.connection, self.group, self.from)?..end.min(self.audit_end))
     }
 
+    /// A page has whole log entries.
     fn tasks(&self, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
-        let mut statement = self.connection.prepare_cached(
-            "SELECT tasks.log_index, ordinal, tasks.at, reference, tasks.name, what, data, instance,
-             min(tasks.at, ifnull(instances.started_at, tasks.at))
-             FROM tasks LEFT JOIN instances ON instances.id = tasks.instance
-             WHERE tasks.grp = ?1 AND (log_index, ordinal) > (?2, ?3) AND log_index <= ?4
-             AND (tasks.at <= ?5 OR instances.started_at <= ?5) ORDER BY log_index, ordinal LIMIT ?6",
-        )?;
-        // Each entry has fewer rows than that.
-        let start = after.map_or((self.from, i64::from(u32::MAX)), |last| (last.number, last.ordinal));
-        let rows = statement.query(params![self.group, start.0, start.1, self.to, self.until.millis(), PAGE_ROWS_MAX])?;
-        self.page(&TASKS, filter, rows)
+        let from = unsigned(after.map_or(self.from, |last| last.number) + 1);
+        let mut page = Page::new();
+        let mut last = None;
+        let mut count = 0;
+        let mut starts = BTreeMap::new();
+        traces::each(self.connection, self.group, from..=unsigned(self.to), |row| {
+            if count >= PAGE_ROWS_MAX && last != Some(row.index) {
+                return Ok(false);
+            }
+            count += 1;
+            last = Some(row.index);
+            if !starts.contains_key(&row.instance) {
+                starts.insert(row.instance.clone(), self.start_of(&row.instance)?);
+            }
+            let at = starts[&row.instance].map_or(row.at, |start| start.min(row.at));
+            let texts = if at <= self.until { matching_texts(filter, [row.json.as_str()]) } else { BTreeSet::new() };
+            if !texts.is_empty() {
+                for line in row.lines()? {
+                    let line = Box::new(GapRow { instance: row.instance.clone(), line });
+                    page.push(Candidate { at, texts: texts.clone(), row: NamingRow::Task { group: self.group.into(), row: line } });
+                }
+            }
+            Ok(true)
+        })?;
+        Ok(last.map(|index| (page, Cursor { number: signed(index), ..Cursor::default() })))
+    }
+
+    fn start_of(&self, instance: &InstanceId) -> rusqlite::Result<Option<Timestamp>> {
+        let mut statement = self.connection.prepare_cached("SELECT started_at FROM instances WHERE id = ?1")?;
+        statement.query_row([instance.as_str()], |row| row.get(0).map(Timestamp)).optional()
     }
 
     fn instances(&self, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
@@ -152,68 +177,73 @@ impl Search<'_> {
         let (index, id) = after.map_or((self.from + 1, ""), |last| (last.number, last.text.as_str()));
         let to = if self.is_last { i64::MAX } else { self.to };
         let rows = statement.query(params![self.group, index, id, to, self.until.millis(), PAGE_ROWS_MAX])?;
-        self.page(&INSTANCES, filter, rows)
+        self.page_of_instances(filter, rows, "ended_index")
     }
 
-    /// If possible, only those with new trace lines.
     fn running_instances(&self, filter: &mut NameFilter, after: Option<&Cursor>) -> Found {
-        let chosen = match (self.needs_all_running, self.is_last) {
-            (true, true) => "?2 <= ?3",
-            (true, false) => return Ok(None),
-            (false, _) => "id IN (SELECT instance FROM tasks WHERE grp = ?1 AND log_index > ?2 AND log_index <= ?3)",
-        };
+        if !self.is_last {
+            return Ok(None);
+        }
         let mut statement = self.connection.prepare_cached(&format!(
-            "SELECT {INSTANCE_COLUMNS} FROM instances WHERE {chosen} AND id > ?4 AND grp = ?1 AND ended_index IS NULL AND +started_at <= ?5
-             ORDER BY id LIMIT ?6"
+            "SELECT {INSTANCE_COLUMNS} FROM instances WHERE ended_at IS NULL AND +grp = ?1 AND started_at BETWEEN ?2 AND ?4
+             AND (started_at, id) > (?2, ?3) ORDER BY started_at, id LIMIT ?5"
         ))?;
-        let id = after.map_or("", |last| last.text.as_str());
-        let rows = statement.query(params![self.group, self.from, self.to, id, self.until.millis(), PAGE_ROWS_MAX])?;
-        self.page(&INSTANCES, filter, rows)
+        let (start, id) = after.map_or((self.since.map_or(i64::MIN, Timestamp::millis), ""), |last| (last.number, last.text.as_str()));
+        let rows = statement.query(params![self.group, start, id, self.until.millis(), PAGE_ROWS_MAX])?;
+        self.page_of_instances(filter, rows, "started_at")
     }
 
-    fn page(&self, table: &Table, filter: &mut NameFilter, mut rows: Rows) -> Found {
-        let (mut page, mut last) = (Page::new(), None);
+    /// `order`: the column by which the rows are sorted, before their id.
+    fn page_of_instances(&self, filter: &mut NameFilter, mut rows: Rows, order: &str) -> Found {
+        let mut page = Page::new();
+        let mut last = None;
         while let Some(row) = rows.next()? {
-            last = Some((table.key)(row)?);
-            let at = Timestamp(row.get(table.time_column)?);
-            let texts = if at <= self.until { table.matching_texts(filter, row)? } else { BTreeSet::new() };
+            last = Some(Cursor { number: row.get(order)?, text: row.get("id")? });
+            let mut texts = BTreeSet::new();
+            for column in TEXT_COLUMNS {
+                texts.extend(row.get_ref(column)?.as_str_or_null()?.filter(|text| filter.matches_text(text)).map(String::from));
+            }
+            for column in JSON_COLUMNS {
+                texts.extend(matching_texts(filter, row.get_ref(column)?.as_str_or_null()?));
+            }
             if !texts.is_empty() {
-                page.extend((table.read)(self.group, row)?.into_iter().map(|row| Candidate { at, texts: texts.clone(), row }));
+                let instance = instance_row(row)?;
+                page.push(Candidate { at: instance.started_at, texts, row: NamingRow::Instance(Box::new(instance)) });
             }
         }
         Ok(last.map(|last| (page, last)))
     }
 }
 
-impl Table<'_> {
-    fn matching_texts(&self, filter: &mut NameFilter, row: &Row) -> rusqlite::Result<BTreeSet<String>> {
-        let mut texts = BTreeSet::new();
-        for column in self.text_columns {
-            texts.extend(row.get_ref(*column)?.as_str_or_null()?.filter(|text| filter.matches_text(text)).map(String::from));
-        }
-        for column in self.json_columns {
-            let json = row.get_ref(*column)?.as_str_or_null()?.unwrap_or_default();
-            texts.extend(filter.matches_in_json(json).map(Cow::into_owned));
-        }
-        Ok(texts)
+fn matching_texts<'j>(filter: &mut NameFilter, jsons: impl IntoIterator<Item = &'j str>) -> BTreeSet<String> {
+    let mut texts = BTreeSet::new();
+    for json in jsons {
+        texts.extend(filter.matches_in_json(json).map(Cow::into_owned));
     }
+    texts
 }
 
-/// The number after that of the last record of a period, so that a search of one past day does not read the years after it.
-pub fn end_of_period(connection: &Connection, group: &str, since: Timestamp, until: Timestamp) -> rusqlite::Result<i64> {
-    let query = "SELECT ifnull(max(seq), 0) + 1 FROM audit INDEXED BY audit_by_at WHERE at BETWEEN ?2 AND ?3 AND grp = ?1";
-    connection.prepare_cached(query)?.query_row(params![group, since.millis(), until.millis()], |row| row.get(0))
+/// No record from this number on is of a period that ends at `until`. So a search of one past day does not read the years after it.
+pub fn end_of_period(connection: &Connection, group: &str, until: Timestamp) -> rusqlite::Result<u64> {
+    let transaction = connection.unchecked_transaction()?;
+    let mut end = 0;
+    Trail::stored(&transaction, &GroupId::new(group)).heads(.., Direction::NewestFirst, |head| {
+        if head.min_at <= until {
+            end = head.last_seq + 1;
+        }
+        Ok(end == 0)
+    })?;
+    Ok(end)
 }
 
-/// The records from this number on are those of later log entries. By bisection, because the table has no index for log entries.
-pub fn first_record_after(connection: &Connection, group: &str, entry: i64) -> rusqlite::Result<i64> {
-    let mut end = connection.prepare_cached("SELECT ifnull(max(seq), 0) + 1 FROM audit WHERE grp = ?1")?;
-    let mut entry_of = connection.prepare_cached("SELECT log_index FROM audit WHERE grp = ?1 AND seq >= ?2 ORDER BY seq LIMIT 1")?;
-    let (mut low, mut high): (i64, i64) = (0, end.query_row([group], |row| row.get(0))?);
-    while low < high {
-        let middle = low.midpoint(high);
-        let found: Option<i64> = entry_of.query_row(params![group, middle], |row| row.get(0)).optional()?;
-        (low, high) = if found.is_some_and(|found| found <= entry) { (middle + 1, high) } else { (low, middle) };
+/// The records from this number on are those of later log entries.
+pub fn first_record_after(connection: &Connection, group: &str, entry: i64) -> rusqlite::Result<u64> {
+    let Ok(entry) = u64::try_from(entry) else { return Ok(0) };
+    let transaction = connection.unchecked_transaction()?;
+    let group = GroupId::new(group);
+    let trail = Trail::stored(&transaction, &group);
+    match trail.first_seq_after_entry(entry)? {
+        Some(seq) => Ok(seq),
+        None => Ok(trail.last()?.map_or(0, |head| head.last_seq + 1)),
     }
-    Ok(low)
 }

@@ -1,5 +1,6 @@
 use super::*;
-use crate::{Verification, verify_audit};
+use crate::file_search::{Found, files_with, search};
+use crate::{AuditRow, Verification, verify_audit};
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
@@ -42,13 +43,14 @@ fn the_history_does_not_name_an_erased_person_and_its_audit_trail_still_verifies
     append(1, at, ("user:vera@example.com", "note", "vera@example.com"), visit("i1").into());
     let erasure = Erasure::new("erased-1", "salt", at, "vera@example.com", ["Vera Vogel"]);
     append(2, Timestamp(11), ("user:max", AuditAction::PersonErased.as_str(), "erased-1"), Vec::new());
-    // The records may still be on their way to the file.
+    // The records are still in memory.
     assert_eq!(history.erase(&erasure, at).unwrap(), 3, "one audit record, one trace line and one instance");
     assert_eq!(history.erase(&erasure, at).unwrap(), 0);
     let connection = schema::open_for_reading(history.path()).unwrap();
     let instance = crate::rows::find_instance(&connection, &"i1".into()).unwrap().unwrap();
     let text = format!("{instance:?}").to_lowercase();
     assert!(!text.contains("vera") && text.contains("erased-1"), "{text}");
+    assert_gone(&history, &erasure, "vera");
     let verified = verify_audit(history.path(), &group).unwrap();
     assert!(matches!(verified, Verification::Verified { count: 2, .. }), "{verified:?}");
     // The person comes back later: that is a new matter.
@@ -56,8 +58,7 @@ fn the_history_does_not_name_an_erased_person_and_its_audit_trail_still_verifies
     history.flush(&group, 3).unwrap();
     assert_eq!(history.erase(&erasure, at).unwrap(), 0);
     // A record cannot be hidden as erased without an erasure.
-    let forged = Connection::open(history.path()).unwrap();
-    forged.execute(r#"UPDATE audit SET data = '{"data":null,"erased":"erased-9"}' WHERE seq = 3"#, []).unwrap();
+    change_record(&history, 3, |row| row.data = Value::from_json(r#"{"data":null,"erased":"erased-9"}"#).unwrap());
     assert!(matches!(verify_audit(history.path(), &group), Ok(Verification::Broken { seq: 3, .. })));
 }
 
@@ -71,21 +72,20 @@ fn an_instance_loses_the_name_while_it_runs_also_if_it_is_recorded_late() {
         let records = (0..2).zip(visit(id)).map(|(ordinal, body)| Record { index, ordinal, at, body }).collect();
         history.append(&group, index, records);
         assert_eq!(history.erase(&erasure, at).unwrap(), 2, "one trace line and one instance");
-        assert!(history.find_person(&erasure, 10).unwrap().is_empty());
+        assert_gone(&history, &erasure, "Vogel");
     }
 }
 
 #[test]
 fn an_expiry_changes_only_the_time_of_its_visits_and_no_byte_of_the_files_keeps_the_name() {
-    let folder = tempfile::tempdir().unwrap();
-    let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
+    let (_folder, history) = open();
     let (group, mut chain) = (GroupId::mesh(), AuditChain::default());
     let mut append = |index: u64, action: &str, subject: &str| {
         let at = Timestamp(signed(index));
         let body = RecordBody::Audit(chain.append(at, Actor::system(), action, subject, Value::Null));
         history.append(&group, index, vec![Record { index, ordinal: 0, at, body }]);
     };
-    // Enough for the index of subjects to split its pages.
+    // Enough for several blocks.
     (1..=600).for_each(|index| append(index, "note", &format!("{} Vera Vogel", index * 7919 % 1000)));
     append(601, AuditAction::VisitorsExpired.as_str(), "erased-1");
     history.flush(&group, 601).unwrap();
@@ -93,14 +93,66 @@ fn an_expiry_changes_only_the_time_of_its_visits_and_no_byte_of_the_files_keeps_
     assert_eq!(history.erase(&expiry("erased-1", Some(Timestamp(101)), 500), Timestamp(700)).unwrap(), 400);
     assert!(matches!(verify_audit(history.path(), &group), Ok(Verification::Verified { count: 601, .. })));
 
-    assert_eq!(history.erase(&expiry("erased-2", None, 600), Timestamp(700)).unwrap(), 200);
-    let has_name = || {
-        let mut files = std::fs::read_dir(folder.path()).unwrap().map(|file| std::fs::read(file.unwrap().path()).unwrap());
-        files.any(|bytes| bytes.windows(5).any(|window| window == b"Vogel"))
+    assert!(search(history.path(), &["Vogel"]).contains(&Found::InBlock));
+    let all = expiry("erased-2", None, 600);
+    assert_eq!(history.erase(&all, Timestamp(700)).unwrap(), 200);
+    assert_gone(&history, &all, "Vogel");
+}
+
+/// Behind the back of the erasure.
+fn change_record(history: &History, seq: u64, change: impl FnOnce(&mut AuditRow) + Send + 'static) {
+    let changed = history.background().run(move |file| {
+        let transaction = file.transaction()?;
+        let mut row = Trail::stored(&transaction, &GroupId::mesh()).record(seq)?.unwrap();
+        change(&mut row);
+        trail::update(&transaction, &GroupId::mesh(), &[row])?;
+        transaction.commit()
+    });
+    changed.unwrap();
+}
+
+/// Wipes, and then searches all bytes and blocks of all files.
+fn assert_gone(history: &History, erasure: &Erasure, text: &str) {
+    assert!(history.wipe_unused_space(std::slice::from_ref(erasure)).unwrap() && history.empty_write_ahead_log().unwrap());
+    assert_eq!(files_with(history.path().parent().unwrap(), &[text]), [] as [std::path::PathBuf; 0]);
+}
+
+#[test]
+fn a_name_is_in_the_files_until_it_is_erased_and_the_unused_space_is_wiped_and_the_log_is_emptied() {
+    let (_folder, history) = open();
+    let vera = person("Vera Vogel", 1);
+    let log = history.path().with_extension("db-wal");
+    record_many(&history, &mut AuditChain::default(), 1..=300);
+    // Retention frees the pages of a long block without overwriting them.
+    let expire = |file: &mut Connection| {
+        let text: String = (0..9_000).map(|number| format!("{number} Vera Vogel ")).collect();
+        file.execute_batch("CREATE TABLE IF NOT EXISTS expired (padding, lines)")?;
+        file.execute("INSERT INTO expired VALUES (zeroblob(200000), ?1)", [crate::deflate::deflate(&text)])?;
+        file.execute_batch("DELETE FROM expired")
     };
-    assert!(has_name(), "the write-ahead log has it");
-    assert!(!history.rewrite(1).unwrap() && history.rewrite(u64::MAX).unwrap() && history.empty_write_ahead_log().unwrap());
-    assert!(!has_name());
+    assert!(history.empty_write_ahead_log().unwrap());
+    assert!(search(history.path(), &["Vogel"]).contains(&Found::InBlock));
+
+    history.erase(&vera, Timestamp(1)).unwrap();
+    assert!(history.empty_write_ahead_log().unwrap());
+    history.background().run(expire).unwrap();
+    assert!(history.empty_write_ahead_log().unwrap());
+    let left = search(history.path(), &["Vogel"]);
+    assert!(!left.contains(&Found::InBlock) && left.contains(&Found::InFragment), "only unused space has it: {left:?}");
+
+    history.background().run(expire).unwrap();
+    assert!(history.wipe_unused_space(std::slice::from_ref(&vera)).unwrap());
+    assert_eq!(search(&log, &["Vogel"]), [Found::InFragment].into());
+    assert!(history.empty_write_ahead_log().unwrap());
+    assert_eq!([search(history.path(), &["Vogel"]), search(&log, &["Vogel"])], [[].into(), [].into()]);
+    assert!(search(history.path(), &["Adler"]).contains(&Found::InBlock), "the others stay");
+
+    // Only a further change needs another wipe.
+    assert!(!history.wipe_unused_space(std::slice::from_ref(&vera)).unwrap());
+    let body = visit("late").into_iter().next().unwrap();
+    history.append(&GroupId::mesh(), entry(301), vec![Record { index: entry(301), ordinal: 0, at: Timestamp(1), body }]);
+    assert_eq!(history.erase(&vera, Timestamp(1)).unwrap(), 1);
+    assert_gone(&history, &vera, "Vogel");
 }
 
 fn open() -> (tempfile::TempDir, History) {
@@ -202,16 +254,15 @@ fn record_many(history: &History, chain: &mut AuditChain, numbers: std::ops::Ran
 #[test]
 fn an_interrupted_search_continues_near_its_end_also_years_later() {
     let ((_folder, history), vera) = (open(), person("Vera Vogel", 1));
-    record_many(&history, &mut AuditChain::default(), 1..=500);
+    record_many(&history, &mut AuditChain::default(), 1..=600);
     let file = Connection::open(history.path()).unwrap();
-    let set_data = |seq: i64, data: &str| file.execute("UPDATE audit SET data = ?2 WHERE seq = ?1", (seq, data)).unwrap();
-    set_data(450, r#"["Vera Vogel""#);
+    let set_input = |input: &str| file.execute("UPDATE instances SET input = ?1 WHERE id = 'i591'", [input]).unwrap();
+    set_input(r#"["Vera Vogel""#);
     history.erase(&vera, Timestamp(1)).unwrap_err();
 
     // Record 340 keeps the name only if the finished steps are not read again.
-    for seq in [340, 450] {
-        set_data(seq, r#""Vera Vogel""#);
-    }
+    set_input(r#""Vera Vogel""#);
+    change_record(&history, 340, |row| row.data = "Vera Vogel".into());
     history.erase(&vera, Timestamp::MAX).unwrap();
     let left = history.find_person(&vera, 9).unwrap();
     assert!(matches!(&left[..], [NamingRow::Audit(row)] if row.seq == 340), "{left:?}");
@@ -237,22 +288,21 @@ fn a_new_erasure_and_an_earlier_one_share_a_pass_that_leaves_no_row_out() {
 #[test]
 fn a_name_is_found_in_each_column_on_its_own() {
     let (text, json) = ("Jörg Ütz", r#"{"a":["for\nJ\u00f6rg \u00dctz"]}"#);
-    for (table, columns, content) in [
-        ("audit", "actor subject", text),
-        ("audit", "data", json),
-        ("tasks", "data", json),
-        ("instances", "business_key started_by", text),
-        ("instances", "input output problem", json),
-    ] {
-        for column in columns.split(' ') {
-            let (_folder, history) = open();
-            record_many(&history, &mut AuditChain::default(), 1..=1);
-            let file = Connection::open(history.path()).unwrap();
-            file.execute(&format!("UPDATE {table} SET {column} = ?1"), [content]).unwrap();
-            history.erase(&person(text, 1), Timestamp(1)).unwrap();
-            let stored: String = file.query_row(&format!("SELECT {column} FROM {table}"), [], |row| row.get(0)).unwrap();
-            assert!(stored.contains("erased-10") && !stored.contains("tz"), "{table}.{column}: {stored}");
-        }
+    let erase_after = |change: &dyn Fn(&History)| {
+        let (_folder, history) = open();
+        record_many(&history, &mut AuditChain::default(), 1..=1);
+        change(&history);
+        assert!(history.empty_write_ahead_log().unwrap() && !search(history.path(), &["Ütz", "00dctz"]).is_empty());
+        assert_eq!(history.erase(&person(text, 1), Timestamp(1)).unwrap(), 1);
+        assert_gone(&history, &person(text, 1), "00dctz");
+        assert_eq!(search(history.path(), &["Ütz"]), [].into());
+    };
+    erase_after(&|history| change_record(history, 1, move |row| row.actor = text.into()));
+    erase_after(&|history| change_record(history, 1, move |row| row.subject = text.into()));
+    erase_after(&|history| change_record(history, 1, move |row| row.data = Value::from_json(json).unwrap()));
+    for (column, content) in [("business_key", text), ("started_by", text), ("input", json), ("output", json), ("problem", json)] {
+        let update = move |file: &mut Connection| file.execute(&format!("UPDATE instances SET {column} = ?1"), [content]);
+        erase_after(&|history| assert_eq!(history.background().run(update).unwrap(), 1));
     }
 }
 

@@ -76,7 +76,7 @@ fn no_line_is_lost_or_doubled_by_imports_conversions_erasures_and_deletions() {
         assert_eq!(import(&transaction, GROUP, new).unwrap(), 0, "seed {seed}");
         for _ in 0..8 {
             match random.u8(..3) {
-                0 => drop(convert_oldest(&transaction, random.usize(1..30)).unwrap()),
+                0 => convert_entries(&transaction, GROUP, 0..=random.u64(1..30)).unwrap(),
                 1 => {
                     let mut changed = Vec::new();
                     for row in expected.iter_mut().filter(|_| random.u8(..20) == 0) {

@@ -54,15 +54,8 @@ pub enum Job {
         erased: ErasedRows,
         reply_tx: RowsReply,
     },
-    /// Writes the file anew, unless it is larger than `size_max` bytes. Replies with 1 if it has.
-    Rewrite {
-        size_max: u64,
-        reply_tx: RowsReply,
-    },
-    /// Empties the write-ahead log. Replies with 1 if it has.
-    EmptyLog {
-        reply_tx: RowsReply,
-    },
+    /// Any other work on the file. What was appended before is committed.
+    Run(Box<dyn FnOnce(&mut rusqlite::Connection) + Send>),
     /// Opens a consistent view of the file that includes everything appended before.
     Snapshot {
         reply_tx: SyncSender<Result<SnapshotReader, String>>,
@@ -77,7 +70,7 @@ pub enum Job {
 impl Job {
     /// Whether it runs between two transactions, as the last job of its batch.
     pub(super) fn is_separate(&self) -> bool {
-        matches!(self, Self::Snapshot { .. } | Self::Prune { .. } | Self::Settle { .. } | Self::Rewrite { .. } | Self::EmptyLog { .. })
+        matches!(self, Self::Snapshot { .. } | Self::Prune { .. } | Self::Settle { .. } | Self::Run(_))
     }
 
     /// Whether somebody waits for its result.

@@ -231,9 +231,9 @@ async fn recover_mesh(
     // Before the gateway answers its first request.
     history.erase_all(&erasures.iter().map(|erasure| ScopedErasure { erasure, site: None }).collect::<Vec<_>>(), wall_now())?;
     if erased > 0
-        && let Err(error) = history.rewrite(u64::MAX)
+        && let Err(error) = history.rewrite()
     {
-        tracing::warn!(%error, "cannot write the history anew; start the gateway once with --rewrite-history");
+        tracing::warn!(%error, "cannot write the history anew; the gateway wipes its unused parts after the start");
     }
     drop(history);
     match verify_audit(&config.data.join(FILE_NAME), &group)? {

@@ -2,7 +2,7 @@
 //!
 //! | file | how |
 //! |---|---|
-//! | history | rows get the pseudonym; the file is written anew, and its write-ahead log is emptied |
+//! | history | rows get the pseudonym; the unused parts of the file are wiped, and its write-ahead log is emptied |
 //! | workbooks | texts get the pseudonym |
 //! | store of the broker | messages are deleted; the file is written anew |
 //! | log and snapshots | deleted up to the erasure, see [`purge_logs`] |
@@ -14,7 +14,7 @@ use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::Command;
 use spalla_engine::erasure::retention;
 use spalla_engine::state::retention::DAY_MS;
-use spalla_history::{History, HistoryError, ScopedErasure, UNUSED_SPACE};
+use spalla_history::{History, HistoryError, ScopedErasure};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -33,10 +33,6 @@ const REPEAT_INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 /// A gateway that has just started has more urgent work.
 const FIRST_SWEEP_DELAY: Duration = Duration::from_secs(60);
-/// While the history is written anew, its queue fills, and a full queue delays doors. So a larger file waits for `--rewrite-history`.
-const REWRITTEN_SIZE_MAX: u64 = 256_000_000;
-/// The same after the expiry of visitors, which happens every day.
-const REWRITTEN_DAILY_SIZE_MAX: u64 = 32_000_000;
 /// In the history's list of what was searched.
 const WORKBOOKS: &str = "workbooks";
 const BROKER: &str = "broker";
@@ -144,18 +140,9 @@ impl Eraser {
     fn erase_from_history(&self, erasures: &Erasures, was_log_stale: bool) -> Result<bool, HistoryError> {
         let history = &self.history;
         let rows = erasures.erase_from(history)?;
-        let in_unused_space = history.not_erased_from(&erasures.people, UNUSED_SPACE)?;
-        if !in_unused_space.is_empty() && !history.rewrite(REWRITTEN_SIZE_MAX)? {
-            tracing::warn!(
-                "unused parts of this large history can keep names of erased people; start the gateway once with --rewrite-history"
-            );
-        }
-        let expired = history.not_erased_from(&erasures.expiries, UNUSED_SPACE)?;
-        if in_unused_space.is_empty() && !expired.is_empty() {
-            history.rewrite(REWRITTEN_DAILY_SIZE_MAX)?;
-        }
-        in_unused_space.iter().chain(&expired).try_for_each(|erasure| history.set_erased_from(erasure, UNUSED_SPACE))?;
-        Ok((was_log_stale || rows > 0 || !in_unused_space.is_empty() || !expired.is_empty()) && !history.empty_write_ahead_log()?)
+        let has_wiped = history.wipe_unused_space(&[erasures.people.as_slice(), &erasures.expiries].concat())?;
+        let is_log_stale = was_log_stale || rows > 0 || has_wiped;
+        Ok(is_log_stale && !history.empty_write_ahead_log()?)
     }
 
     /// Broker and workbooks. Blocks.

@@ -75,8 +75,8 @@ pub struct Confirmations {
     /// Check it first: the time of a log never goes back.
     #[arg(long)]
     trust_clock: bool,
-    /// Write the history anew before the start, so that its unused parts keep nothing of erased people. A large history takes minutes, and
-    /// needs three times its size as free space.
+    /// Write the history anew before the start, so that its file has no unused parts. A large history takes minutes, and needs three
+    /// times its size as free space.
     #[arg(long)]
     rewrite_history: bool,
 }
@@ -134,7 +134,7 @@ async fn serve(
     let on_failure = Box::new(move |reason| drop(history_failure_tx.send(Some(reason))));
     let history = History::open_with_retention(&config.data, config.history.clone(), checkpoint_signer(signing_key.clone()), on_failure)?;
     if confirmed.rewrite_history {
-        history.rewrite(u64::MAX).and_then(|_| history.empty_write_ahead_log()).context("--rewrite-history")?;
+        history.rewrite().context("--rewrite-history")?;
     }
     let gateways: Vec<Gateway> = config.peers.gateways.iter().map(Gateway::from).collect();
     let tls = Tls { ca: read(&config.peers.ca)?, certificate: read(&config.peers.certificate)?, key: read(&config.peers.key)? };

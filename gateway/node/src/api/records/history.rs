@@ -44,6 +44,7 @@ async fn status(app: App, _: ShowHistory) -> Result<Read<HistoryUsage>, ApiError
     Ok(app.read(HistoryUsage {
         file_size: status.file_size,
         unused_size: status.unused_size,
+        unconverted_size: status.unconverted_size,
         kinds: kinds.collect(),
         groups: groups.collect(),
         disk: disk_space(&app.config.data).map(|disk| HistoryDisk { free: disk.free, size: disk.size }),
