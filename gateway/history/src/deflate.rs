@@ -31,3 +31,11 @@ pub fn damaged(reason: String) -> rusqlite::Error {
 pub fn is_damage(error: &rusqlite::Error) -> bool {
     matches!(error, rusqlite::Error::FromSqlConversionFailure(..))
 }
+
+/// For the writer, which a damaged block must not stop. The block stays as it is, for a verification to find.
+pub fn unless_damaged<T>(read: rusqlite::Result<T>) -> rusqlite::Result<Option<T>> {
+    match read {
+        Err(error) if is_damage(&error) => Ok(None),
+        other => other.map(Some),
+    }
+}

@@ -1,5 +1,6 @@
 //! Deletes the oldest history, in steps that are small enough for the writer's thread.
 
+use super::deflate::unless_damaged;
 use super::deleted::{self, Position, Signer};
 use super::gap;
 use super::retention::{Kind, Order, Stored};
@@ -63,10 +64,7 @@ pub fn oldest_by_group(connection: &Connection, kind: Kind) -> rusqlite::Result<
         }
         Kind::Audit => {
             for group in trail::groups(connection)? {
-                Trail::stored(connection, &group).blocks(.., Direction::OldestFirst, |block| {
-                    all.extend(block.lines().next().map(|first| (first.at, group.clone())));
-                    Ok(false)
-                })?;
+                all.extend(Trail::stored(connection, &group).first()?.map(|head| (head.min_at, group)));
             }
         }
     }
@@ -108,25 +106,27 @@ fn delete_audit_records(
     let checkpoint = deleted::checkpoint(transaction, group)?.map_or(0, |checkpoint| checkpoint.seq);
     let exported = exported_to(transaction, group)?;
     let trail = Trail::stored(transaction, group);
+    // Records before the checkpoint belong to a trail that the other gateways have deleted already.
+    let is_deletable = |seq: u64, at: Timestamp| seq <= checkpoint || (at < order.until && (order.unexported || seq <= exported));
     let mut last = None;
     let mut count = 0;
-    trail.blocks(.., Direction::OldestFirst, |block| {
-        for line in block.lines() {
-            // Records before the checkpoint belong to a trail that the other gateways have deleted already.
-            let is_deletable = line.seq <= checkpoint || (line.at < order.until && (order.unexported || line.seq <= exported));
-            if !is_deletable {
-                return Ok(false);
-            }
-            last = Some(line.seq);
-            count += 1;
+    trail.heads(.., Direction::OldestFirst, |head| {
+        if is_deletable(head.last_seq, head.max_at) {
+            last = Some((Position { to: head.last_seq, at: head.max_at }, trail.last_hash(&head)?));
+            count += head.records() as usize;
+            return Ok(count < rows_max * if head.id.is_some() { RECORDS_PER_ROW } else { 1 });
         }
-        Ok(count < rows_max * if block.head.id.is_some() { RECORDS_PER_ROW } else { 1 })
+        if let Some(block) = unless_damaged(trail.read(&head))? {
+            let seq = block.lines().take_while(|line| is_deletable(line.seq, line.at)).last().map(|line| line.seq);
+            let row = block.rows_of(seq.as_slice()).pop();
+            last = row.map(|row| (Position { to: row.seq, at: row.at }, row.hash)).or(last.take());
+        }
+        Ok(false)
     })?;
-    let Some(last) = last.map(|seq| trail.record(seq)).transpose()?.flatten() else { return Ok(0) };
-    let rows = trail::delete(transaction, group, 0..=last.seq)?;
-    if last.seq > checkpoint {
-        let position = Position { to: last.seq, at: last.at };
-        deleted::move_checkpoint(transaction, group, position, &last.hash, last.seq > exported, Some(sign))?;
+    let Some((position, hash)) = last else { return Ok(0) };
+    let rows = trail::delete(transaction, group, 0..=position.to)?;
+    if position.to > checkpoint {
+        deleted::move_checkpoint(transaction, group, position, &hash, position.to > exported, Some(sign))?;
         gap::delete_filled(transaction, group)?;
     }
     Ok(rows)
@@ -136,6 +136,6 @@ fn delete_audit_records(
 pub fn exported_to(connection: &Connection, group: &GroupId) -> rusqlite::Result<u64> {
     let Some((seq, hash)) = deleted::exported(connection, group)? else { return Ok(0) };
     let is_known = deleted::of_group(connection, group)?.audit.to >= seq
-        || Trail::stored(connection, group).record(seq)?.is_some_and(|record| record.hash == hash);
+        || unless_damaged(Trail::stored(connection, group).record(seq))?.flatten().is_some_and(|record| record.hash == hash);
     Ok(if is_known { seq } else { 0 })
 }

@@ -196,6 +196,12 @@ impl<'a> Trail<'a> {
         }
     }
 
+    /// The hash of the last record, also of a damaged block.
+    pub fn last_hash(&self, head: &Head) -> rusqlite::Result<String> {
+        let Some(id) = head.id else { return Ok(self.read(head)?.hash) };
+        self.connection.prepare_cached("SELECT hash FROM blocks WHERE id = ?1")?.query_row([id], |row| row.get(0))
+    }
+
     /// The first block in this direction that has one of `seqs`.
     pub fn next(&self, seqs: impl RangeBounds<u64>, direction: Direction) -> rusqlite::Result<Option<Head>> {
         let mut found = None;

@@ -2,7 +2,7 @@
 
 use super::block::{Block, Head, RECORDS_MAX};
 use super::{Direction, Trail, old_rows};
-use crate::deflate::{deflate, is_damage};
+use crate::deflate::{deflate, unless_damaged};
 use crate::mentions::Changes;
 use crate::rows::AuditRow;
 use crate::schema::signed;
@@ -37,12 +37,7 @@ fn open_block(trail: &Trail<'_>, next: &AuditRow) -> rusqlite::Result<Option<Blo
     let before = next.seq.saturating_sub(1);
     let head = trail.next(before..=before, Direction::OldestFirst)?;
     let Some(head) = head.filter(|head| head.id.is_some() && head.records() < RECORDS_MAX) else { return Ok(None) };
-    match trail.read(&head) {
-        Ok(block) => Ok(block.accepts(next).then_some(block)),
-        // It stays as it is, for the verification to find.
-        Err(error) if is_damage(&error) => Ok(None),
-        Err(error) => Err(error),
-    }
+    Ok(unless_damaged(trail.read(&head))?.filter(|block| block.accepts(next)))
 }
 
 /// Puts ascending records in the place of a block. Rows of an earlier format become a block by this.
@@ -102,12 +97,10 @@ pub fn delete(transaction: &Transaction<'_>, group: &GroupId, seqs: RangeInclusi
     let mut changes = Changes::default();
     for head in heads_of(&trail, seqs.clone())? {
         let kept: Vec<u64> = (head.first_seq..=head.last_seq).filter(|seq| !seqs.contains(seq)).collect();
-        match trail.read(&head) {
-            Ok(block) => replace_block(transaction, &block, &block.rows_of(&kept), &mut changes)?,
-            // A damaged block must not keep everything after it from expiring.
-            Err(error) if is_damage(&error) && kept.is_empty() => remove(transaction, group, &head)?,
-            Err(error) if is_damage(&error) => continue,
-            Err(error) => return Err(error),
+        match unless_damaged(trail.read(&head))? {
+            Some(block) => replace_block(transaction, &block, &block.rows_of(&kept), &mut changes)?,
+            None if kept.is_empty() => remove(transaction, group, &head)?,
+            None => continue,
         }
         deleted += head.records() as usize - kept.len();
     }

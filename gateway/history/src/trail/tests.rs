@@ -137,8 +137,13 @@ fn a_damaged_block_stops_neither_new_records_nor_retention() {
     insert(&transaction, &GroupId::mesh(), &rows[..10]).unwrap();
     transaction.execute("UPDATE blocks SET lines = x'00'", []).unwrap();
     assert_eq!(insert(&transaction, &GroupId::mesh(), &rows[10..]), Ok(10));
-    assert_eq!(delete(&transaction, &GroupId::mesh(), 0..=12), Ok(12));
+    let sign: crate::Signer = std::sync::Arc::new(|_| None);
+    for (kept_from, deleted) in [(5, 0), (10, 10), (12, 2)] {
+        let order = crate::Order { kind: crate::Kind::Audit, until: rows[kept_from].at, unexported: true };
+        assert_eq!(crate::prune::delete_oldest(&transaction, &order, 500, &sign), Ok(deleted));
+    }
     assert_eq!(all_rows(&transaction), rows[12..]);
+    assert_eq!(broken_at(&transaction), None);
 }
 
 #[test]
