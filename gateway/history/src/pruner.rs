@@ -79,10 +79,15 @@ impl Pruner {
     /// Deletes a small part of what `order` selects; without one, of what has expired or must leave an almost full disk. Returns the number of
     /// deleted rows, and of database pages that were returned to the disk.
     pub fn step(&mut self, connection: &mut Connection, order: Option<Order>) -> Result<usize, WriteError> {
-        let disk = (self.disk_space)();
-        if let Some(disk) = disk {
-            allow_growth(connection, disk.free >= FREE_MIN)?;
-        }
+        let Some(disk) = (self.disk_space)() else { return self.delete_some(connection, order, None) };
+        // What remains of a block is written anew, which can take a page more for a moment.
+        allow_growth(connection, true)?;
+        let rows = self.delete_some(connection, order, Some(disk));
+        allow_growth(connection, disk.free >= FREE_MIN)?;
+        rows
+    }
+
+    fn delete_some(&mut self, connection: &mut Connection, order: Option<Order>, disk: Option<DiskSpace>) -> Result<usize, WriteError> {
         let orders = match order {
             Some(order) => vec![order],
             None => {

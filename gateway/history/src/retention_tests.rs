@@ -108,8 +108,9 @@ fn the_file_stops_growing_and_its_estimated_size_is_right() {
     }
     let (first, last) = (sizes[2], sizes[7]);
     assert!(last <= first + first / 10, "{sizes:?}");
+    sizes::assert_exact(history.path());
     let connection = schema::open_for_reading(history.path()).expect("opens");
-    for (stored, tables) in prune::stored(&connection).expect("reads").iter().zip(["traces", "instances", "blocks mentions"]) {
+    for (stored, tables) in prune::stored(&connection).expect("reads").iter().zip(["traces", "instances", "blocks new_mentions"]) {
         let pages = "SELECT sum(payload) + sum(ncell) * 6 FROM dbstat JOIN sqlite_schema USING (name) WHERE instr(?1, tbl_name) > 0";
         let real: i64 = connection.query_row(pages, [tables], |row| row.get(0)).expect("reads");
         let real = schema::unsigned(real);

@@ -5,7 +5,7 @@
 
 /// The kind of each table, and the size of one of its rows. `{row}` is `old`, `new` or the table. An index repeats some columns, and pages are
 /// not completely full. Files of earlier formats have triggers with the formula for instances, so a change of it needs a new count.
-pub const ROW_SIZES: [(&str, &str, &str); 4] = [
+pub const ROW_SIZES: [(&str, &str, &str); 5] = [
     ("traces", "traces", "(length({row}.lines) + 2 * length({row}.instances) + 80) * 9 / 8"),
     (
         "instances",
@@ -15,7 +15,8 @@ pub const ROW_SIZES: [(&str, &str, &str); 4] = [
           + 2 * ifnull(octet_length({row}.business_key), 0) + 90) * 9 / 8",
     ),
     ("audit", "blocks", "(length({row}.lines) + 280) * 9 / 8"),
-    ("audit", "mentions", "length({row}.blocks) + 14"),
+    ("audit", "new_mentions", "(length({row}.keys) + 14)"),
+    ("audit", "mentions", "(length({row}.blocks) + 14)"),
 ];
 
 /// Creates the triggers that are missing, and counts the rows of a kind that has no size yet.

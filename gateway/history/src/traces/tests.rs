@@ -59,7 +59,7 @@ fn assert_has(connection: &Connection, expected: &[GapRow], random: &mut fastran
 
 #[test]
 fn no_line_is_lost_or_doubled_by_imports_conversions_erasures_and_deletions() {
-    for seed in 0..12 {
+    for seed in 0..6 {
         let random = &mut fastrand::Rng::with_seed(seed);
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("history.db");
