@@ -116,3 +116,11 @@ async fn exported_audit_records_can_be_deleted_and_the_rest_verifies() {
     let exported = mesh.nodes[0].api.get("/audit/export?format=json&group=site:hq~1").await;
     assert!(exported.status == 200 && exported.text.contains("\"seq\":1,"), "{}", exported.text);
 }
+
+/// Fails if the engine or a ready flow comes to write more for a card or a visit than the defaults have room for.
+#[tokio::test]
+async fn the_default_limits_hold_their_days_at_the_stated_load() {
+    for kind in spalla_tests::tools::decade::capacity_of_defaults(PROGRAM, 20).await {
+        assert!(kind.days_that_fit.is_some_and(|fitting| (kind.days..20 * kind.days).contains(&fitting)), "{kind:?}");
+    }
+}

@@ -187,7 +187,7 @@ impl Node {
         cpu_time(self.process())
     }
 
-    fn process(&self) -> u32 {
+    pub fn process(&self) -> u32 {
         self.child.as_ref().expect("the gateway runs").id()
     }
 
