@@ -11,6 +11,7 @@ mod row;
 pub use read::{each, groups, oldest, page_of_instance};
 pub use row::{Row, rows_of};
 
+use crate::deflate::is_damage;
 use crate::deleted::Position;
 use crate::recent::Entry;
 use crate::rows::GapRow;
@@ -75,13 +76,25 @@ fn add(transaction: &Transaction<'_>, group: &str, mut rows: &[&Row]) -> rusqlit
         let (new, rest) = rows.split_at(rows.partition_point(|row| row.index < end).max(1));
         let mut stored = Vec::new();
         if let Some(head) = extended {
-            stored = block::read(transaction, group, head.id)?;
-            block::delete(transaction, head.id)?;
+            let readable = read_unless_damaged(transaction, group, head.id)?;
+            // A damaged block stays, so that its readers get an error, unless the new rows belong in its place.
+            if readable.is_some() || head.last_index >= first.index {
+                block::delete(transaction, head.id)?;
+            }
+            stored = readable.unwrap_or_default();
         }
         known_lines += insert_merged(transaction, group, &stored, new)?;
         rows = rest;
     }
     Ok(known_lines)
+}
+
+/// An error of the writer stops the gateway, at every start.
+fn read_unless_damaged(transaction: &Transaction<'_>, group: &str, id: i64) -> rusqlite::Result<Option<Vec<Row>>> {
+    match block::read(transaction, group, id) {
+        Err(error) if is_damage(&error) => Ok(None),
+        rows => rows.map(Some),
+    }
 }
 
 /// Returns the number of lines that both have.
@@ -168,21 +181,25 @@ pub fn delete_oldest(
     rows_max: usize,
 ) -> rusqlite::Result<Option<(usize, Position)>> {
     let first_block = block::first_from(transaction, group, 0)?.map_or(u64::MAX, |head| head.first_index);
-    let mut deleted = old_rows::first(transaction, group, 0..=first_block, |row, count| row.at < until && count < rows_max)?;
-    old_rows::delete(transaction, group, &deleted)?;
+    let old = old_rows::first(transaction, group, 0..=first_block, |row, count| row.at < until && count < rows_max)?;
+    old_rows::delete(transaction, group, &old)?;
+    let position = |row: &Row| Position { to: row.index, at: row.at };
+    let mut count = old.len();
+    let mut last = old.last().map(position);
     let first_old_row = old_rows::first(transaction, group, 0..=u64::MAX, |_, count| count == 0)?.first().map_or(u64::MAX, |row| row.index);
-    while deleted.len() < rows_max
+    while count < rows_max
         && let Some(head) = block::first_from(transaction, group, 0)?
         && head.first_at < until
         && head.first_index < first_old_row
     {
-        let mut rows = block::read(transaction, group, head.id)?;
-        let kept = rows.split_off(rows.iter().take_while(|row| row.at < until && row.index < first_old_row).count());
+        let rows = read_unless_damaged(transaction, group, head.id)?.unwrap_or_default();
+        let (expired, kept) = rows.split_at(rows.iter().take_while(|row| row.at < until && row.index < first_old_row).count());
         block::delete(transaction, head.id)?;
         block::insert(transaction, group, &kept.iter().collect::<Vec<_>>())?;
-        deleted.append(&mut rows);
+        count += expired.len().max(1);
+        last = Some(expired.last().map_or(Position { to: head.last_index, at: head.first_at }, position));
     }
-    Ok(deleted.last().map(|last| (deleted.len(), Position { to: last.index, at: last.at })))
+    Ok(last.map(|last| (count, last)))
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! The trace lines of one instance in one log entry.
 
 use crate::rows::{GapRow, TaskRow};
-use rusqlite::types::Type;
 use serde::Serializer;
 use spalla_engine::Record;
 use spalla_engine::record::{RecordBody, TaskRecord};
@@ -85,5 +84,5 @@ fn encode<'l>(lines: impl Iterator<Item = (u32, &'l str, &'l str, &'l str, &'l V
 }
 
 pub(super) fn damaged() -> rusqlite::Error {
-    rusqlite::Error::FromSqlConversionFailure(0, Type::Blob, "the trace lines have an unknown format".into())
+    crate::deflate::damaged("the trace lines have an unknown format".into())
 }

@@ -120,11 +120,12 @@ fn small_commits_share_a_block_and_an_archived_group_renames_its_instances() {
 }
 
 #[test]
-fn a_damaged_block_is_an_error() {
+fn a_damaged_block_is_an_error_for_readers_and_stops_neither_new_lines_nor_retention() {
     let folder = tempfile::tempdir().unwrap();
     let mut connection = open_for_writing(&folder.path().join("history.db")).unwrap();
     let transaction = connection.transaction().unwrap();
-    import(&transaction, GROUP, &random_lines(&mut fastrand::Rng::with_seed(1))[..1]).unwrap();
+    let lines = random_lines(&mut fastrand::Rng::with_seed(1));
+    import(&transaction, GROUP, &lines[..1]).unwrap();
     let valid = "1\t0\t10\t\"a\"\t[[0,\"/do\",\"\",\"started\",null]]";
     let read = |lines: Vec<u8>| {
         transaction.execute("UPDATE traces SET lines = ?1", [lines]).unwrap();
@@ -135,6 +136,10 @@ fn a_damaged_block_is_an_error() {
     for len in 1..valid.len() {
         assert!(read(crate::deflate::deflate(&valid[..len])).is_err(), "{len}");
     }
+    let newest = &lines[lines.len() - 1..];
+    assert_eq!(import(&transaction, GROUP, newest), Ok(1));
+    assert!(delete_oldest(&transaction, GROUP, newest[0].line.at, 9).unwrap().is_some());
+    assert_eq!(read_all(&transaction, GROUP, 0..=u64::MAX), newest);
 }
 
 /// The lines of two instances in turns, in one log entry.

@@ -75,11 +75,8 @@ fn insert(file: &Connection, group: &str, records: &[Record]) -> rusqlite::Resul
                 let sql = "UPDATE instances SET status = ?2, ended_at = ?3, output = ?4, ended_index = ?5, site = ?6 WHERE id = ?1";
                 file.prepare_cached(sql)?.execute(values)?;
             }
-            other => {
-                if let RecordBody::Task(task) = other {
-                    lines.push((record.ordinal, task));
-                }
-            }
+            RecordBody::Task(task) => lines.push((record.ordinal, task)),
+            RecordBody::VisitsEnded { .. } => {}
         }
     }
     for lines in lines.chunk_by(|(_, one), (_, other)| one.instance == other.instance) {

@@ -3,6 +3,7 @@
 use super::people;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::sync::LazyLock;
 
 /// The employee and the guest of the recording.
 pub const RECORDED_PERSON: usize = 0;
@@ -105,15 +106,17 @@ impl Template {
 
 /// The slot with which `rest` begins, and its length.
 fn find_slot(before: &str, rest: &str) -> Option<(Slot, usize)> {
-    let names = [
-        (Slot::Employee, people::employee_id(RECORDED_PERSON)),
-        (Slot::EmployeeName, people::name(RECORDED_PERSON)),
-        (Slot::Guest, people::guest_name(RECORDED_PERSON)),
-        (Slot::GuestEmail, people::guest_email(RECORDED_PERSON)),
-        (Slot::Company, people::company(RECORDED_PERSON)),
-    ];
-    if let Some((slot, name)) = names.into_iter().find(|(_, name)| rest.starts_with(name)) {
-        return Some((slot, name.len()));
+    static NAMES: LazyLock<[(Slot, String); 5]> = LazyLock::new(|| {
+        [
+            (Slot::Employee, people::employee_id(RECORDED_PERSON)),
+            (Slot::EmployeeName, people::name(RECORDED_PERSON)),
+            (Slot::Guest, people::guest_name(RECORDED_PERSON)),
+            (Slot::GuestEmail, people::guest_email(RECORDED_PERSON)),
+            (Slot::Company, people::company(RECORDED_PERSON)),
+        ]
+    });
+    if let Some((slot, name)) = NAMES.iter().find(|(_, name)| rest.starts_with(name)) {
+        return Some((slot.clone(), name.len()));
     }
     if rest.starts_with(crate::entrance::DOOR) && (before.ends_with("hq/") || before.ends_with("/devices/")) {
         return Some((Slot::Door, crate::entrance::DOOR.len()));
