@@ -62,7 +62,8 @@ class Building:
         until("the declarations are accepted", lambda: first.spalla("apply", "-f", RESOURCES))
         mail = ["--host", OWN_IP, "--port", SMTP_PORT, "--encryption", "none", "--sender", "spalla@example.com"]
         until("the mesh has a mail server", lambda: first.spalla("mail", "set", *mail))
-        until("the fire release is on", lambda: first.spalla("flow", "settings", "spalla/fire-release", "--site", "hq", "--on", "--set", "approvals=1"))
+        release = ["spalla/fire-release", "--site", "hq", "--on", "--set", "approvals=1"]
+        until("the fire release is on", lambda: first.spalla("flow", "settings", *release))
 
     def connect_cloud(self) -> None:
         self.cloud = Machine(50, self.folder / "cloud")
@@ -102,8 +103,12 @@ class Building:
     def log_in(self, person: str) -> Api:
         """A session at the address of the building."""
         api = Api(f"https://{self.address}:{API_PORT}", self.authority / "devices-ca.pem")
-        new_code = lambda: self.holder().api.call(f"/people/{person}/login-code", {})["code"]  # noqa: E731
-        api.token = until(f"{person} logs in", lambda: api.call("/login", {"code": new_code()}))["token"]
+
+        def start_session() -> str:
+            code = self.holder().api.call(f"/people/{person}/login-code", {})["code"]
+            return api.call("/login", {"code": code})["token"]
+
+        api.token = until(f"{person} logs in", start_session)
         return api
 
     def holder(self) -> Gateway:
@@ -155,17 +160,18 @@ class Building:
             self.guard.call("/instances?site=hq", {"form": "end-lockdown", "input": LOCKDOWN})
         if modes["releases"]:
             for item in self.guard.call("/work-items?site=hq&limit=1000"):
-                if "all-clear" in json.dumps(item.get("choices")):
+                if item.get("choices") == ["all-clear"]:
                     self.guard.call(f"/work-items/{item['id']}/complete", {"choice": "all-clear"})
         return not (has_alarm or modes["lockdowns"] or modes["releases"])
 
-    def check_address_is_shown(self) -> None:
-        """At every gateway of the building, and in the mails so far."""
+    def check_add_a_door(self) -> None:
         for gateway in self.gateways:
             if gateway.site == "hq":
                 page = until("the page of a door", lambda gateway=gateway: gateway.api.read("/doors/hq/side-door/connect"))
                 if set(re.findall(rf"{re.escape(PREFIX)}\d+", page)) != {SITE_ADDRESS} or "MqttKeepAlive 5" not in page:
                     raise RuntimeError(f"Add a door at gateway {gateway.node} lacks the address or the keep-alive: {page}")
+
+    def check_links_in_mails(self) -> None:
         links = {link for mail in self.mailbox.mails for link in re.findall(r"https?://[^/\s]+", mail.text)}
         if links != {f"https://{SITE_ADDRESS}:{API_PORT}"}:
             raise RuntimeError(f"the links in mails lead to {links}")

@@ -97,7 +97,8 @@ def measure_work(building: Building, fault: Fault, goes_on: bool) -> dict[str, S
     # What succeeds at first may have been on its way already.
     late = struck + WATCH_S / 2
     if goes_on:
-        wait_for(lambda: all(building.successes(action, late) for action in REPEATED) and vault.received("lockdown", struck), struck + PATIENCE_S)
+        wait_for(lambda: all(building.successes(action, late) for action in REPEATED), struck + PATIENCE_S)
+        wait_for(lambda: vault.received("lockdown", struck), struck + PATIENCE_S)
     if fault.mail:
         wait_for(lambda: find_reports(building, fault, began), struck + PATIENCE_S)
     ended = time.monotonic()

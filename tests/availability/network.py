@@ -99,7 +99,8 @@ class Machine:
         return run(*self.inside(*command))
 
     def launch(self, log: str, *command: object) -> subprocess.Popen[str]:
-        process = subprocess.Popen(self.inside(*command), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
+        output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+        process = subprocess.Popen(self.inside(*command), start_new_session=True, **output)
         threading.Thread(target=self.copy_log, args=(process, log), daemon=True).start()
         return process
 

@@ -73,6 +73,8 @@ def check_layout(selection: str, folder: Path, is_quick: bool) -> bool:
     create_switch()
     build_fault_library(folder)
     building = Building(folder, sites, interval_s=1 if is_quick else 0.25)
+    if building.has_spare:
+        building.check_add_a_door()
     are_kept = True
     for name in only.split(",") if only else promises:
         bound = promises[name]
@@ -82,8 +84,8 @@ def check_layout(selection: str, folder: Path, is_quick: bool) -> bool:
         cells |= {column: f"**{cells[column]}**" for column in missed}
         print(f"| {layout} | {name} | {bound or 'stops'} |", " | ".join(cells.get(column, "") for column in COLUMNS), "|", flush=True)
         are_kept &= not missed
-        if building.has_spare and (layout, name) == ("pair-with-witness", "power"):
-            building.check_address_is_shown()
+        if building.has_spare and "told" in results:
+            building.check_links_in_mails()
     return are_kept
 
 
