@@ -7,8 +7,8 @@ mod old_rows;
 mod store;
 
 pub use block::{Block, Head};
-pub use line::{Decoded, Line, quoted};
-pub use store::{delete, insert, replace, update};
+pub use line::{Decoded, quoted};
+pub use store::{delete, insert, update};
 
 use crate::mentions::{Key, Lookup};
 use crate::rows::AuditRow;
@@ -311,17 +311,6 @@ pub fn newest_at(connection: &Connection) -> rusqlite::Result<Option<Timestamp>>
         newest = newest.max(Trail::stored(connection, &group).last()?.map(|head| head.max_at));
     }
     Ok(newest)
-}
-
-/// The newest rows of an earlier format that fit into one block.
-pub fn newest_old_rows(connection: &Connection) -> rusqlite::Result<Option<Block>> {
-    let mut newest: Option<(Timestamp, GroupId)> = None;
-    for group in groups(connection)? {
-        let Some(seq) = old_rows::next_seq(connection, &group, &(0..=u64::MAX), Direction::NewestFirst)? else { continue };
-        let last = old_rows::next_block(connection, &group, &(seq..=seq), Direction::NewestFirst)?;
-        newest = newest.max(last.map(|block| (block.head.max_at, group)));
-    }
-    newest.map_or(Ok(None), |(_, group)| old_rows::next_block(connection, &group, &(0..=u64::MAX), Direction::NewestFirst))
 }
 
 #[cfg(test)]

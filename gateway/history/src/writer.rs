@@ -14,6 +14,7 @@ use super::rows::AuditRow;
 use super::schema::signed;
 use super::write_error::WriteError;
 use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, instances, traces, trail};
+use job::Batch;
 pub use job::{Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
@@ -26,10 +27,6 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Entries wait this long for their commit, unless somebody needs it earlier: each one rewrites the same pages, which wears out flash.
-const COMMIT_INTERVAL: Duration = Duration::from_secs(60);
-/// Bytes of entries after which they are committed at once.
-const UNCOMMITTED_SIZE_MAX: usize = 1024 * 1024;
 /// Pause after an entry, so that neither this thread nor the readers that follow a trace wake for each of many.
 const GATHER_PAUSE: Duration = Duration::from_millis(20);
 /// Attempts to make room for one entry on a full disk.
@@ -52,35 +49,6 @@ struct Written {
     has_gap: bool,
     /// The results of imports, in the order of their jobs.
     imports: Vec<Result<usize, String>>,
-}
-
-/// The jobs of the next transaction.
-#[derive(Default)]
-struct Batch {
-    jobs: Vec<Job>,
-    size: usize,
-    due_at: Option<Instant>,
-}
-
-impl Batch {
-    fn push(&mut self, job: Job) {
-        if let Job::Append(entry) = &job {
-            self.size += entry.size;
-        }
-        self.due_at.get_or_insert_with(|| Instant::now() + COMMIT_INTERVAL);
-        self.jobs.push(job);
-    }
-
-    fn time_until_due(&self) -> Duration {
-        if self.size >= UNCOMMITTED_SIZE_MAX || self.jobs.last().is_some_and(Job::is_awaited) {
-            return Duration::ZERO;
-        }
-        self.due_at.map_or(Duration::MAX, |at| at.saturating_duration_since(Instant::now()))
-    }
-
-    fn is_due(&self) -> bool {
-        self.time_until_due().is_zero()
-    }
 }
 
 /// How the writer reports to the rest of the gateway.

@@ -41,12 +41,6 @@ fn open_block(trail: &Trail<'_>, next: &AuditRow) -> rusqlite::Result<Option<Blo
 }
 
 /// Puts ascending records in the place of a block. Rows of an earlier format become a block by this.
-pub fn replace(transaction: &Transaction<'_>, old: &Block, rows: &[AuditRow]) -> rusqlite::Result<()> {
-    let mut changes = Changes::default();
-    replace_block(transaction, old, rows, &mut changes)?;
-    changes.store(transaction)
-}
-
 fn replace_block(transaction: &Transaction<'_>, old: &Block, rows: &[AuditRow], changes: &mut Changes) -> rusqlite::Result<()> {
     let mut blocks = Vec::new();
     Block::pack(&mut blocks, &old.group, rows);
