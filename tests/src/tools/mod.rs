@@ -65,7 +65,6 @@ pub fn run() -> Option<ExitCode> {
         Tool::Chaos(args) => block_on(chaos::run(args, report)),
         Tool::Conversion(args) => conversion::run(args, report),
         Tool::Decade(args) => block_on(decade::run(args, report)),
-        Tool::Decade(args) => block_on(decade::run(args, report)),
         Tool::Doors(args) => block_on_one_thread(doors::run(args, report)),
         Tool::Endurance(args) => block_on(endurance::run(args, report)),
         Tool::Failover(args) => block_on(failover::run(args, report)),
