@@ -22,6 +22,7 @@ mod devices;
 mod disaster_recovery;
 mod disk_faults;
 mod documentation;
+mod ended_visits;
 mod endpoints;
 mod erasure;
 mod failover;

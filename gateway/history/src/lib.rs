@@ -75,6 +75,7 @@ pub use rows::{
 };
 pub use status::{GroupHistory, HistoryStatus, StoredKind};
 pub use verify::{Verification, trails_in_file, verify_audit};
+pub use visits::{PREFIX as VISITS_PREFIX, Stubs, VisitService, fetch_visits};
 
 use crate::disk::{ReserveFile, disk_space};
 use background::Background;

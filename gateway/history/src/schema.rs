@@ -125,6 +125,17 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) WITHOUT ROWID;
 ";
 
+/// `at`: when the visits have left the state. `mark`: the stubs and erasures that `lines` was last compared with; see `visits.rs`.
+/// It has a fixed size, so that SQLite can change it without writing `lines` again.
+const VISITS_TABLE: &str = "
+CREATE TABLE IF NOT EXISTS visits (
+    batch INTEGER PRIMARY KEY,
+    at INTEGER NOT NULL,
+    mark TEXT NOT NULL,
+    lines BLOB NOT NULL
+);
+";
+
 pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let connection = Connection::open(path).map_err(file)?;
@@ -151,6 +162,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
         connection.execute_batch(&format!("BEGIN IMMEDIATE; {earlier} {blocks} PRAGMA user_version = {FORMAT}; COMMIT;")).map_err(file)?;
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
+    connection.execute_batch(VISITS_TABLE).map_err(file)?;
     indexes::update(&connection).map_err(file)?;
     for (column, kind) in [("site", "TEXT"), ("started_index", "INTEGER")] {
         if !instances_have(&connection, column).map_err(file)? {

@@ -274,6 +274,7 @@ impl Writer {
             }
         }
         write_audit(&transaction, &entries)?;
+        super::visits::write(&transaction, &entries)?;
         instances::write(&transaction, &entries)?;
         traces::write(&transaction, &entries)?;
         // Any other job ends its batch, so it comes after all entries.

@@ -23,6 +23,7 @@ mod restart;
 mod sites;
 mod speed;
 pub mod upgrade;
+mod visits;
 mod years;
 
 use clap::{CommandFactory, Parser};
@@ -50,6 +51,7 @@ enum Tool {
     Sites(sites::Args),
     Speed(speed::Args),
     Upgrade(upgrade::Args),
+    Visits(visits::Args),
     Years(years::Args),
 }
 
@@ -79,6 +81,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Sites(args) => block_on(sites::run(args, report)),
         Tool::Speed(args) => speed::run(args, report),
         Tool::Upgrade(args) => return Some(upgrade::run(args)),
+        Tool::Visits(args) => block_on(visits::run(args, report)),
         Tool::Years(args) => block_on(years::run(args, report)),
     }
     Some(report.finish())
