@@ -1,7 +1,6 @@
 //! Long work on the file, in small steps that the writer runs between two of its transactions. New records wait for one step at most.
 
 use super::HistoryError;
-use super::disk::disk_space;
 use super::retention::FREE_MIN;
 use super::writer::Job;
 use rusqlite::Connection;
@@ -31,21 +30,9 @@ impl Background {
         let result = reply_rx.recv().map_err(|_| HistoryError::Stopped("the history thread has stopped".into()))?;
         result.map_err(|error| HistoryError::File { path: self.path.clone(), error })
     }
-
-    /// The same for work that can wait. `None`: it was not done, because there is no room for what it writes.
-    pub fn run_if_room<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
-    ) -> Result<Option<T>, HistoryError> {
-        let path = self.path.clone();
-        self.run(move |connection| {
-            let free = disk_space(&path).map(|disk| disk.free);
-            if has_room(connection, free)? { work(connection).map(Some) } else { Ok(None) }
-        })
-    }
 }
 
-/// `free`: bytes of the disk, if they are known.
+/// Whether there is room for a step of work that can wait. `free`: bytes of the disk, if they are known.
 pub fn has_room(connection: &Connection, free: Option<u64>) -> rusqlite::Result<bool> {
     if free.is_some_and(|free| free < FREE_NEEDED) {
         return Ok(false);

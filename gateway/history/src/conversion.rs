@@ -7,8 +7,8 @@
 
 mod pieces;
 
-use super::background::Background;
-use super::disk::format_size;
+use super::background::{Background, has_room};
+use super::disk::{disk_space, format_size};
 use super::erasure::progress;
 use super::schema::{file_space, unsigned, with_secure_delete};
 use super::{HistoryError, rewrite};
@@ -46,13 +46,18 @@ fn run(background: &Background) {
     loop {
         let started_at = Instant::now();
         let mut next = pieces.clone();
-        let pause = match background.run_if_room(move |connection| Ok(step(&mut next, connection)?.then_some(next))) {
-            Ok(Some(Some(next))) => {
+        let free = disk_space(&background.path).map(|disk| disk.free);
+        let work = move |connection: &mut Connection| {
+            let has_more = if has_room(connection, free)? { Some(step(&mut next, connection)?) } else { None };
+            Ok((has_more, next))
+        };
+        let pause = match background.run(work) {
+            Ok((Some(true), next)) => {
                 pieces = next;
                 started_at.elapsed()
             }
-            Ok(Some(None)) => return tracing::info!("the history of the earlier release is converted"),
-            Ok(None) => ROOM_WAIT,
+            Ok((Some(false), _)) => return tracing::info!("the history of the earlier release is converted"),
+            Ok((None, _)) => ROOM_WAIT,
             Err(HistoryError::Stopped(_)) => return,
             Err(error) => {
                 tracing::warn!(%error, "cannot convert the history now; it stays readable, and the conversion will be retried");

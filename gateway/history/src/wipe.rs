@@ -1,23 +1,23 @@
 //! Overwrites with zeros what no row uses in the file: SQLite leaves deleted and moved rows there, and with them the names of erased people.
 //!
-//! It works on the writer's connection, some pages at a time, through the table `sqlite_dbpage`. Each step is an ordinary transaction, and
-//! writes only the pages that it changes. <https://sqlite.org/fileformat2.html> describes the pages.
+//! It works on the writer's connection, from the last page to the first, through the table `sqlite_dbpage`. Each step is an ordinary
+//! transaction, and writes only the pages that it changes. Between two steps, SQLite can move old content into the part that is done, so
+//! each step also wipes the pages there that were written since the last one. The write-ahead log lists them.
 
-use rusqlite::{Connection, params};
+mod pages;
+
+use super::background::has_room;
+use super::schema::BUSY_TIMEOUT;
+use pages::{FIRST_PAGE, File};
+use rusqlite::{Connection, OpenFlags, ffi};
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::os::unix::fs::FileExt;
 
-/// Pages that one step looks at: a megabyte.
+/// Pages by which one step advances: a megabyte.
 const STEP_PAGES: u32 = if cfg!(test) { 16 } else { 256 };
-/// The first page has the header of the file and the schema, and never a row of the history.
-const FIRST_PAGE: u32 = 2;
-/// SQLite keeps its locks in the page with this byte, and nothing else.
-const LOCK_BYTE: u32 = 1 << 30;
-
-const INDEX_INTERIOR: u8 = 2;
-const TABLE_INTERIOR: u8 = 5;
-const INDEX_LEAF: u8 = 10;
-const TABLE_LEAF: u8 = 13;
+const LOG_HEADER_LEN: u64 = 32;
+const LOG_SALT_OFFSET: u64 = 16;
+const FRAME_HEADER_LEN: u64 = 24;
 
 const _: () = assert!(
     has_page_table(env!("LIBSQLITE3_FLAGS", "build in the folder of the sources: .cargo/config.toml there configures SQLite").as_bytes()),
@@ -34,226 +34,92 @@ const fn has_page_table(mut flags: &[u8]) -> bool {
     false
 }
 
-/// Where a wipe continues: below this page. It goes downwards, because a file that shrinks moves its pages that way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wipe {
-    /// These come first, so that no row that is written meanwhile gets a page with old content.
-    FreePages(u32),
-    AllPages(u32),
+pub enum Step {
+    Advanced,
+    NoRoom,
+    Finished,
+}
+
+pub struct Wipe {
+    /// The pages from this one on are done, except those in `written`.
+    done_from: u32,
+    written: BTreeSet<u32>,
+    /// Has a transaction between two steps, which keeps SQLite from overwriting the frames after `seen`.
+    reader: Connection,
+    log: std::fs::File,
+    seen: LogEnd,
+}
+
+/// The salt changes when SQLite begins the log again.
+#[derive(Default)]
+struct LogEnd {
+    salt: [u8; 8],
+    frames: u32,
 }
 
 impl Wipe {
-    pub const START: Self = Self::FreePages(u32::MAX);
+    pub fn new(connection: &Connection) -> rusqlite::Result<Self> {
+        let path = connection.path().unwrap_or_default();
+        let reader = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        reader.busy_timeout(BUSY_TIMEOUT)?;
+        // SQLite has no locks on this file, which closing it would release.
+        let log = std::fs::File::open(format!("{path}-wal")).map_err(log_error)?;
+        Ok(Self { done_from: u32::MAX, written: BTreeSet::new(), reader, log, seen: LogEnd::default() })
+    }
 
-    /// Returns where to continue; `None` at the end. `secure_delete` must be on from the first step to the last.
-    pub fn step(self, connection: &mut Connection) -> rusqlite::Result<Option<Self>> {
+    /// `secure_delete` must be on from the first step to the last. `free`: bytes of the disk. After an error, a wipe must begin again.
+    pub fn step(&mut self, connection: &mut Connection, free: Option<u64>) -> rusqlite::Result<Step> {
+        if !self.reader.is_autocommit() {
+            self.note_written_pages(connection)?;
+            self.reader.execute_batch("COMMIT")?;
+        }
+        let step = if has_room(connection, free)? { self.advance(connection)? } else { Step::NoRoom };
+        if step != Step::Finished {
+            self.reader.execute_batch("BEGIN")?;
+            self.reader.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
+            self.seen = self.log_end(connection)?;
+        }
+        Ok(step)
+    }
+
+    fn advance(&mut self, connection: &mut Connection) -> rusqlite::Result<Step> {
         let transaction = connection.transaction()?;
         let file = File::read(&transaction)?;
-        let next = match self {
-            Self::FreePages(below) => {
-                let numbers: Vec<u32> = file.free.range(..below).rev().take(STEP_PAGES as usize).copied().collect();
-                numbers.iter().try_for_each(|number| file.wipe_page(*number))?;
-                Some(numbers.last().map_or(Self::AllPages(u32::MAX), |lowest| Self::FreePages(*lowest)))
-            }
-            Self::AllPages(below) => {
-                let end = below.min(file.page_count + 1);
-                let start = end.saturating_sub(STEP_PAGES).max(FIRST_PAGE);
-                (start..end).try_for_each(|number| file.wipe_page(number))?;
-                (start > FIRST_PAGE).then_some(Self::AllPages(start))
-            }
-        };
+        let end = self.done_from.min(file.page_count + 1);
+        let start = end.saturating_sub(STEP_PAGES).max(FIRST_PAGE);
+        self.written.range(end..).copied().chain(start..end).try_for_each(|number| file.wipe_page(number))?;
         transaction.commit()?;
-        Ok(next)
-    }
-}
-
-/// The file within one transaction.
-struct File<'a> {
-    connection: &'a Connection,
-    page_size: u32,
-    page_count: u32,
-    has_pointer_maps: bool,
-    free: BTreeSet<u32>,
-    /// The free pages that list the others.
-    trunks: BTreeSet<u32>,
-}
-
-impl<'a> File<'a> {
-    fn read(connection: &'a Connection) -> rusqlite::Result<Self> {
-        let pragma = |name: &str| connection.pragma_query_value(None, name, |row| row.get::<_, u32>(0));
-        let mut file = Self {
-            connection,
-            page_size: pragma("page_size")?,
-            page_count: pragma("page_count")?,
-            has_pointer_maps: pragma("auto_vacuum")? != 0,
-            free: BTreeSet::new(),
-            trunks: BTreeSet::new(),
-        };
-        let header = file.page(1)?;
-        // No build reserves bytes at the end of its pages, where they would look unused.
-        if number_at(&header, 20..21)? != 0 {
-            return Err(damaged());
-        }
-        let mut next = page_number_at(&header, 32)?;
-        while next != 0 {
-            if !file.trunks.insert(next) {
-                return Err(damaged());
-            }
-            let trunk = file.page(next)?;
-            file.free.insert(next);
-            for leaf in 0..number_at(&trunk, 4..8)? {
-                file.free.insert(page_number_at(&trunk, 8 + 4 * leaf)?);
-            }
-            next = page_number_at(&trunk, 0)?;
-        }
-        Ok(file)
+        self.written.clear();
+        self.done_from = start;
+        Ok(if start == FIRST_PAGE { Step::Finished } else { Step::Advanced })
     }
 
-    fn wipe_page(&self, number: u32) -> rusqlite::Result<()> {
-        if self.is_pointer_map(number) {
-            return Ok(());
-        }
-        let page = self.page(number)?;
-        let mut unused = Vec::new();
-        if self.trunks.contains(&number) {
-            unused.push(8 + 4 * number_at(&page, 4..8)?..page.len());
-        } else if self.free.contains(&number) {
-            unused.push(0..page.len());
-        } else if let Some(tree) = TreePage::parse(&page, self.page_count) {
-            unused = tree.unused_parts()?;
-            tree.overflows()?.into_iter().try_for_each(|overflow| self.wipe_end_of(overflow))?;
-        }
-        self.write_zeros(number, page, unused)
-    }
-
-    /// The last page of a long row is not full.
-    fn wipe_end_of(&self, mut overflow: Overflow) -> rusqlite::Result<()> {
-        loop {
-            let page = self.page(overflow.page)?;
-            let next = page_number_at(&page, 0)?;
-            let room = page.len() - 4;
-            if overflow.len <= room {
-                let unused = 4 + overflow.len..page.len();
-                return if next == 0 { self.write_zeros(overflow.page, page, [unused]) } else { Err(damaged()) };
-            }
-            overflow = Overflow { page: next, len: overflow.len - room };
-        }
-    }
-
-    /// Their content can look like that of a tree.
-    fn is_pointer_map(&self, number: u32) -> bool {
-        let distance = self.page_size / 5 + 1;
-        let regular = (number - FIRST_PAGE) / distance * distance + FIRST_PAGE;
-        let lock_page = LOCK_BYTE / self.page_size + 1;
-        self.has_pointer_maps && number == regular + u32::from(regular == lock_page)
-    }
-
-    fn page(&self, number: u32) -> rusqlite::Result<Vec<u8>> {
-        self.connection.prepare_cached("SELECT data FROM sqlite_dbpage WHERE pgno = ?1")?.query_row([number], |row| row.get(0))
-    }
-
-    fn write_zeros(&self, number: u32, page: Vec<u8>, parts: impl IntoIterator<Item = Range<usize>>) -> rusqlite::Result<()> {
-        let mut wiped = page.clone();
-        for part in parts {
-            wiped.get_mut(part).ok_or_else(damaged)?.fill(0);
-        }
-        if wiped != page {
-            self.connection.prepare_cached("UPDATE sqlite_dbpage SET data = ?2 WHERE pgno = ?1")?.execute(params![number, wiped])?;
+    fn note_written_pages(&mut self, connection: &Connection) -> rusqlite::Result<()> {
+        let end = self.log_end(connection)?;
+        let first = if end.salt == self.seen.salt { self.seen.frames } else { 0 };
+        let page_size: u32 = connection.pragma_query_value(None, "page_size", |row| row.get(0))?;
+        for frame in first..end.frames {
+            let mut number = [0; 4];
+            let offset = LOG_HEADER_LEN + u64::from(frame) * (FRAME_HEADER_LEN + u64::from(page_size));
+            self.log.read_exact_at(&mut number, offset).map_err(log_error)?;
+            self.written.insert(u32::from_be_bytes(number));
         }
         Ok(())
     }
-}
 
-/// A page of a table or an index.
-struct TreePage<'a> {
-    bytes: &'a [u8],
-    kind: u8,
-}
-
-/// The part of a row that continues on further pages.
-struct Overflow {
-    page: u32,
-    len: usize,
-}
-
-impl<'a> TreePage<'a> {
-    /// `None` for the continuation of a row, which begins with the number of a page.
-    fn parse(bytes: &'a [u8], page_count: u32) -> Option<Self> {
-        let kind = *bytes.first()?;
-        let is_tree = matches!(kind, INDEX_INTERIOR | TABLE_INTERIOR | INDEX_LEAF | TABLE_LEAF);
-        (is_tree && page_number_at(bytes, 0).ok()? > page_count).then_some(Self { bytes, kind })
-    }
-
-    /// Where the offsets of its cells are.
-    fn cell_offsets(&self) -> rusqlite::Result<Range<usize>> {
-        let start = if matches!(self.kind, INDEX_LEAF | TABLE_LEAF) { 8 } else { 12 };
-        Ok(start..start + 2 * number_at(self.bytes, 3..5)?)
-    }
-
-    /// The space before the first cell, and the free blocks between cells without their headers.
-    fn unused_parts(&self) -> rusqlite::Result<Vec<Range<usize>>> {
-        let mut parts = Vec::new();
-        parts.push(self.cell_offsets()?.end..number_at(self.bytes, 5..7)?);
-        let mut block = number_at(self.bytes, 1..3)?;
-        while block != 0 {
-            let next = number_at(self.bytes, block..block + 2)?;
-            if next != 0 && next <= block {
-                return Err(damaged());
-            }
-            parts.push(block + 4..block + number_at(self.bytes, block + 2..block + 4)?);
-            block = next;
+    fn log_end(&self, connection: &Connection) -> rusqlite::Result<LogEnd> {
+        let frames = connection.query_row("PRAGMA wal_checkpoint(NOOP)", [], |row| row.get(1))?;
+        let mut salt = [0; 8];
+        if frames > 0 {
+            self.log.read_exact_at(&mut salt, LOG_SALT_OFFSET).map_err(log_error)?;
         }
-        Ok(parts)
-    }
-
-    fn overflows(&self) -> rusqlite::Result<Vec<Overflow>> {
-        let mut overflows = Vec::new();
-        if self.kind == TABLE_INTERIOR {
-            return Ok(overflows);
-        }
-        let size = self.bytes.len();
-        let local_max = if self.kind == TABLE_LEAF { size - 35 } else { (size - 12) * 64 / 255 - 23 };
-        let local_min = (size - 12) * 32 / 255 - 23;
-        for offset in self.cell_offsets()?.step_by(2) {
-            let child_len = if self.kind == INDEX_INTERIOR { 4 } else { 0 };
-            let (len, mut start) = varint_at(self.bytes, number_at(self.bytes, offset..offset + 2)? + child_len)?;
-            if len <= local_max {
-                continue;
-            }
-            if self.kind == TABLE_LEAF {
-                (_, start) = varint_at(self.bytes, start)?;
-            }
-            let filling = local_min + (len - local_min) % (size - 4);
-            let local = if filling <= local_max { filling } else { local_min };
-            overflows.push(Overflow { page: page_number_at(self.bytes, start + local)?, len: len - local });
-        }
-        Ok(overflows)
+        Ok(LogEnd { salt, frames })
     }
 }
 
-fn number_at(page: &[u8], place: Range<usize>) -> rusqlite::Result<usize> {
-    Ok(page.get(place).ok_or_else(damaged)?.iter().fold(0, |number, byte| (number << 8) | usize::from(*byte)))
-}
-
-fn page_number_at(page: &[u8], start: usize) -> rusqlite::Result<u32> {
-    u32::try_from(number_at(page, start..start + 4)?).map_err(|_| damaged())
-}
-
-/// The number, and the offset after it. Only a row id can have the ninth byte, and only its length is needed.
-fn varint_at(page: &[u8], start: usize) -> rusqlite::Result<(usize, usize)> {
-    let mut number = 0;
-    for offset in start..start + 8 {
-        let byte = number_at(page, offset..offset + 1)?;
-        number = (number << 7) | (byte & 0x7f);
-        if byte < 0x80 {
-            return Ok((number, offset + 1));
-        }
-    }
-    Ok((number, start + 9))
-}
-
-fn damaged() -> rusqlite::Error {
-    rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_CORRUPT), Some("a page is damaged".into()))
+fn log_error(error: std::io::Error) -> rusqlite::Error {
+    rusqlite::Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_IOERR), Some(format!("cannot read the write-ahead log: {error}")))
 }
 
 #[cfg(test)]

@@ -25,8 +25,8 @@ pub struct Args {
     #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u64).range(1..=365))]
     days: u64,
     /// Visits a day, each with 20 cards.
-    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
-    visits: u64,
+    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u16).range(10..))]
+    visits: u16,
     /// Each process is killed after a random time up to this.
     #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u64).range(500..))]
     kill_within_ms: u64,
@@ -58,7 +58,7 @@ pub fn run(args: Args, report: &mut Report) {
     };
     let folder = temporary.path();
     let mut generator = Command::new(this_program());
-    generator.args(["decade", "--release-format", "--years", "1", "--days", &args.days.to_string(), "--visits", &args.visits.to_string()]);
+    generator.args(["decade", "--release-format", "--days", &args.days.to_string(), "--visits", &args.visits.to_string()]);
     if !generator.arg("--folder").arg(folder).stdout(Stdio::null()).status().expect("runs").success() {
         return report.refuse("the history could not be generated");
     }

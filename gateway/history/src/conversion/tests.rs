@@ -1,5 +1,4 @@
 use super::*;
-use crate::background::has_room;
 use crate::file_search::{Found, files_with, search};
 use crate::retention::{Kind, Order};
 use crate::rows::{AuditRow, GapRow, audit_row};
@@ -168,9 +167,11 @@ fn a_conversion_that_is_interrupted_in_every_step_loses_nothing_and_a_broken_tra
         Connection::open(folder.path().join(FILE_NAME)).unwrap().execute(damage, [random.i64(10..150)]).unwrap();
         let expected = contents(folder.path());
         assert!(matches!(expected.verifications[0], Verification::Broken { .. }), "{damage}");
-        loop {
+        for steps in 0.. {
+            assert!(steps < 50, "the conversion does not get on");
             // An error in the middle of the step, a power cut that tears the end of the log, and then the whole step.
             let mut file = open_file(folder.path());
+            assert!(rewrite::empty_log(&file).unwrap());
             let mut operations = random.u32(1..3_000);
             let is_interrupted = move || {
                 operations = operations.wrapping_sub(1);

@@ -2,7 +2,8 @@
 
 use super::pace::Pace;
 use super::progress::{self, UNUSED_SPACE};
-use crate::wipe::Wipe;
+use crate::disk::disk_space;
+use crate::wipe::{Step, Wipe};
 use crate::{History, HistoryError, rewrite};
 use spalla_shared::erasure::Erasure;
 use std::sync::Arc;
@@ -37,16 +38,16 @@ impl History {
     fn wipe_all_pages(&self) -> Result<(), HistoryError> {
         let background = self.background();
         let mut pace = Pace::new(&self.inner.awaited_searches);
-        let mut wipe = Wipe::START;
+        let mut wipe = background.run(|connection| Wipe::new(connection))?;
         let mut waits = 0;
         while waits < ROOM_WAITS_MAX {
-            match background.run_if_room(move |connection| wipe.step(connection))? {
-                Some(Some(next)) => {
-                    wipe = next;
-                    waits = 0;
-                }
-                Some(None) => return Ok(()),
-                None => {
+            let free = disk_space(self.path()).map(|disk| disk.free);
+            let step;
+            (step, wipe) = background.run(move |connection| Ok((wipe.step(connection, free)?, wipe)))?;
+            match step {
+                Step::Advanced => waits = 0,
+                Step::Finished => return Ok(()),
+                Step::NoRoom => {
                     waits += 1;
                     std::thread::sleep(ROOM_WAIT);
                 }

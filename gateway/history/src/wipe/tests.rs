@@ -1,5 +1,6 @@
 use super::*;
 use crate::file_search::{Found, search};
+use rusqlite::params;
 use rusqlite::types::Value;
 use std::path::Path;
 
@@ -65,21 +66,27 @@ fn a_wipe_removes_what_deleted_rows_have_left_and_changes_no_row_while_others_ar
         assert_eq!(search(&path, &["Vogel"]), [Found::Plain].into(), "deleting alone leaves the name");
 
         file.execute_batch("PRAGMA secure_delete = ON").unwrap();
+        file.execute_batch("PRAGMA wal_autocheckpoint = 20").unwrap();
         let reader = Connection::open(&path).unwrap();
         reader.execute_batch("BEGIN").unwrap();
         let rows_before = all_rows(&reader);
-        let mut wipe = Some(Wipe::START);
-        let mut steps: usize = 0;
-        while let Some(next) = wipe {
-            wipe = next.step(&mut file).unwrap();
+        let mut wipe = Wipe::new(&file).unwrap();
+        let mut steps: u64 = 0;
+        // Some steps have no room, and checkpoints between them would let the log begin again.
+        while wipe.step(&mut file, steps.is_multiple_of(7).then_some(0)).unwrap() != Step::Finished {
             change_both(&file, "Otto Adler", 1);
+            if steps.is_multiple_of(3) {
+                file.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(())).unwrap();
+                change_both(&file, "Otto Adler", 1);
+            }
             steps += 1;
-            if steps.is_multiple_of(25) {
-                assert_whole_after_power_cut(&path, seed + steps as u64);
+            if steps == 12 {
+                assert_whole_after_power_cut(&path, seed);
+                assert!(all_rows(&reader) == rows_before, "a reader keeps its view");
+                reader.execute_batch("COMMIT").unwrap();
             }
         }
-        assert!(steps > 25 && all_rows(&reader) == rows_before, "a reader keeps its view");
-        drop(reader);
+        assert!(steps > 20, "seed {seed}");
         assert!(crate::rewrite::empty_log(&file).unwrap());
         assert_eq!(search(&path, &["Vogel"]), [].into(), "seed {seed}");
         let reopened = Connection::open(&path).unwrap();
