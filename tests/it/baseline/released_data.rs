@@ -141,9 +141,15 @@ async fn finish_the_day(installation: Installation, recording: &Recording) {
     verify_and_stop(installation).await;
 }
 
-/// Verifies the audit trails, which now have records of both builds, and stops the gateway.
+/// Verifies the converted audit trails, which now have records of both builds, and stops the gateway.
 async fn verify_and_stop(mut installation: Installation) {
     let node = &mut installation.node;
+    until("the history is converted", async || {
+        let history = node.api.try_get("/history").await?;
+        (history.data()["file_size"].is_u64() && history.data()["unconverted_size"].is_null()).then_some(())
+    })
+    .await;
+    assert!(node.log().contains("converting the history"), "the history of the release was not converted");
     for group in ["mesh", "site:hq"] {
         let verified = node.api.get(&format!("/audit/verify?group={group}")).await;
         assert_eq!(verified.data()["result"], "verified", "{group}: {}", verified.text);
