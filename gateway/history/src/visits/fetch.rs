@@ -2,7 +2,9 @@
 //! with traces, the other gateway is trusted.
 
 use super::{Stubs, batches_of, insert, marks, read_newest};
+use crate::background::has_room;
 use crate::deflate::deflate;
+use crate::disk::disk_space;
 use crate::{History, HistoryError, Reader};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -108,7 +110,13 @@ async fn store(history: &History, group: &GroupRef, id: u64, lines: Vec<String>)
         let text = deflate(&stubs.clean(batch, &lines.join("\n")));
         let mark = stubs.mark(batch);
         let at = batch.at;
-        Ok(history.background().run_if_room(move |connection| insert(connection, id, at, &mark, &text))?.is_some())
+        let free = disk_space(history.path()).map(|disk| disk.free);
+        history.background().run(move |connection| {
+            if !has_room(connection, free)? {
+                return Ok(false);
+            }
+            insert(connection, id, at, &mark, &text).map(|()| true)
+        })
     });
     stored.await.map_err(|error| HistoryError::Stopped(error.to_string()))?
 }
