@@ -46,10 +46,10 @@ impl Entrance {
         let gate = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
         let reader = declare_device(node, json!({ "id": "hq/reader", "profile": "card-reader", "opens": "hq/gate" })).await;
         node.api.declare(RESOURCES).await;
-        Self::connect(node, (reader, gate)).await
+        Self::connect((reader, gate)).await
     }
 
-    async fn connect(node: &Node, logins: (Login, Login)) -> Self {
+    async fn connect(logins: (Login, Login)) -> Self {
         let (reader, gate) = (Device::connect(&logins.0, Version::V5).await, Device::connect(&logins.1, Version::V5).await);
         gate.subscribe_to_commands().await.expect("the subscription is granted");
         Self { logins, reader, gate }
@@ -231,7 +231,7 @@ async fn a_pin_works_in_a_cut_off_building_after_a_restart_and_is_stored_nowhere
     mesh.nodes[0].start();
     let hq = &mesh.nodes[0];
     until("the gateway of hq responds", async || hq.api.try_get("/status").await.map(drop)).await;
-    let mut entrance = Entrance::connect(hq, logins).await;
+    let mut entrance = Entrance::connect(logins).await;
     assert_eq!(entrance.present(hq, &with_pin(PIN)).await, "granted");
     entrance.opens_for("123-4567").await;
     assert_eq!(entrance.present(hq, &[json!({ "pin": PIN })]).await, "card-first");

@@ -6,7 +6,7 @@ use crate::state::badge::IssuedNumber;
 
 const FLOWS: &str = "---
 document: { dsl: '1.0.3', namespace: test, name: end, version: '1.0.0', metadata: { spalla/scope: site } }
-do: [ { end: { call: credential.endBadges, with: { person: '${ .person }', state: '${ .state }' } } } ]
+do: [ { endBadges: { call: credential.endBadges, with: { person: '${ .person }', state: '${ .state }' } } } ]
 ---
 document: { dsl: '1.0.3', namespace: test, name: revoke, version: '1.0.0', metadata: { spalla/scope: site } }
 do: [ { revoke: { call: credential.revoke, with: { credential: '${ .credential }' } } } ]
