@@ -8,6 +8,7 @@ use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -44,15 +45,30 @@ pub async fn watch_problems(app: App, mail: WorkItemMail) {
     if let Some(mesh) = app.members.mesh.upgrade() {
         mesh.register(gather::PREFIX, Arc::new(gather::ProblemService(Arc::downgrade(&app))));
     }
+    // A report can wait minutes for a mail server, and pages must not show an old list meanwhile.
+    let collected = Notify::new();
+    tokio::join!(collect_problems(&app, &collected), report_problems(&app, &collected, mail));
+}
+
+async fn report_problems(app: &App, collected: &Notify, mail: WorkItemMail) {
     let mut reporter = Reporter::new(mail);
-    let mut contacts = Contacts::of(&app);
+    loop {
+        collected.notified().await;
+        if let Some(problems) = app.problems.latest() {
+            reporter.report(app, &problems).await;
+        }
+    }
+}
+
+async fn collect_problems(app: &App, collected: &Notify) {
+    let mut contacts = Contacts::of(app);
     let mut history_due = Instant::now();
     loop {
         let check_due = Instant::now() + CHECK_INTERVAL;
         let mut has_changed = false;
         while !has_changed && Instant::now() < check_due {
             tokio::time::sleep(CONTACT_INTERVAL).await;
-            let before = std::mem::replace(&mut contacts, Contacts::of(&app));
+            let before = std::mem::replace(&mut contacts, Contacts::of(app));
             has_changed = before != contacts;
         }
         if history_due <= Instant::now() {
@@ -62,11 +78,9 @@ pub async fn watch_problems(app: App, mail: WorkItemMail) {
             }
         }
         // The list of the leader does not have the change yet.
-        let copied = if has_changed { None } else { gather::copy_from_leader(&app).await };
-        let problems = match copied {
-            Some(problems) => problems,
-            None => gather::ask_all(&app).await,
-        };
-        reporter.report(&app, &problems).await;
+        if has_changed || gather::copy_from_leader(app).await.is_none() {
+            gather::ask_all(app).await;
+        }
+        collected.notify_one();
     }
 }
