@@ -52,7 +52,7 @@ const CAUSES: &[Row] = &[
         &["holidays-run-out"],
         Cause::Changed(
             "{ kind: holiday-calendar, name: days, holidays: [ { date: '2026-04-06' } ] }\n---\n\
-            { kind: site, name: hq, time_zone: UTC, holidays: days }",
+            { kind: site, name: hq, time_zone: UTC, holiday_calendar: days }",
             "{ kind: holiday-calendar, name: days, holidays: [ { date: '12-25' } ] }",
         ),
     ),
@@ -85,7 +85,8 @@ const LATER_CAUSES: &[Row] = &[
 /// people as those in the tables, because that depends only on its severity.
 const OTHER_KINDS: &str = "
     clock-wrong clock-in-doubt clocks-differ building-silent gateway-silent witness-silent cut-off no-leader not-listed no-decider
-    two-voters no-spare group-halted restored backup-overdue export-needed plain-mqtt cloud-unreachable heartbeat-failing
+    two-voters no-spare group-halted restored backup-overdue export-needed history-does-not-fit
+    plain-mqtt cloud-unreachable heartbeat-failing
     mail-failing mail-without-password mail-deferred mail-missing mail-overridden admitted-in-lockdown doors-not-back no-time-zone
     fire-release-outdated newer-flow newer-profile newer-connector passback-unconfirmed flows-stopped site-flows-stopped
     connection-failing login-refused removals-unconfirmed token-expired token-known-to-leaver token-lacks-rights";
