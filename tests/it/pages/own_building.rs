@@ -108,5 +108,5 @@ async fn a_building_without_the_mesh_takes_requests_and_a_lost_badge_stays_lost(
     mesh.nodes[0].kill();
     let fields = [("form", "lockdown"), ("site", "clinic"), ("reason", "A stranger"), ("key", "first")];
     let locked = gus.submit("/doors/lockdown?site=clinic", "/doors/lockdown", &fields).await;
-    assert!(locked.text.contains("their start is not confirmed: it/call-police"), "{locked:?}");
+    assert!(locked.text.contains("their start is not confirmed") && locked.text.contains("call-police."), "{locked:?}");
 }

@@ -1,6 +1,6 @@
 //! Tests how old an event counts, whatever the clocks of the device and the gateway show.
 
-use crate::devices::mqtt::test_fixture::{READER, fixture, message, reader};
+use crate::devices::mqtt::tests::support::{READER, fixture, message, reader};
 use spalla_broker::clock::wall_now;
 use spalla_broker::hooks::{Hooks, Verdict};
 use spalla_broker::message::Message;

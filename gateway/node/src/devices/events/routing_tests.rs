@@ -1,7 +1,7 @@
 //! Tests which groups get an event, and when its device is acknowledged.
 
 use crate::devices::hub::{DeviceHub, DeviceOptions};
-use crate::devices::mqtt::test_fixture::{READER, fixture, message, reader};
+use crate::devices::mqtt::tests::support::{READER, fixture, message, reader};
 use crate::devices::mqtt::{LoginOptions, MqttDriver};
 use crate::effects::test_support::{LocalGroup, NODE};
 use crate::ingress::Ingress;

@@ -116,6 +116,4 @@ fn verdict_of(answer: Answer) -> Verdict {
 }
 
 #[cfg(test)]
-pub mod test_fixture;
-#[cfg(test)]
-mod tests;
+pub(super) mod tests;

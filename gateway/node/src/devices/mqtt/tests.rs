@@ -1,7 +1,8 @@
 //! Tests the logins, topics and connections of the driver.
 
+pub mod support;
+
 use crate::auth::credential_token;
-use crate::devices::mqtt::test_fixture::{READER, fixture, fixture_of_gateway, message, reader};
 use crate::devices::telemetry::Quality;
 use crate::effects::test_support::NODE;
 use spalla_broker::clock::wall_now;
@@ -18,6 +19,7 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use support::{READER, fixture, fixture_of_gateway, message, reader};
 
 fn login(username: Option<&str>, password: Option<&str>) -> Credentials {
     Credentials {
