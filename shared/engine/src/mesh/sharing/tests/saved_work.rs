@@ -41,6 +41,7 @@ fn after_a_change_of_people_only_they_are_compared_and_everything_within_an_hour
 #[test]
 fn groups_with_many_people_compare_only_those_who_differ() {
     let mut world = World::new(0, |_| ());
+    world.settle();
     let people: Vec<String> = (0..200).map(|number| format!("{{ kind: person, id: one-of-many-{number} }}")).collect();
     declare(&mut world, &people.join("\n---\n"));
     let mut mesh = world.mesh.harness.state.people.clone();
