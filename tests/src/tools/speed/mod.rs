@@ -33,7 +33,7 @@ pub struct Args {
     #[arg(long, value_name = "FILE", value_parser = find_file)]
     beside: Option<String>,
     /// Size of the company in the row `waits`.
-    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(1_000..=50_000))]
+    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(2_000..=50_000))]
     people: u32,
     /// Ended visits in the row `waits`.
     #[arg(long, default_value_t = 3_000, value_parser = clap::value_parser!(u32).range(..=100_000))]

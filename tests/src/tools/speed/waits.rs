@@ -26,7 +26,7 @@ const ERASURES: usize = 10;
 const CHANGES: usize = 30;
 /// Time for the building to get a change, and for the gateway to finish what follows from it.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(100);
-/// Time for the snapshots that follow a large change.
+/// Time for the snapshots that follow a large change or an erasure.
 const SETTLE_TIME: Duration = Duration::from_secs(4);
 const CONCURRENT_VISITS: usize = 16;
 const FIRST_NEW_CARD: usize = 5_000_000;
@@ -70,6 +70,7 @@ pub async fn measure(program: &str, people: usize, visits: usize) -> Result<Wait
     let pages = time_cards("pages", &mut entrance, &mut cards, request_pages(node, &cookie)).await;
     let reports = time_cards("reports", &mut entrance, &mut cards, request_reports(node)).await;
     let erasures = time_cards("erasures", &mut entrance, &mut cards, erase_last_people(node, people)).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     let import_twice = async {
         for list in &lists {
             import(program, node, list).await;
