@@ -73,9 +73,14 @@ impl Members {
     pub(super) async fn yield_site_groups(&self) {
         let Some(mesh) = self.mesh.upgrade() else { return };
         let own = self.node();
+        let roster = self.group.state().read().membership().clone();
         let mut transfers = Vec::new();
         for group in mesh.groups().iter().filter(|group| group.id().site().is_some() && group.current_leadership().is_self) {
-            let Some(to) = successor(own, &group.members()) else { continue };
+            let members = group.members();
+            // With a leader at another site, each card would cross the line, and a cut line would cost an election.
+            let is_at_site = |member: &&Member| roster.members.get(&member.node).map(|listed| listed.site.clone()) == group.id().site();
+            let at_site: Vec<Member> = members.iter().filter(is_at_site).cloned().collect();
+            let Some(to) = successor(own, &at_site).or_else(|| successor(own, &members)) else { continue };
             if mesh.transfer_leadership(group.id(), to).await.is_ok() {
                 transfers.push(group.leadership());
             }
