@@ -90,7 +90,7 @@ class Building:
         self.devices = {}
         for name in sorted(names):
             password = until(f"a login for {name}", lambda name=name: self.gateways[0].api.call("/devices", {"id": name}))["password"]
-            self.devices[name] = Device(name, password, self.address, self.authority / "devices-ca.pem", events.get(name), interval_s)
+            self.devices[name] = Device(name, password, self.address, self.folder, events.get(name), interval_s)
 
     def issue_pass(self) -> str:
         api = self.gateways[0].api

@@ -36,13 +36,14 @@ def packet(kind: int, body: bytes = b"") -> bytes:
 class Device:
     """Executes each command, and sends `event` at every `interval_s` if there is one."""
 
-    def __init__(self, name: str, password: str, address: str, authority: Path, event: Event | None, interval_s: float) -> None:
+    def __init__(self, name: str, password: str, address: str, folder: Path, event: Event | None, interval_s: float) -> None:
         self.name = name
         self.password = password
         self.address = address
         self.event = event
         self.interval_s = interval_s
-        self.tls = ssl.create_default_context(cafile=authority)
+        self.tls = ssl.create_default_context(cafile=folder / "mesh-ca/devices-ca.pem")
+        self.log_file = folder / "devices.log"
         self.commands: list[tuple[float, str]] = []
         self.logins: list[float] = []
         # The topic, packet id and payload of an alarm, until the gateway acknowledges it.
@@ -65,7 +66,8 @@ class Device:
                     with self.tls.wrap_socket(plain, server_hostname=self.address) as self.stream:
                         self.log_in()
                         self.serve()
-            except OSError:
+            except OSError as error:
+                self.log(str(error))
                 time.sleep(RECONNECT_PAUSE_S)
 
     def log_in(self) -> None:
@@ -76,6 +78,11 @@ class Device:
             raise ConnectionError("the login was refused")
         self.stream.sendall(packet(SUBSCRIBE, b"\0\1" + text(f"spalla/v1/{self.name}/command") + b"\0"))
         self.logins.append(time.monotonic())
+        self.log("logged in")
+
+    def log(self, line: str) -> None:
+        with self.log_file.open("a") as output:
+            output.write(f"{time.monotonic():.3f} {self.name}: {line}\n")
 
     def serve(self) -> None:
         received_at = sent_event_at = time.monotonic()
@@ -105,6 +112,7 @@ class Device:
             return
         command = json.loads(body[2 + int.from_bytes(body[:2], "big") :])
         self.commands.append((time.monotonic(), command["name"]))
+        self.log(command["name"])
         self.publish("ack", {"id": command["id"], "status": "done"})
 
     def publish(self, topic: str, payload: dict[str, str]) -> None:
