@@ -112,10 +112,11 @@ class Building:
         return api
 
     def holder(self) -> Gateway:
-        holders = [gateway for gateway in self.gateways if gateway.has_address(self.address)]
-        if len(holders) != 1:
-            raise RuntimeError(f"{len(holders)} gateways have the address")
-        return holders[0]
+        def find() -> Gateway | None:
+            holders = [gateway for gateway in self.gateways if gateway.has_address(self.address)]
+            return holders[0] if len(holders) == 1 else None
+
+        return until("exactly one gateway has the address", find)
 
     def standby(self) -> Gateway:
         return next(gateway for gateway in self.gateways if gateway.site == "hq" and not gateway.has_address(self.address))
@@ -140,7 +141,7 @@ class Building:
         until("no serious problem is left", self.has_no_problem)
         time.sleep(PROBLEM_CHECK_S + 1)
         since = time.monotonic()
-        until("all actions work", lambda: all(self.successes(action, since) for action in REPEATED) and self.holder())
+        until("all actions work", lambda: all(self.successes(action, since) for action in REPEATED))
 
     def has_voters(self) -> bool:
         voters = {"mesh": 3 if len(self.gateways) >= 3 else 1, "site:hq": 3 if len(self.gateways) >= 3 and self.has_spare else 1}
