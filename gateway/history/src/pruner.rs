@@ -121,8 +121,10 @@ impl Pruner {
         let _ = connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()));
         allow_growth(connection, false)?;
         for kind in Kind::ALL {
+            // Audit records that were not exported are lost for good, so they go one block at a time.
+            let rows_max = if kind == Kind::Audit { 1 } else { ROOM_ROWS };
             let deleted = connection.transaction().map_err(WriteError::from).and_then(|transaction| {
-                let rows = prune::delete_oldest(&transaction, &Order::oldest(kind), ROOM_ROWS, &self.sign)?;
+                let rows = prune::delete_oldest(&transaction, &Order::oldest(kind), rows_max, &self.sign)?;
                 transaction.commit()?;
                 Ok(rows)
             });

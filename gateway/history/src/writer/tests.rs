@@ -10,7 +10,8 @@ use spalla_shared::value::Value;
 use std::path::Path;
 use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
 
-const ENTRIES: u64 = 600;
+const ENTRIES: u64 = 2_000;
+const ENTRIES_PER_FLUSH: u64 = 50;
 
 /// A writer whose disk has room for a few hundred kilobytes.
 fn writer_on_full_disk(
@@ -32,18 +33,21 @@ fn writer_on_full_disk(
     (job_tx, std::thread::spawn(move || writer.run()))
 }
 
-/// Appends entries with an audit record of 1 KB each, until one is not written. Returns the number of written ones.
+/// Appends entries with an audit record of 250 bytes each, until one is not written. Returns the number of written ones.
 fn append_entries(job_tx: &SyncSender<Job>) -> u64 {
     let (group, mut chain, mut written) = (GroupId::mesh(), AuditChain::default(), 0);
     // A text that repeats itself would take no room.
     let mut random = fastrand::Rng::with_seed(1);
     for index in 1..=ENTRIES {
         let at = Timestamp(1);
-        let text: String = std::iter::repeat_with(|| random.alphanumeric()).take(1_000).collect();
+        let text: String = std::iter::repeat_with(|| random.alphanumeric()).take(250).collect();
         let audit_record = chain.append(at, Actor::system(), "note", "s", Value::from(text));
         let records = vec![Record { index, ordinal: 0, at, body: RecordBody::Audit(audit_record) }];
-        let (reply_tx, reply_rx) = sync_channel(1);
         let result = job_tx.send(Job::Append(Arc::new(Entry::new(&group, index, records))));
+        if !index.is_multiple_of(ENTRIES_PER_FLUSH) {
+            continue;
+        }
+        let (reply_tx, reply_rx) = sync_channel(1);
         let flushed = job_tx.send(Job::Flush { group: group.clone(), index, reply_tx });
         if result.is_err() || flushed.is_err() || !reply_rx.recv().is_ok_and(|outcome| outcome.is_ok()) {
             break;
