@@ -75,7 +75,8 @@ impl<'a> File<'a> {
 
     /// The last page of a long row is not full.
     fn wipe_end_of(&self, mut overflow: Overflow) -> rusqlite::Result<()> {
-        loop {
+        // The pages of a damaged row can form a circle.
+        for _ in 0..self.page_count {
             let page = self.page(overflow.page)?;
             let next = page_number_at(&page, 0)?;
             let room = page.len() - 4;
@@ -85,6 +86,7 @@ impl<'a> File<'a> {
             }
             overflow = Overflow { page: next, len: overflow.len - room };
         }
+        Err(damaged())
     }
 
     /// Their content can look like that of a tree.
@@ -149,6 +151,13 @@ impl<'a> TreePage<'a> {
             }
             parts.push(block + 4..block + number_at(self.bytes, block + 2..block + 4)?);
             block = next;
+        }
+        // A damaged header must not cost the rows that can still be read.
+        for offset in self.cell_offsets()?.step_by(2) {
+            let cell = number_at(self.bytes, offset..offset + 2)?;
+            if parts.iter().any(|part| part.contains(&cell)) {
+                return Err(damaged());
+            }
         }
         Ok(parts)
     }

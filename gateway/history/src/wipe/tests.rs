@@ -94,3 +94,27 @@ fn a_wipe_removes_what_deleted_rows_have_left_and_changes_no_row_while_others_ar
         assert!(all_rows(&reopened) == all_rows(&model), "seed {seed}");
     }
 }
+
+#[test]
+fn a_damaged_page_ends_a_wipe_with_an_error_at_worst() {
+    let mut random = fastrand::Rng::with_seed(5);
+    let mut file = Connection::open_in_memory().unwrap();
+    file.execute_batch(&format!("PRAGMA page_size = 1024; {TABLES}")).unwrap();
+    change_rows(&file, &mut random, "Vera", 60);
+    file.execute_batch("DELETE FROM plain WHERE id % 3 = 0").unwrap();
+    let mut errors = 0;
+    for _ in 0..2_000 {
+        let transaction = file.transaction().unwrap();
+        let number = random.u32(FIRST_PAGE..=File::read(&transaction).unwrap().page_count);
+        let mut page: Vec<u8> =
+            transaction.query_row("SELECT data FROM sqlite_dbpage WHERE pgno = ?1", [number], |row| row.get(0)).unwrap();
+        for _ in 0..random.usize(1..20) {
+            let reach = random.choice([16, page.len()]).unwrap();
+            let any = random.u8(..);
+            page[random.usize(..reach)] = random.choice([0, 2, 10, 13, 255, any]).unwrap();
+        }
+        transaction.execute("UPDATE sqlite_dbpage SET data = ?2 WHERE pgno = ?1", params![number, page]).unwrap();
+        errors += usize::from(File::read(&transaction).and_then(|file| file.wipe_page(number)).is_err());
+    }
+    assert!((20..2_000).contains(&errors), "{errors}");
+}
