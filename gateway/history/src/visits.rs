@@ -8,6 +8,7 @@
 mod fetch;
 
 use super::deflate::{deflate, inflate, is_damage};
+use super::erasure::progress;
 use super::recent::{Entry, View};
 use super::schema::{self, signed, unsigned};
 use super::{History, HistoryError, Reader};
@@ -115,14 +116,18 @@ impl Change {
             let update = "UPDATE visits SET mark = ?3, lines = ifnull(?4, lines) WHERE batch = ?1 AND mark = ?2";
             connection.execute(update, params![signed(batch), before, mark, lines])
         };
+        // A batch from another gateway can lose a name long after the wipe for that erasure. The rest of a mark describes its erasures.
+        if let Self::Lines(mark, _) = &self
+            && mark.split(' ').skip(1).ne(before.split(' ').skip(1))
+        {
+            progress::require_wipe_for_all(connection)?;
+        }
         // Also overwrites the pages that become free.
-        connection.execute_batch("PRAGMA secure_delete = ON")?;
-        let written = match self {
+        let written = schema::with_secure_delete(connection, "ON", || match self {
             Self::Mark(mark) => update(mark, None),
             Self::Lines(mark, lines) => update(mark, Some(lines)),
             Self::Delete => connection.execute("DELETE FROM visits WHERE batch = ?1 AND mark = ?2", params![signed(batch), before]),
-        };
-        connection.execute_batch("PRAGMA secure_delete = FAST")?;
+        });
         written.map(drop)
     }
 }

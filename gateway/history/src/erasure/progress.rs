@@ -73,8 +73,8 @@ pub fn require_wipe(transaction: &Transaction<'_>, pseudonym: &str) -> rusqlite:
     transaction.execute("DELETE FROM erasures WHERE pseudonym = ?1 AND grp IN (?2, ?3)", [pseudonym, UNUSED_SPACE, BEING_WIPED]).map(drop)
 }
 
-pub fn require_wipe_for_all(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-    transaction.execute("DELETE FROM erasures WHERE grp IN (?1, ?2)", [UNUSED_SPACE, BEING_WIPED]).map(drop)
+pub fn require_wipe_for_all(connection: &Connection) -> rusqlite::Result<()> {
+    connection.execute("DELETE FROM erasures WHERE grp IN (?1, ?2)", [UNUSED_SPACE, BEING_WIPED]).map(drop)
 }
 
 fn reopened(group: &str) -> String {
