@@ -1,10 +1,11 @@
-//! Visits that have left the state are shown as before: at their gateway, at one that joins later, and after an erasure.
+//! Visits that have left the state are shown as before: at their gateway, at one that joins later, after an erasure and after a restore.
 
 use crate::PROGRAM;
 use serde_json::{Value, json};
 use spalla_tests::file_search::files_with;
 use spalla_tests::kept_visits::{self, visit_id, visitor_name};
-use spalla_tests::{Api, until, until_within};
+use spalla_tests::mesh::json_output;
+use spalla_tests::{Api, Mesh, until, until_within};
 use std::time::Duration;
 
 /// The first sweep is a minute after the start.
@@ -91,9 +92,32 @@ async fn visits_that_have_left_the_state_are_shown_as_before_fetched_and_erased(
     let other = format!("/visits/{}", visit_id(100));
     let steps = read(&api, &other).await["steps"].take();
     assert!(steps.as_array().is_some_and(|steps| steps.len() > 3), "{steps}");
+    restore_and_lose_the_history(&mesh, &other, &steps).await;
     let joined = mesh.add_gateway(0, "plant", &[]).await;
     mesh.nodes[joined].start();
     mesh.nodes[joined].wait_ready().await;
     let shown = async || Some(mesh.nodes[joined].api.try_get(&other).await?.body).filter(|body| body["steps"] == steps);
     assert!(until("the new gateway has fetched the steps", shown).await["data"]["lacks_details"].is_null());
+}
+
+async fn restore_and_lose_the_history(mesh: &Mesh, visit: &str, steps: &Value) {
+    let backup = mesh.folder.path().join("visits.backup").display().to_string();
+    json_output(&mesh.nodes[0].cli_async(&["backup", "--out", &backup, "--json"]).await);
+    let mut restored = Mesh::init(PROGRAM, &["hq"]);
+    let node = &mut restored.nodes[0];
+    json_output(&node.cli_async(&["restore", &backup, "--reason", "fire", "--json"]).await);
+    node.start();
+    node.wait_ready().await;
+    assert_eq!(read(&node.api, visit).await["steps"], *steps);
+    let register = read(&node.api, "/visits/export?state=missed").await;
+
+    node.stop().await;
+    for suffix in ["", "-wal", "-shm"] {
+        std::fs::remove_file(node.data.join(format!("{}{suffix}", spalla_history::FILE_NAME))).ok();
+    }
+    node.start();
+    node.wait_ready().await;
+    assert_eq!(read(&node.api, "/visits/export?state=missed").await, register);
+    let lacks_details = async || (node.api.try_get(visit).await?.data()["lacks_details"] == true).then_some(());
+    until("the visit is shown without its steps", lacks_details).await;
 }

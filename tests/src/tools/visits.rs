@@ -32,14 +32,15 @@ pub struct Args {
 }
 
 pub async fn run(args: Args, report: &mut Report) {
-    let few = measure(FEW_DAYS, args.per_day).await;
     let all = measure(args.days, args.per_day).await;
+    report.print(all.clone());
+    let few = measure(FEW_DAYS, args.per_day).await;
+    report.print(few.clone());
     let number = |value: &Value| value.as_f64().unwrap_or(f64::NAN);
     report.at_most("memory for the visits", number(&all["added_mib"]), MEMORY_GOAL_MIB, "MiB");
     for (page, time) in all["pages_ms"].as_object().into_iter().flatten() {
         report.at_most_times(page, number(time), number(&few["pages_ms"][page]), GROWTH_MAX, "ms");
     }
-    report.print(json!({ "few": few, "all": all }));
 }
 
 async fn measure(days: u64, per_day: u64) -> Value {

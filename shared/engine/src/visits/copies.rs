@@ -7,7 +7,7 @@
 //! Steps that the mesh group learns from a copy go into its audit trail, so that one trail has the whole journey.
 
 use super::actions::{self, submit};
-use super::{ended, namesakes, recognition, register};
+use super::{namesakes, recognition, register};
 use crate::Rejection;
 use crate::core::context::ApplyContext;
 use crate::state::journey::{Step, StepKind, VisitAction, VisitKind, VisitRequest};
@@ -97,7 +97,15 @@ fn has_walked_in(context: &ApplyContext, invited: &Visit) -> bool {
 /// In the mesh group.
 pub(crate) fn receive_copy(context: &mut ApplyContext, from: &GroupId, id: &InstanceId, visit: &Visit) {
     let Some(journey) = visit.journey.as_deref().filter(|_| visit.site == from.site()) else { return };
-    let recorded_until = ended::take_back(context.state, id).map(|stub| stub.visit.changed_at);
+    let mut recorded_until = None;
+    if let Some(stub) = context.state.ended_visits.get(id) {
+        // A building that has lost data, and continues from an old backup, ends the visit a second time.
+        if (visit.state, visit.arrived_at, visit.left_at) != (stub.visit.state, stub.visit.arrived_at, stub.visit.left_at) {
+            return;
+        }
+        context.state.ended_visits.take(stub.batch, |other| other.id == *id);
+        recorded_until = Some(stub.visit.changed_at);
+    }
     let known = context.state.visits.get(id).and_then(|known| known.journey.as_deref());
     let outbox = context.state.relay.outboxes.get(from).into_iter().flat_map(|outbox| &outbox.items);
     let mut waiting = outbox.filter(|item| matches!(&item.payload, RelayPayload::VisitRequest { id: of, .. } if of == id));

@@ -43,12 +43,6 @@ pub(crate) fn sweep(context: &mut ApplyContext) {
     }
 }
 
-/// Removes the stub of a visit that returns to the state, because its building has sent it again.
-pub(super) fn take_back(state: &mut State, id: &InstanceId) -> Option<Stub> {
-    let batch = state.ended_visits.get(id)?.batch;
-    state.ended_visits.take(batch, |stub| stub.id == *id).pop()
-}
-
 /// Oldest first. A visit that was cancelled waits for its booked end, so that the lists of today need no stub.
 fn leaving(state: &State, now: Timestamp) -> impl Iterator<Item = (&InstanceId, &Visit)> {
     let is_moved = state.rules().moves_ended_visits_out() && !register::is_building(state);

@@ -117,14 +117,20 @@ fn a_stub_recognises_its_visitor_its_booking_and_a_repeated_command() {
     assert!(groups.mesh.state.visits.is_empty());
 }
 
+fn send_copy(groups: &mut GroupPair, visit: Visit) {
+    let mut context = ApplyContext::new(&mut groups.site.state, 1_000, groups.site.at);
+    crate::core::relay::enqueue(&mut context, &GroupId::mesh(), RelayPayload::VisitCopy { id: "v".into(), visit: Box::new(visit) });
+    groups.relay();
+}
+
 #[test]
-fn a_late_copy_of_the_building_takes_the_place_of_the_stub() {
+fn a_late_copy_of_the_building_takes_the_place_of_the_stub_unless_it_has_another_end() {
     let (mut groups, mut whole) = after_eight_days();
     let recorded = trail(&groups.mesh, "v").len();
+    send_copy(&mut groups, Visit { state: VisitState::Missed, arrived_at: None, left_at: None, ..whole.clone() });
+    assert_eq!(groups.mesh.state.kept_visit(&"v".into()).unwrap().state, VisitState::Gone);
     whole.journey.as_mut().unwrap().steps.push(Step::new(StepKind::Returned, whole.changed_at.plus(DAY), Actor::system()));
-    let mut context = ApplyContext::new(&mut groups.site.state, 1_000, groups.site.at);
-    crate::core::relay::enqueue(&mut context, &GroupId::mesh(), RelayPayload::VisitCopy { id: "v".into(), visit: Box::new(whole) });
-    groups.relay();
+    send_copy(&mut groups, whole);
     assert!(groups.mesh.state.ended_visits.is_empty() && visit(&groups.mesh, "v").0.is_back());
     assert_eq!(trail(&groups.mesh, "v")[recorded..], ["returned"]);
 }
