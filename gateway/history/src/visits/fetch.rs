@@ -51,7 +51,7 @@ pub async fn fetch_visits(history: History, mesh: Weak<Mesh>, group: GroupRef) {
             Ok(0) => CHECK_INTERVAL,
             outcome => {
                 if interval == CHECK_INTERVAL {
-                    tracing::warn!(batches = ?outcome, "the history lacks the steps of ended visits, and no other gateway has sent them yet");
+                    tracing::warn!(batches = ?outcome, "the history lacks the steps of ended visits; no gateway has sent them yet");
                 }
                 RETRY_INTERVAL_MAX.min(2 * interval)
             }

@@ -42,6 +42,7 @@ fn nothing_in_the_state_names_an_erased_person() {
     state.identity.accounts.insert(id.into(), Account::default());
     state.visits.insert("v1".into(), visit("Vera Vogel", "anna"));
     state.visits.insert("v2".into(), visit("Tom Test", id));
+    state.index = crate::state::index::Index::build(state);
     let seen = LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/door-1".into(), at: Timestamp(0), offset_ms: 0 };
     state.presence.insert(id.into(), seen);
     let erasure = Erasure::new("erased-1", "salt", harness.at, id, ["Vera Vogel"]);

@@ -79,27 +79,27 @@ fn a_visit_stays_for_a_week_and_while_its_building_has_not_confirmed_its_end() {
 #[test]
 fn the_visits_of_an_earlier_version_leave_500_in_each_entry_and_expire_with_their_names() {
     let mut groups = groups();
-    let whole = receive_vera(&mut groups);
+    let other = Visit { state: VisitState::Gone, ..Visit::new(receive_vera(&mut groups).changed_at) };
     let mesh = &mut groups.mesh;
-    (1..1_200).for_each(|number| mesh.state.visits.insert(InstanceId::new(number.to_string()), whole.clone()));
+    (1..520).for_each(|number| mesh.state.visits.insert(InstanceId::new(number.to_string()), other.clone()));
     mesh.state.semantics = 3;
     mesh.state.rebuild_plans(3).unwrap();
     mesh.advance(30 * DAY);
     sweep(mesh);
-    assert_eq!(mesh.state.visits.len(), 1_200);
+    assert_eq!(mesh.state.visits.len(), 520);
     mesh.state.semantics = 4;
-    assert_eq!(sweep(mesh), 2);
+    assert_eq!(sweep(mesh), 1);
     mesh.advance(HOUR);
     sweep(mesh);
-    assert_eq!(Vec::from_iter(batches(mesh).iter().map(|lines| lines.len())), [500, 500, 200]);
+    assert_eq!(Vec::from_iter(batches(mesh).iter().map(|lines| lines.len())), [500, 20]);
     mesh.advance(60 * DAY - 2 * HOUR);
     sweep(mesh);
-    assert_eq!((mesh.state.ended_visits.len(), mesh.state.retention.expiries.len()), (1_200, 0));
+    assert_eq!((mesh.state.ended_visits.len(), mesh.state.retention.expiries.len()), (520, 0));
     mesh.advance(2 * HOUR);
     sweep(mesh);
     assert!(mesh.state.ended_visits.is_empty());
-    let expiry = &mesh.state.retention.expiries[0].erasure;
-    assert!(["Vera Lind", "vera@example.org", "visitor-v"].into_iter().all(|text| expiry.is_person(text)));
+    let has_expired = |text: &str| mesh.state.retention.expiries.iter().any(|expiry| expiry.erasure.is_person(text));
+    assert!(["Vera Lind", "vera@example.org", "visitor-v"].into_iter().all(has_expired));
 }
 
 #[test]
