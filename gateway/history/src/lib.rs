@@ -2,7 +2,7 @@
 //!
 //! Derived from the log. The apply thread only encodes the trace lines; a dedicated thread writes everything:
 //! ```text
-//! apply -> append -> bounded queue -> writer thread: one transaction a minute -> history.db -> readers
+//! apply -> append -> bounded queue -> writer thread: one commit in 3 minutes --> history.db -> readers
 //!             '----> recent entries, until they are committed -----------------------^--------> readers
 //!                                               other gateways -> backfill of gaps --'
 //! ```
@@ -76,6 +76,7 @@ pub use rows::{
 pub use status::{GroupHistory, HistoryStatus, StoredKind};
 pub use verify::{Verification, trails_in_file, verify_audit};
 pub use visits::{PREFIX as VISITS_PREFIX, Stubs, VisitService, fetch_visits};
+pub use writer::COMMIT_INTERVAL;
 
 use crate::disk::{ReserveFile, disk_space};
 use background::Background;

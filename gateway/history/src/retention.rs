@@ -42,7 +42,7 @@ impl Default for Retention {
             instances_days: 365,
             instances_mb: 1_000,
             audit_days: 365,
-            audit_mb: 4_000,
+            audit_mb: 5_000,
             delete_unexported_audit: false,
         }
     }
@@ -186,11 +186,11 @@ mod tests {
     #[test]
     fn each_kind_is_deleted_at_its_age_or_size() {
         let retention = Retention::default();
-        assert_eq!(days(retention.next_expired(&stored([90, 365, 365], [2_000, 1_000, 4_000]), NOW)), []);
+        assert_eq!(days(retention.next_expired(&stored([90, 365, 365], [2_000, 1_000, 5_000]), NOW)), []);
         let old = stored([91, 300, 400], [1, 1, 1]);
         assert_eq!(days(retention.next_expired(&old, NOW)), [(Kind::Traces, 90), (Kind::Audit, 365)]);
         assert_eq!(retention.next_expired(&stored([90, 365, 365], [1, 1, 1]), NOW.plus(DAY_MS - 1)), [], "only whole days expire");
-        let large = stored([40, 50, 60], [2_001, 1_001, 4_001]);
+        let large = stored([40, 50, 60], [2_001, 1_001, 5_001]);
         assert_eq!(days(retention.next_expired(&large, NOW)), [(Kind::Traces, 39), (Kind::Instances, 49), (Kind::Audit, 59)]);
         assert_eq!(retention.next_expired(&[Stored::default(); 3], NOW), []);
     }

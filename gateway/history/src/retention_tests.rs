@@ -127,7 +127,11 @@ fn an_almost_full_disk_gets_space_back() {
     let history = open_with(folder.path(), Retention::default(), move || {
         Some(DiskSpace { free: measured.load(Ordering::Relaxed) * MB, size: 1_000 * MB })
     });
-    append(&[&history], &mut AuditChain::default(), 1, 5_000);
+    let mut chain = AuditChain::default();
+    // Few days, because each takes a step of its own.
+    for index in 1..=5_000 {
+        history.append(&mesh(), index, records_at(&mut chain, index, Timestamp(index.cast_signed() * DAY_MS / 250)));
+    }
     prune(&history);
     // Without the write-ahead log, whose content is not in the file yet.
     let size = || schema::file_space(&schema::open_for_reading(history.path()).expect("opens")).expect("reads").size;
@@ -139,7 +143,7 @@ fn an_almost_full_disk_gets_space_back() {
     free.store(5, Ordering::Relaxed);
     prune(&history);
     let (count, last, _) = verified(&history);
-    assert!((10..=11).contains(&count) && last == 5_000, "the last day is kept: {count}");
+    assert!((250..=251).contains(&count) && last == 5_000, "the last day is kept: {count}");
 }
 
 /// A new gateway must not request for ever what the others have deleted, nor report it as missing.

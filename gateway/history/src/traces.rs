@@ -11,7 +11,7 @@ mod row;
 pub use read::{each, groups, oldest, page_of_instance};
 pub use row::{Row, rows_of};
 
-use crate::deflate::is_damage;
+use crate::deflate::unless_damaged;
 use crate::deleted::Position;
 use crate::recent::Entry;
 use crate::rows::GapRow;
@@ -76,7 +76,7 @@ fn add(transaction: &Transaction<'_>, group: &str, mut rows: &[&Row]) -> rusqlit
         let (new, rest) = rows.split_at(rows.partition_point(|row| row.index < end).max(1));
         let mut stored = Vec::new();
         if let Some(head) = extended {
-            let readable = read_unless_damaged(transaction, group, head.id)?;
+            let readable = unless_damaged(block::read(transaction, group, head.id))?;
             // A damaged block stays, so that its readers get an error, unless the new rows belong in its place.
             if readable.is_some() || head.last_index >= first.index {
                 block::delete(transaction, head.id)?;
@@ -87,14 +87,6 @@ fn add(transaction: &Transaction<'_>, group: &str, mut rows: &[&Row]) -> rusqlit
         rows = rest;
     }
     Ok(known_lines)
-}
-
-/// An error of the writer stops the gateway, at every start.
-fn read_unless_damaged(transaction: &Transaction<'_>, group: &str, id: i64) -> rusqlite::Result<Option<Vec<Row>>> {
-    match block::read(transaction, group, id) {
-        Err(error) if is_damage(&error) => Ok(None),
-        rows => rows.map(Some),
-    }
 }
 
 /// Returns the number of lines that both have.
@@ -192,7 +184,7 @@ pub fn delete_oldest(
         && head.first_at < until
         && head.first_index < first_old_row
     {
-        let rows = read_unless_damaged(transaction, group, head.id)?.unwrap_or_default();
+        let rows = unless_damaged(block::read(transaction, group, head.id))?.unwrap_or_default();
         let (expired, kept) = rows.split_at(rows.iter().take_while(|row| row.at < until && row.index < first_old_row).count());
         block::delete(transaction, head.id)?;
         block::insert(transaction, group, &kept.iter().collect::<Vec<_>>())?;

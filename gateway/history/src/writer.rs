@@ -15,7 +15,7 @@ use super::schema::signed;
 use super::write_error::WriteError;
 use super::{OnFailure, deleted, erased_rows, gap, gap_transfer, instances, traces, trail};
 use job::Batch;
-pub use job::{Job, RowsReply};
+pub use job::{COMMIT_INTERVAL, Job, RowsReply};
 use parking_lot::Mutex;
 use rusqlite::{Connection, Transaction, params};
 use spalla_engine::record::RecordBody;

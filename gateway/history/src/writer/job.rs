@@ -14,7 +14,7 @@ use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
 /// Entries wait this long for their commit, unless somebody needs it earlier: each one rewrites the same pages, which wears out flash.
-const COMMIT_INTERVAL: Duration = Duration::from_secs(60);
+pub const COMMIT_INTERVAL: Duration = Duration::from_secs(180);
 /// Bytes of entries after which they are committed at once.
 const UNCOMMITTED_SIZE_MAX: usize = 1024 * 1024;
 

@@ -6,13 +6,11 @@ use crate::stats::rounded;
 use rusqlite::{Connection, OpenFlags};
 use spalla_consensus::RecordSink;
 use spalla_engine::state::retention::DAY_MS;
-use spalla_history::{FILE_NAME, History, Kind, Retention};
+use spalla_history::{COMMIT_INTERVAL, FILE_NAME, History, Kind, Retention};
 use spalla_shared::time::Timestamp;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-
-const COMMIT_INTERVAL_MS: i64 = 60_000;
 
 /// Days that end with yesterday.
 #[derive(Clone, Copy)]
@@ -42,7 +40,7 @@ impl Period<'_> {
     }
 
     /// Writes with the history of this build. Returns it, and the bytes that it has written for the last day, in which it commits and
-    /// deletes each simulated minute, as a gateway does.
+    /// deletes at the pace of a gateway, by the times of the records.
     pub fn write(&self, folder: &Path) -> (History, u64) {
         // As if somebody exported the audit trail every day.
         let retention = Retention { delete_unexported_audit: true, ..Retention::default() };
@@ -60,7 +58,7 @@ impl Period<'_> {
             if at >= commit_at {
                 let written = commit();
                 written_before.get_or_insert(written);
-                commit_at = at + COMMIT_INTERVAL_MS;
+                commit_at = at + COMMIT_INTERVAL.as_millis() as i64;
             }
             history.append(&groups[group], records[0].index, records);
         });

@@ -80,10 +80,12 @@ pub async fn run(args: Args, report: &mut Report) {
     }
     let scratch = || tempfile::tempdir_in(&folder).expect("a folder");
     let tenth = Period { days: args.days.div_ceil(10), ..whole };
-    measure_period(&tenth, scratch().path(), &mut building, report).await;
+    if tenth.days < whole.days {
+        measure_period(&tenth, scratch().path(), &mut building, report).await;
+    }
     let (stored_mb, written_mb, times) = measure_period(&whole, &folder, &mut building, report).await;
     if let Some(baseline) = &mut baseline {
-        for period in [tenth, whole] {
+        for period in [tenth, whole].into_iter().skip(usize::from(tenth.days == whole.days)) {
             let folder = scratch();
             release_format::write(&period, folder.path()).expect("the history is written");
             let stored = by_kind(period.stored_mb_a_day(folder.path()));
@@ -152,6 +154,8 @@ pub async fn capacity_of_defaults(program: &str, parts: usize) -> Vec<StoredKind
     period.generate(&mut |group, records| {
         spalla_consensus::RecordSink::append(&history, &sample::groups()[group], records[0].index, records)
     });
+    // Unlike a query, this waits for the writer however far behind it is.
+    history.prune(None, Duration::MAX).expect("the history is written");
     let defaults = Retention::default();
     let [traces_mb, instances_mb, audit_mb] = [defaults.traces_mb, defaults.instances_mb, defaults.audit_mb].map(|mb| mb / parts as u64);
     history.reader().status(Retention { traces_mb, instances_mb, audit_mb, ..defaults }).await.expect("the history is read").kinds
