@@ -26,6 +26,7 @@ pub(crate) fn report(context: &mut ApplyContext, before: Rules) {
         return;
     }
     let mut tasks = Vec::from_iter(describe_roll_call(context.state));
+    tasks.extend(describe_flows(context.state));
     let mut connections = Vec::new();
     for (key, known) in context.state.feeds_of_people() {
         let (connection, name) = key.split_once('/').unwrap_or_default();
@@ -69,6 +70,25 @@ fn describe_roll_call(state: &State) -> Option<String> {
         "Since the upgrade, changing a roll call needs the permission muster. Give the role fire-warden to those who need it, or add the \
          permission to their role or token. These can no longer mark others, label a drill or finish a roll call: {}",
         join(lists, "; ")
+    ))
+}
+
+/// Before, a flow without `spalla/permission` needed only `start`, whatever it did.
+fn describe_flows(state: &State) -> Option<String> {
+    let mut flows = Vec::new();
+    for plan in state.current_plans().filter(|plan| plan.stated_permission.is_none()) {
+        let permission = state.permission_to_start(plan);
+        if permission != Verb::Start {
+            flows.push(format!("{} needs {permission}", plan.key.full_name()));
+        }
+    }
+    if flows.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "Since the upgrade, starting a flow by hand needs the permission for what it and its sub-flows do to doors. To let everybody start \
+         one as before, deploy it with spalla/permission: start. The permission start is no longer enough for these: {}",
+        join(flows, ", ")
     ))
 }
 

@@ -31,10 +31,16 @@ feeds:
 { kind: person, id: ravi, roles: [ host ] }
 ---
 { kind: person, id: wanda, roles: [ host, fire-warden ] }
+---
+document: { dsl: '1.0.3', namespace: test, name: lock, version: '1.0.0', metadata: { spalla/permission: lockdown } }
+do: [ { pause: { wait: PT1S } } ]
+---
+document: { dsl: '1.0.3', namespace: test, name: wrapper, version: '1.0.0' }
+do: [ { lock: { run: { workflow: { namespace: test, name: lock, version: latest } } } } ]
 ";
 
 #[test]
-fn the_upgrade_lists_who_loses_the_roll_call_or_the_role_of_a_department() {
+fn the_upgrade_lists_who_loses_the_roll_call_a_flow_or_the_role_of_a_department() {
     let mut mesh = Harness::new(&[]);
     mesh.state.semantics = GOVERNANCE;
     mesh.apply(crate::declare::validation::deploy(&mesh.state, read(RESOURCES).unwrap(), Actor::system()).unwrap()).reply.unwrap();
@@ -66,8 +72,12 @@ fn the_upgrade_lists_who_loses_the_roll_call_or_the_role_of_a_department() {
         other => panic!("{other:?}"),
     });
     let titles: Vec<String> = titles.collect();
-    let ends = ["roll call: with the role host: ravi", "lose the role guard, unless they are in a group Security: intern"];
-    assert!(titles.len() == 2 && ends.iter().all(|end| titles.iter().any(|title| title.ends_with(end))), "{titles:?}");
+    let ends = [
+        "roll call: with the role host: ravi",
+        "for these: test/wrapper needs lockdown",
+        "lose the role guard, unless they are in a group Security: intern",
+    ];
+    assert!(titles.len() == 3 && ends.iter().all(|end| titles.iter().any(|title| title.ends_with(end))), "{titles:?}");
     let feed = &mesh.state.feeds["ad/people"];
     assert!(feed.is_requested && feed.cursor.is_null(), "everything is read at once");
 }
