@@ -7,6 +7,7 @@ use crate::command::SiteCommand;
 use crate::core::semantics;
 use crate::declare::deploy::RESOURCES_MAX;
 use crate::declare::placement::{deleted_among, missing_among, site_flows};
+use crate::legacy::Rules;
 use crate::{Command, State};
 use spalla_shared::envelope;
 use spalla_shared::erasure::Erasure;
@@ -32,6 +33,12 @@ const FULL_COMPARISON_INTERVAL_MS: u64 = 60 * 60 * 1000;
 struct Version {
     declared_index: u64,
     semantics: u32,
+}
+
+impl Version {
+    fn rules(self) -> Rules {
+        Rules::of_version(self.semantics)
+    }
 }
 
 /// Remembers which declarations a gateway has copied, so that they are compared only after a change.
@@ -91,8 +98,8 @@ impl Comparison {
 
     /// The kinds of which the mesh group can have changed a resource after its entry `mirrored`.
     fn select_kinds(&mut self, mesh: &State, mirrored: u64, now: Timestamp) -> &'static [ResourceKind] {
-        let has_same_semantics = self.ended_at.is_some_and(|version| version.semantics == mesh.semantics);
-        if !has_same_semantics || mirrored < mesh.equipment_index || self.full_comparison_due <= now {
+        let has_same_rules = self.ended_at.is_some_and(|version| version.rules() == mesh.rules());
+        if !has_same_rules || mirrored < mesh.equipment_index || self.full_comparison_due <= now {
             self.full_comparison_due = now.plus(FULL_COMPARISON_INTERVAL_MS);
             &ResourceKind::ALL
         } else if mirrored < mesh.configured_index {
