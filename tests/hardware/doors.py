@@ -37,7 +37,8 @@ class DoorCase(Case):
         self.gateway.await_reading(name, "lock", "locked")
 
     def decisions(self, name):
-        return [record["data"].get("reason", "granted") for record in self.gateway.audit(f"action=access&subject=hq/{name}")]
+        records = self.gateway.audit(f"action=access&subject=hq/{name}")
+        return [record["data"].get("reason", "granted") for record in records if record["action"] != "access.passed"]
 
     def present(self, name, bus, *orders):
         """Returns the decision."""

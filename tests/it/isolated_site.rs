@@ -125,7 +125,8 @@ async fn an_isolated_site_keeps_operating() {
     let access = plant.api.get("/audit?limit=1000&action=access").await;
     let decisions = access.data().as_array().expect("records").iter().filter(|record| record["action"] != "access.grant");
     let deciders: Vec<&Value> = decisions.map(|record| &record["data"]["decidedBy"]).collect();
-    assert_eq!(deciders, ["site:hq", "site:hq"], "the mesh repeats what the site has decided, and decides nothing again: {}", access.text);
+    // The grant, its passage and the denial.
+    assert_eq!(deciders, ["site:hq"; 3], "the mesh repeats what the site has decided, and decides nothing again: {}", access.text);
     // The lockdown of the gate still applies after the reunion, and the site still decides.
     reader_device.publish_event("presented", &json!({ "id": "after", "token": token })).await.expect("acknowledged");
     until("the mesh has the third decision", async || {
