@@ -4,7 +4,7 @@
 //! it because the audit trail also records that this person was erased.
 
 use super::erasure::progress::{self, Progress};
-use super::rows::{AuditRow, GapRow, InstanceRow, TaskRow};
+use super::rows::{AuditRow, ERASED_KEY, GapRow, InstanceRow, TaskRow, erased_by};
 use super::schema::with_secure_delete;
 use super::{traces, trail};
 use rusqlite::{Transaction, params};
@@ -14,9 +14,6 @@ use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// Key of the pseudonym in the data of an erased audit record.
-const ERASED_KEY: &str = "erased";
 
 /// A row that can name a person.
 #[derive(Clone, Debug)]
@@ -83,11 +80,6 @@ fn erase_instance(row: &InstanceRow, erased: &Value) -> Option<InstanceRow> {
         problem: row.problem.as_ref().map(|_| problem.clone()),
         ..row.clone()
     })
-}
-
-/// The pseudonym in the data of an erased audit record.
-pub fn erased_by(data: &Value) -> Option<&str> {
-    data.get(ERASED_KEY).and_then(Value::as_str).filter(|_| data.get("data").is_some())
 }
 
 impl AuditRow {

@@ -1,8 +1,7 @@
 //! Verifies an exported audit trail: the JSON file of `spalla audit export` or `spalla history export`, one record per line.
 
-use super::erased_rows::erased_by;
 use super::gap_transfer::check;
-use super::rows::AuditRow;
+use super::rows::{AuditRow, erased_by};
 use serde::Serialize;
 use std::io::{BufRead, BufReader};
 use std::path::Path;

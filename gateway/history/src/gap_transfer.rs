@@ -3,9 +3,9 @@
 //! gateway is trusted.
 
 use super::erasure::progress;
-use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, find_instance, instance_row};
+use super::rows::{AuditRow, GapPage, GapRow, INSTANCE_COLUMNS, InstanceRow, erased_by, find_instance, instance_row};
 use super::schema::signed;
-use super::{deleted, erased_rows, traces, trail};
+use super::{deleted, traces, trail};
 use rusqlite::{Connection, OptionalExtension, Transaction, params};
 use spalla_engine::record::AuditRecord;
 use spalla_engine::state::audit::record_hash;
@@ -66,7 +66,7 @@ pub fn check(records: &[AuditRow]) -> Result<(), String> {
             hash: record.hash.as_str().into(),
         };
         // The hash of an erased record covers what it contained before.
-        if erased_rows::erased_by(&record.data).is_none() && record_hash(&audit_record, record.at) != record.hash {
+        if erased_by(&record.data).is_none() && record_hash(&audit_record, record.at) != record.hash {
             return Err(format!("audit record {} does not match its hash", record.seq));
         }
         before = Some(record);

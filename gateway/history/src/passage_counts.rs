@@ -1,8 +1,8 @@
 //! Counts the decisions at doors in the audit trail of the mesh, which has those of all buildings.
 
-use super::decisions::{happened, site_of};
 use super::mentions::Key;
 use super::recent::View;
+use super::trail::{happened, site_of};
 use spalla_shared::audit::{PASSAGE_FIELD, is_passage};
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;

@@ -3,11 +3,10 @@
 use crate::mentions::{Key, Lookup};
 use crate::recent::View;
 use crate::rows::InstanceRow;
-use crate::trail::{Block, Decoded, Direction, Trail};
+use crate::trail::{Block, Decoded, Direction, QUESTION, Trail, own_instance};
 use spalla_shared::id::{GroupId, InstanceId, SiteId};
 use std::collections::{BTreeSet, HashMap};
 
-const QUESTION: &str = "work-item.created";
 /// The record of an instance follows that of the event that has started it by at most this many.
 const CAUSE_DISTANCE_MAX: u64 = 32;
 /// A search through a whole trail forgets what it has looked up when it has this many answers.
@@ -31,18 +30,6 @@ pub struct Question {
     pub actor: String,
     pub text: Option<String>,
     instance: Option<String>,
-}
-
-/// The id of the instance that a record names itself.
-pub fn own_instance<'a>(record: &'a Decoded<'_>) -> Option<&'a str> {
-    if record.action.starts_with("instance.") || record.action.starts_with("operator.") {
-        return record.subject.split(' ').next();
-    }
-    record.actor.strip_prefix("flow:").or_else(|| if is_answer(record) { None } else { record.text("instance") })
-}
-
-fn is_answer(record: &Decoded<'_>) -> bool {
-    record.action.starts_with("work-item.") && record.action != QUESTION
 }
 
 /// Looks up the relations of the records of one trail.

@@ -9,6 +9,8 @@ use spalla_shared::value::Value;
 
 /// Maximum number of rows in a page.
 pub const PAGE_LEN_MAX: u32 = 1000;
+/// Key of the pseudonym in the data of an erased audit record.
+pub const ERASED_KEY: &str = "erased";
 
 /// One page of a result. `next` is the cursor for the next query; `None` on the last page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -192,6 +194,11 @@ pub struct GapPage {
     pub rows: Vec<GapRow>,
     pub instances: Vec<InstanceRow>,
     pub next: Option<(u64, u32)>,
+}
+
+/// The pseudonym in the data of an erased audit record.
+pub fn erased_by(data: &Value) -> Option<&str> {
+    data.get(ERASED_KEY).and_then(Value::as_str).filter(|_| data.get("data").is_some())
 }
 
 /// The effective number of rows per page.

@@ -1,6 +1,6 @@
 //! The database schema, and functions to open the file.
 
-use super::{HistoryError, indexes, sizes, traces, trail};
+use super::{HistoryError, indexes, sizes};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
 use std::collections::BTreeMap;
@@ -136,6 +136,42 @@ CREATE TABLE IF NOT EXISTS visits (
 );
 ";
 
+/// An id is never used twice, because the mentions of a damaged block outlive it. The index has the whole head of a block.
+const TRAIL_TABLES: &str = "
+CREATE TABLE blocks (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    grp TEXT NOT NULL,
+    first_seq INTEGER NOT NULL,
+    last_seq INTEGER NOT NULL,
+    first_index INTEGER NOT NULL,
+    last_index INTEGER NOT NULL,
+    min_at INTEGER NOT NULL,
+    max_at INTEGER NOT NULL,
+    min_decided INTEGER NOT NULL,
+    max_decided INTEGER NOT NULL,
+    previous TEXT NOT NULL,
+    hash TEXT NOT NULL,
+    lines BLOB NOT NULL
+);
+CREATE INDEX block_heads ON blocks (grp, first_seq, last_seq, first_index, last_index, min_at, max_at, min_decided, max_decided);
+CREATE TABLE new_mentions (block INTEGER PRIMARY KEY, keys BLOB NOT NULL);
+CREATE TABLE mentions (id INTEGER PRIMARY KEY, blocks BLOB NOT NULL);
+";
+
+/// `traces/block.rs` describes the columns.
+const TRACE_TABLES: &str = "
+CREATE TABLE traces (
+    grp TEXT NOT NULL,
+    first_index INTEGER NOT NULL,
+    last_index INTEGER NOT NULL,
+    first_at INTEGER NOT NULL,
+    is_full INTEGER NOT NULL,
+    instances BLOB NOT NULL,
+    lines BLOB NOT NULL
+);
+CREATE INDEX traces_by_entry ON traces (grp, last_index, first_index, instances);
+";
+
 pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let connection = Connection::open(path).map_err(file)?;
@@ -158,7 +194,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
         found => return Err(HistoryError::Format { path: path.into(), found }),
     };
     if let Some(earlier) = earlier {
-        let blocks = [trail::TABLES, traces::TABLES, &sizes::create_triggers()].concat();
+        let blocks = [TRAIL_TABLES, TRACE_TABLES, &sizes::create_triggers()].concat();
         connection.execute_batch(&format!("BEGIN IMMEDIATE; {earlier} {blocks} PRAGMA user_version = {FORMAT}; COMMIT;")).map_err(file)?;
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
@@ -201,8 +237,8 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     connection.pragma_update(None, "cache_size", -READER_CACHE_SIZE).map_err(file)?;
     // An older file, for example of a backup, is read as if it had the later tables, and nothing in them.
     let missing_tables = match format(&connection).map_err(file)? {
-        2 => [RETENTION_TABLES, trail::TABLES, traces::TABLES].concat(),
-        3..=5 => [trail::TABLES, traces::TABLES].concat(),
+        2 => [RETENTION_TABLES, TRAIL_TABLES, TRACE_TABLES].concat(),
+        3..=5 => [TRAIL_TABLES, TRACE_TABLES].concat(),
         FORMAT => String::new(),
         found => return Err(HistoryError::Format { path: path.into(), found }),
     };

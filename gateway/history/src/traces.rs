@@ -25,20 +25,6 @@ use std::ops::RangeInclusive;
 /// Large lines share their values with the state until they are written. After this many bytes of their JSON, a commit deflates what it has.
 const ENCODED_LEN_MAX: usize = 2 * 1024 * 1024;
 
-/// `block.rs` describes the columns.
-pub const TABLES: &str = "
-CREATE TABLE traces (
-    grp TEXT NOT NULL,
-    first_index INTEGER NOT NULL,
-    last_index INTEGER NOT NULL,
-    first_at INTEGER NOT NULL,
-    is_full INTEGER NOT NULL,
-    instances BLOB NOT NULL,
-    lines BLOB NOT NULL
-);
-CREATE INDEX traces_by_entry ON traces (grp, last_index, first_index, instances);
-";
-
 /// Writes the lines of the entries of one commit.
 pub fn write(transaction: &Transaction<'_>, entries: &[&Entry]) -> rusqlite::Result<()> {
     let groups: BTreeSet<&str> = entries.iter().map(|entry| entry.group.as_str()).collect();

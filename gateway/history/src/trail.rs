@@ -3,11 +3,13 @@
 
 mod block;
 mod line;
+mod meaning;
 mod old_rows;
 mod store;
 
 pub use block::{Block, Head};
 pub use line::{Decoded, quoted};
+pub use meaning::{Decision, QUESTION, happened, own_instance, site_of};
 pub use store::{delete, insert, update};
 
 use crate::mentions::{Key, Lookup};
@@ -19,28 +21,6 @@ use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::ops::{Bound, RangeBounds, RangeInclusive};
 use std::rc::Rc;
-
-/// An id is never used twice, because the mentions of a damaged block outlive it. The index has the whole [`Head`].
-pub const TABLES: &str = "
-CREATE TABLE blocks (
-    id INTEGER PRIMARY KEY AUTOINCREMENT,
-    grp TEXT NOT NULL,
-    first_seq INTEGER NOT NULL,
-    last_seq INTEGER NOT NULL,
-    first_index INTEGER NOT NULL,
-    last_index INTEGER NOT NULL,
-    min_at INTEGER NOT NULL,
-    max_at INTEGER NOT NULL,
-    min_decided INTEGER NOT NULL,
-    max_decided INTEGER NOT NULL,
-    previous TEXT NOT NULL,
-    hash TEXT NOT NULL,
-    lines BLOB NOT NULL
-);
-CREATE INDEX block_heads ON blocks (grp, first_seq, last_seq, first_index, last_index, min_at, max_at, min_decided, max_decided);
-CREATE TABLE new_mentions (block INTEGER PRIMARY KEY, keys BLOB NOT NULL);
-CREATE TABLE mentions (id INTEGER PRIMARY KEY, blocks BLOB NOT NULL);
-";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {

@@ -4,9 +4,9 @@ use super::deflate::is_damage;
 use super::deleted::{self, Checkpoint};
 use super::mentions::Key;
 use super::recent::View;
-use super::rows::AuditRow;
+use super::rows::{AuditRow, erased_by};
 use super::trail::{self, Direction};
-use super::{HistoryError, erased_rows, schema};
+use super::{HistoryError, schema};
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use spalla_engine::record::AuditRecord;
@@ -130,7 +130,7 @@ impl Checker<'_> {
     }
 
     fn is_erased(&mut self, record: &AuditRecord) -> rusqlite::Result<bool> {
-        let Some(pseudonym) = erased_rows::erased_by(&record.data) else { return Ok(false) };
+        let Some(pseudonym) = erased_by(&record.data) else { return Ok(false) };
         if self.erasures.is_none() {
             self.erasures = Some(recorded_erasures(self.view)?);
         }

@@ -2,9 +2,7 @@
 //!
 //! They are a part of the format: after a change of [`of`], the mentions of existing blocks must be counted again.
 
-use crate::decisions::Decision;
-use crate::related::own_instance;
-use crate::trail::Decoded;
+use crate::trail::{Decision, Decoded, own_instance};
 use sha2::{Digest, Sha256};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;

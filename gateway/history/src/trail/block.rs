@@ -1,7 +1,7 @@
 //! Consecutive audit records that are stored together. Each has the hash of the one before it, so a block needs only the hashes at its ends.
 
 use super::line::{self, Decoded, Line};
-use crate::decisions::Decision;
+use super::meaning::Decision;
 use crate::deflate::{damaged, inflate};
 use crate::rows::AuditRow;
 use spalla_shared::id::GroupId;

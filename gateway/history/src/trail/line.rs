@@ -1,8 +1,7 @@
 //! One audit record in the text of a block: log index, time, hash, actor, action, subject and data, separated by tabs. The last four are
 //! canonical JSON, which has neither tabs nor line breaks.
 
-use crate::erased_rows::erased_by;
-use crate::rows::AuditRow;
+use crate::rows::{AuditRow, erased_by};
 use sha2::{Digest, Sha256};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
