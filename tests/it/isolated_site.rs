@@ -3,7 +3,7 @@
 //! | what must never happen | tests |
 //! |---|---|
 //! | a lockdown waits for a quorum, or a grant overrides it | [`an_isolated_site_keeps_operating`], `spalla-engine`: `mesh::site_group::tests` |
-//! | two partitions allocate the same unit | [`an_isolated_site_cannot_allocate_shared_units`] |
+//! | two partitions allocate the same unit | [`an_isolated_site_waits_for_shared_units`] |
 //! | a person who entered during the isolation is later not known to be inside | [`an_isolated_site_keeps_operating`] |
 //! | an expired grant opens, a revocation is never applied, a clock that is set back extends a grant | `spalla-engine`: `mesh::site_group::tests` |
 
@@ -154,7 +154,7 @@ async fn a_verification_finds_damage_in_the_trail_of_a_building(hq: &Node) {
 }
 
 #[tokio::test]
-async fn an_isolated_site_cannot_allocate_shared_units() {
+async fn an_isolated_site_waits_for_shared_units() {
     let mesh = linked_mesh(&["hq", "plant", "depot"]).await;
     let hq = &mesh.nodes[0];
     apply(hq, ALLOCATE_FLOW).await;
@@ -163,13 +163,14 @@ async fn an_isolated_site_cannot_allocate_shared_units() {
     mesh.isolate(&[0]);
     until("hq reports that it is isolated", async || hq.api.get("/status").await.is_stale().then_some(())).await;
     let id = hq.api.start_flow("it/allocate", &json!({})).await;
-    let instance = until("the instance has an incident", async || {
-        let instance = get_instance(hq, &id).await;
-        instance["incident"].is_object().then_some(instance)
-    })
-    .await;
-    assert_eq!(instance["group"], "site:hq");
-    assert!(instance["incident"].to_string().contains("not-found"), "{instance}");
+    let waiting = get_instance(hq, &id).await;
+    assert_eq!([&waiting["group"], &waiting["status"]], ["site:hq", "running"], "{waiting}");
+    let leases = async || mesh.nodes[1].api.get("/resources").await.data()["pools"][0]["leased"].clone();
+    assert_eq!(leases().await, json!([]));
+
+    mesh.heal();
+    wait_flow_completed(hq, "it/allocate", 1).await;
+    assert_eq!(get_instance(hq, &id).await["output"]["unit"], "only");
 }
 
 #[tokio::test]
