@@ -25,6 +25,8 @@ pub mod disk;
 mod erased_rows;
 mod erasure;
 mod export_file;
+#[doc(hidden)]
+pub mod fuzzing;
 mod gap;
 mod gap_transfer;
 mod group_copy;

@@ -8,6 +8,7 @@ mod old_rows;
 mod read;
 mod row;
 
+pub use block::parse as parse_block;
 pub use read::{each, groups, oldest, page_of_instance};
 pub use row::{Row, rows_of};
 

@@ -59,6 +59,7 @@ pub fn stored(data: &[u8]) {
     assert_eq!(Packed::new(data).unpack().as_deref(), Some(data));
     let _ = EncodedSnapshot::check(data.to_vec().into()).map(|snapshot| (snapshot.meta(), snapshot.state()));
     spalla_broker::fuzzing::decode_stored(data);
+    spalla_history::fuzzing::read_blocks(&String::from_utf8_lossy(data));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(file.path(), data).expect("space for the file");
     let _ = spalla_node::backup::BackupFile::open(file.path(), None);

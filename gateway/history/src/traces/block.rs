@@ -54,6 +54,10 @@ fn find(connection: &Connection, condition: &str, group: &str, index: u64) -> ru
 pub fn read(connection: &Connection, group: &str, id: i64) -> rusqlite::Result<Vec<Row>> {
     let mut statement = connection.prepare_cached("SELECT lines FROM traces WHERE rowid = ?1")?;
     let text = statement.query_row([id], |row| inflate(row.get_ref(0)?.as_blob()?))?;
+    parse(&text, group)
+}
+
+pub fn parse(text: &str, group: &str) -> rusqlite::Result<Vec<Row>> {
     let suffix = archive_suffix(group);
     let row = |line: &str| {
         let mut fields = line.splitn(5, '\t');

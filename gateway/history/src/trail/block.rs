@@ -64,7 +64,7 @@ impl Block {
         block
     }
 
-    pub(super) fn from_stored(group: &GroupId, head: Head, previous: String, hash: String, lines: &[u8]) -> rusqlite::Result<Self> {
+    pub fn from_stored(group: &GroupId, head: Head, previous: String, hash: String, lines: &[u8]) -> rusqlite::Result<Self> {
         let text = inflate(lines)?;
         if text.split_terminator('\n').count() as u64 != head.records() {
             return Err(damaged(format!("the block of audit records {} to {} has other records", head.first_seq, head.last_seq)));

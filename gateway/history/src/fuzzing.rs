@@ -1,0 +1,34 @@
+//! What the fuzz target `stored` needs of the private parsers.
+
+use crate::deflate::deflate;
+use crate::mentions::Changes;
+use crate::traces;
+use crate::trail::{Block, Head};
+use spalla_shared::id::GroupId;
+use spalla_shared::time::Timestamp;
+
+/// Reads `text` as the inflated content of a block of the audit trail, and of a block of traces.
+pub fn read_blocks(text: &str) {
+    let group = GroupId::mesh();
+    let at = Timestamp(0);
+    let head = Head {
+        id: Some(1),
+        first_seq: 1,
+        last_seq: text.split_terminator('\n').count() as u64,
+        first_index: 1,
+        last_index: 1,
+        min_at: at,
+        max_at: at,
+        min_decided: at,
+        max_decided: at,
+    };
+    if let Ok(block) = Block::from_stored(&group, head, String::new(), String::new(), &deflate(text)) {
+        Changes::default().add(1, block.records());
+        let rows = block.rows().expect("a block has its rows");
+        assert_eq!(rows.len() as u64, head.records());
+        Block::pack(&mut Vec::new(), &group, &rows);
+    }
+    for row in traces::parse_block(text, group.as_str()).unwrap_or_default() {
+        let _ = row.lines();
+    }
+}
