@@ -47,6 +47,9 @@ async fn visits_that_have_left_the_state_are_shown_as_before_fetched_and_erased(
     api.declare("{ kind: role, name: inviter, allows: [ invite ] }\n---\n{ kind: person, id: person-0@example.com, name: Hedda Hostmann, roles: [ inviter ] }")
         .await;
     let host = api.log_in("person-0@example.com").await;
+    // The only account of a mesh cannot be erased.
+    api.declare("{ kind: person, id: olga, name: Olga Operator, roles: [ operator ] }").await;
+    api.log_in("olga").await;
     let old = format!("/visits/{}", visit_id(0));
     let code = read(&api, &old).await["data"]["journey"]["code"].take();
     let code = code.as_str().expect("a code");

@@ -251,18 +251,6 @@ pub fn audit_row(row: &Row<'_>) -> rusqlite::Result<AuditRow> {
     })
 }
 
-pub fn task_row(row: &Row<'_>) -> rusqlite::Result<TaskRow> {
-    Ok(TaskRow {
-        index: unsigned(row.get(0)?),
-        ordinal: row.get(1)?,
-        at: Timestamp(row.get(2)?),
-        reference: row.get(3)?,
-        name: row.get(4)?,
-        what: row.get(5)?,
-        data: json(row, 6)?,
-    })
-}
-
 fn json(row: &Row<'_>, column: usize) -> rusqlite::Result<Value> {
     parse(column, row.get(column)?)
 }

@@ -41,7 +41,8 @@ pub(super) fn records(chain: &mut AuditChain, index: u64) -> Vec<Record> {
             site: None,
         },
         _ => RecordBody::Task(TaskRecord {
-            instance: instance.clone(),
+            // Every tenth entry lies between the end of one instance and the start of the next.
+            instance: if index.is_multiple_of(10) { InstanceId::new("other") } else { instance.clone() },
             reference: format!("/do/{index}").into(),
             name: "step".into(),
             event: "completed".into(),
@@ -91,7 +92,7 @@ async fn replayed_entries_are_not_stored_twice() {
     let reader = history.reader();
     assert_eq!(reader.verify(mesh()).await.expect("verifies"), valid_trail(40, &chain));
     let trace = reader.trace(InstanceId::new("i1"), None, 100).await.expect("reads");
-    assert_eq!(trace.rows.iter().map(|row| row.index).collect::<Vec<_>>(), [10, 12, 13, 14, 15, 16, 17, 18]);
+    assert_eq!(trace.rows.iter().map(|row| row.index).collect::<Vec<_>>(), [12, 13, 14, 15, 16, 17, 18]);
     assert_eq!(reader.last_index(mesh()).await.expect("reads"), 40);
 }
 
