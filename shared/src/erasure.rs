@@ -25,6 +25,8 @@ const WORDS_MAX: usize = 6;
 const LEN_MIN: usize = 4;
 /// Bytes of the hash that are kept, as hex.
 const HASH_LEN: usize = 32;
+/// The scripts of China, Japan and Korea follow all others that names are written in.
+const FIRST_EAST_ASIAN: char = '\u{2E80}';
 const PERSON_PREFIX: &str = "user:";
 /// What records put before the id of a person.
 const ID_PREFIXES: [&str; 4] = [PERSON_PREFIX, "cloud:", "person ", "person="];
@@ -53,6 +55,9 @@ pub struct Erasure {
     /// Names that others can have too. They are replaced only in records that name the person in another way as well.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub shared: BTreeSet<Mark>,
+    /// Hashes of the ids of the person's visits and of their flows. They stay, but a record with one of them is about the person.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub cases: BTreeSet<Arc<str>>,
     /// Earlier records of the history are not searched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
@@ -128,6 +133,22 @@ impl Erasure {
 
     pub fn add_shared(&mut self, text: &str) {
         self.shared.extend(self.marks_of(text));
+    }
+
+    /// As [`Self::add_shared`]. Chinese, Japanese and Korean write a full name as one word, so such a word is also found in a sentence.
+    pub fn add_shared_name(&mut self, name: &str) {
+        let is_full_name = name.chars().all(|letter| letter >= FIRST_EAST_ASIAN) && !is_short(&lower_case(name));
+        let marks = self.marks_of(name).into_iter().map(|mark| Mark { is_whole: mark.is_whole && !is_full_name, ..mark });
+        self.shared.extend(marks);
+    }
+
+    pub fn add_case(&mut self, id: &str) {
+        self.cases.insert(self.hash(id));
+    }
+
+    /// Whether `id` is that of a visit of the person, or of its flow.
+    pub fn is_case(&self, id: &str) -> bool {
+        !self.cases.is_empty() && str::from_utf8(&self.hex_digits(id)).is_ok_and(|hash| self.cases.contains(hash))
     }
 
     /// Leaves a text of somebody else as it is. Returns whether it would have been changed.

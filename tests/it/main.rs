@@ -24,6 +24,7 @@ mod disk_faults;
 mod documentation;
 mod ended_visits;
 mod endpoints;
+mod erased_names;
 mod erasure;
 mod failover;
 mod feeds;

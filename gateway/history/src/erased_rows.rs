@@ -34,11 +34,11 @@ pub enum ErasedRows {
 }
 
 impl NamingRow {
-    /// All that can name a person.
+    /// All that can name a person, or show that the row is about them.
     pub(crate) fn content(&self) -> Value {
         match self {
             Self::Audit(row) => Value::array(vec![row.actor.as_str().into(), row.subject.as_str().into(), row.data.clone()]),
-            Self::Task { row, .. } => row.line.data.clone(),
+            Self::Task { row, .. } => Value::array(vec![row.instance.as_str().into(), row.line.data.clone()]),
             Self::Instance(row) => {
                 let parts = [row.business_key.as_deref().map(Value::from), Some(row.started_by.as_str().into()), Some(row.input.clone())];
                 Value::array(parts.into_iter().chain([row.output.clone(), row.problem.clone()]).map(Option::unwrap_or_default).collect())
@@ -52,7 +52,8 @@ impl NamingRow {
         match self {
             Self::Audit(row) => erase_audit(row, &erased, erasure).map(|row| Self::Audit(Box::new(row))),
             Self::Task { group, row } => {
-                let row = GapRow { instance: row.instance.clone(), line: TaskRow { data: erased, ..row.line.clone() } };
+                let data = erased.as_array()?.last().filter(|data| **data != row.line.data)?.clone();
+                let row = GapRow { instance: row.instance.clone(), line: TaskRow { data, ..row.line.clone() } };
                 Some(Self::Task { group: group.clone(), row: Box::new(row) })
             }
             Self::Instance(row) => erase_instance(row, &erased).map(|row| Self::Instance(Box::new(row))),

@@ -23,7 +23,7 @@ pub struct NameFilter {
     unrelated: HashSet<Box<str>>,
 }
 
-/// The ids and marks of all erasures with one salt, in a form that is quick to compare.
+/// The ids, cases and marks of all erasures with one salt, in a form that is quick to compare.
 struct Hashes {
     salted: Sha256,
     known: BTreeSet<[u8; HASH_LEN / 2]>,
@@ -32,7 +32,8 @@ struct Hashes {
 
 impl Hashes {
     fn of(salt: &str, erasures: &[&Erasure]) -> Self {
-        let all = erasures.iter().flat_map(|erasure| erasure.ids.iter().chain(erasure.marks.iter().map(|mark| &mark.hash)));
+        let ids = erasures.iter().flat_map(|erasure| erasure.ids.iter().chain(&erasure.cases));
+        let all = ids.chain(erasures.iter().flat_map(|erasure| &erasure.marks).map(|mark| &mark.hash));
         Self {
             salted: Sha256::new_with_prefix(salt),
             known: all.filter_map(|hash| hex::decode(&**hash).ok()?.try_into().ok()).collect(),

@@ -40,11 +40,21 @@ pub(super) fn content(event: &Event) -> Value {
 impl Erasure {
     /// As [`Self::erase_text`], for all texts, keys and whole numbers in a value, which is one record.
     pub fn erase_value(&self, value: &Value) -> Option<Value> {
-        let erased = self.replace_in(value, &|text| self.erase_text(text))?;
-        if self.shared.is_empty() {
-            return Some(erased);
+        let erased = self.replace_in(value, &|text| self.erase_text(text));
+        let is_about_person = || erased.is_some() || self.has_case(value);
+        if self.shared.is_empty() || !is_about_person() {
+            return erased;
         }
-        self.replace_in(&erased, &|text| self.replace(&self.shared, text)).or(Some(erased))
+        self.replace_in(erased.as_ref().unwrap_or(value), &|text| self.replace(&self.shared, text)).or(erased)
+    }
+
+    fn has_case(&self, value: &Value) -> bool {
+        match value {
+            Value::String(text) => self.is_case(text),
+            Value::Array(items) => items.iter().any(|item| self.has_case(item)),
+            Value::Object(fields) => fields.iter().any(|(_, field)| self.has_case(field)),
+            _ => false,
+        }
     }
 
     /// An audit record in it keeps its hash, and gets the key `erased` with the pseudonym.
@@ -75,11 +85,19 @@ impl Erasure {
 
     fn erase_encoded(&self, encoded: &[u8]) -> Option<Vec<u8>> {
         let mut stored: Stored = envelope::decode(encoded).ok()?;
-        if !replace_in_stored(&mut stored, &|text| self.erase_text(text)) {
-            return None;
+        let is_named = replace_in_stored(&mut stored, &|text| self.erase_text(text));
+        let is_about_person = is_named || (!self.shared.is_empty() && self.has_stored_case(&stored));
+        let has_lost_name = is_about_person && replace_in_stored(&mut stored, &|text| self.replace(&self.shared, text));
+        (is_named || has_lost_name).then(|| envelope::encode(&stored))
+    }
+
+    fn has_stored_case(&self, stored: &Stored) -> bool {
+        match stored {
+            Stored::Text(text) => self.is_case(text),
+            Stored::Array(items) => items.iter().any(|item| self.has_stored_case(item)),
+            Stored::Map(fields) => fields.iter().any(|(_, field)| self.has_stored_case(field)),
+            _ => false,
         }
-        replace_in_stored(&mut stored, &|text| self.replace(&self.shared, text));
-        Some(envelope::encode(&stored))
     }
 
     fn replace_in(&self, value: &Value, replace: Replace) -> Option<Value> {

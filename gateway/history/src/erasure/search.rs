@@ -29,7 +29,7 @@ pub struct Candidate {
 impl Candidate {
     /// The row without the person; `None` if it does not name them, or is newer than the erasure.
     pub fn erase(&self, erasure: &Erasure) -> Option<NamingRow> {
-        let is_named = |text: &String| erasure.erase_text(text).is_some() || erasure.is_person(text);
+        let is_named = |text: &String| erasure.erase_text(text).is_some() || erasure.is_person(text) || erasure.is_case(text);
         if self.at <= erasure.at && self.texts.iter().any(is_named) { self.row.erase(erasure) } else { None }
     }
 }
@@ -152,7 +152,13 @@ impl Search<'_> {
                 starts.insert(row.instance.clone(), self.start_of(&row.instance)?);
             }
             let at = starts[&row.instance].map_or(row.at, |start| start.min(row.at));
-            let texts = if at <= self.until { matching_texts(filter, [row.json.as_str()]) } else { BTreeSet::new() };
+            if at > self.until {
+                return Ok(true);
+            }
+            let mut texts = matching_texts(filter, [row.json.as_str()]);
+            if filter.matches_text(row.instance.as_str()) {
+                texts.insert(row.instance.to_string());
+            }
             if !texts.is_empty() {
                 for line in row.lines()? {
                     let line = Box::new(GapRow { instance: row.instance.clone(), line });

@@ -133,13 +133,20 @@ impl Plan {
             if is_id {
                 self.erasure.is_id_shared |= sharing.is_equal;
             } else if !sharing.is_more_than_name {
-                self.erasure.add_shared(text);
+                self.erasure.add_shared_name(text);
             }
             if sharing.is_more_than_name && (!own.contains(text) || is_id && !subject.is_known()) {
                 let message = format!("`{text}` also stands for {}, so nothing was erased; leave it out", owners.join(", "));
                 self.refuse("of-others", message, owners.clone());
             }
             self.shared.insert(text.into(), owners);
+        }
+        if groups.mesh.rules().erases_names_in_own_cases() {
+            for id in &subject.visits {
+                for visit in groups.all().filter_map(|state| state.kept_visit(id)) {
+                    visit.case_ids(id).for_each(|case| self.erasure.add_case(case));
+                }
+            }
         }
     }
 

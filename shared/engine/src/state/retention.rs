@@ -78,6 +78,7 @@ impl State {
         let since = Timestamp(visit.created_at.millis().saturating_sub_unsigned(MARGIN_MS)).max(earliest.unwrap_or_default());
         // A host who has left since can have entered their own address.
         let details: Vec<&Arc<str>> = visit.details().filter(|text| !has_left(self, text)).collect();
+        let knows_cases = self.rules().erases_names_in_own_cases();
         let expiries = &mut self.retention.expiries;
         if expiries.last().is_none_or(|last| last.closed_at.is_some() || last.erasure.marks.len() >= MARKS_MAX) {
             let number = derived_u64(&self.group, self.applied, u32::try_from(expiries.len()).unwrap_or(u32::MAX), "expiry");
@@ -89,7 +90,14 @@ impl State {
         erasure.since = Some(erasure.since.map_or(since, |earlier| earlier.min(since)));
         erasure.add_text(&visit.visitor_id(id));
         for name in visit.names() {
-            if is_specific(name) { erasure.add_text(name) } else { erasure.add_shared(name) }
+            match (is_specific(name), knows_cases) {
+                (true, _) => erasure.add_text(name),
+                (false, true) => erasure.add_shared_name(name),
+                (false, false) => erasure.add_shared(name),
+            }
+        }
+        if knows_cases {
+            visit.case_ids(id).for_each(|case| erasure.add_case(case));
         }
         let plate = visit.visitor.plate.as_deref().and_then(|plate| BadgeKind::Plate.id_of(plate));
         details.into_iter().chain(&plate).filter(|text| is_specific(text)).for_each(|text| erasure.add_text(text));

@@ -121,6 +121,12 @@ impl Visit {
         self.journey.as_ref().map_or_else(|| format!("visitor-{id}").into(), |journey| journey.visitor_id.clone())
     }
 
+    /// `id`, which is that of this visit, and the id of its flow's instance.
+    pub fn case_ids<'a>(&'a self, id: &'a InstanceId) -> impl Iterator<Item = &'a str> {
+        let instance = self.journey.as_ref().and_then(|journey| journey.instance.as_ref());
+        std::iter::once(id).chain(instance).map(InstanceId::as_str)
+    }
+
     pub fn former_passes(&self) -> &[Arc<str>] {
         self.journey.as_ref().map(|journey| journey.former_passes.as_slice()).unwrap_or_default()
     }

@@ -39,6 +39,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// A name that others can have too is erased from all records of the person's visits. Before, a record had to name them in another way.
+    pub fn erases_names_in_own_cases(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An erasure names a person by their ids, and reaches the outbox and the log. Before, every text of the person selected what was
     /// deleted.
     pub fn erases_exactly(self) -> bool {
