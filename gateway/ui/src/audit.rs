@@ -197,9 +197,10 @@ impl Selection {
                 Err(refusal) => return Err(refusal),
             }
         }
-        let (mut rows, next) = merge(trails, len as usize);
+        let (mut rows, next) = merge(&mut trails, len as usize);
         if self.groups.len() > 1 {
-            audit_rows::remove_copies(&mut rows);
+            let older = trails.into_iter().flat_map(Trail::into_rows).collect();
+            audit_rows::remove_copies_from_page(&mut rows, older);
         }
         Ok(Found { rows, next, missing })
     }
@@ -295,10 +296,15 @@ impl Trail {
         records.reverse();
         Self { group: group.into(), records, has_more, cursor }
     }
+
+    /// Those that were not taken.
+    fn into_rows(self) -> impl Iterator<Item = Row> {
+        self.records.into_iter().map(move |record| Row { record, trail: self.group.clone() })
+    }
 }
 
 /// The newest records of all trails, and where the next page begins.
-fn merge(mut trails: Vec<Trail>, len: usize) -> (Vec<Row>, Option<String>) {
+fn merge(trails: &mut [Trail], len: usize) -> (Vec<Row>, Option<String>) {
     let mut merged = Vec::new();
     while merged.len() < len {
         let newest = trails.iter_mut().max_by_key(|trail| trail.records.last().map(|record| record.at));
@@ -338,11 +344,11 @@ mod tests {
         };
         let trails = || vec![trail("mesh", &[(90, 9), (50, 8)], true), trail("site:hq", &[(70, 4), (60, 3), (10, 2)], false)];
         let times = |rows: &[Row]| rows.iter().map(|row| row.record.at.millis()).collect::<Vec<_>>();
-        let (rows, next) = merge(trails(), 3);
+        let (rows, next) = merge(&mut trails(), 3);
         assert_eq!((times(&rows), next.as_deref()), (vec![90, 70, 60], Some("mesh:9,site:hq:3")));
         assert_eq!((&*rows[1].trail, cursor("mesh:9,site:hq:3", "site:hq")), ("site:hq", Some(3)));
         // The mesh may have records between 50 and 10.
-        let (rows, next) = merge(trails(), 10);
+        let (rows, next) = merge(&mut trails(), 10);
         assert_eq!((times(&rows), next.as_deref()), (vec![90, 70, 60, 50], Some("mesh:8,site:hq:3")));
     }
 }

@@ -20,8 +20,13 @@ pub async fn in_records(client: &Client, records: Vec<&AuditRecord>) -> Result<B
     Ok(records.into_iter().flat_map(|record| record.names.clone().unwrap_or_default()).collect())
 }
 
-/// The id of the person whom a text means. `None`: it means no one, or several.
+/// The id of the person whom a text means. `None`: it means no one, or several, for example a visitor too.
 pub async fn only_person(client: &Client, text: &str) -> Result<Option<String>, ApiRefusal> {
+    let query = VisitQuery { search: Some(text.trim().into()), limit: Some(PAGE_LEN_MAX), ..VisitQuery::default() };
+    let visits = rows(client.call(ListVisits { query }).await)?;
+    if visits.iter().any(|visit| folded(&visit.visitor.name) == folded(text.trim())) {
+        return Ok(None);
+    }
     let query = PersonQuery { called: Some(text.into()), limit: Some(1), ..PersonQuery::default() };
     match client.call(ListPeople { query }).await {
         Ok(found) => Ok(found.data.into_iter().next().filter(|_| found.total == 1).map(|person| person.id)),

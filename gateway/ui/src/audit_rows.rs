@@ -6,6 +6,7 @@ use serde_json::json;
 use spalla_api::records::audit::{AuditCase, AuditRecord};
 use spalla_shared::audit::{AuditAction, AuditCategory};
 use spalla_shared::event::OwnEvent;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The mesh gets the alarm of a connected building within this time.
@@ -81,6 +82,16 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
     rows.reverse();
 }
 
+/// `older`: records that follow the page. The original of a copy at its end is among them, and the next page shows it.
+pub fn remove_copies_from_page(rows: &mut Vec<Row>, mut older: Vec<Row>) {
+    let place = |row: &Row| (row.trail.clone(), row.record.seq);
+    let on_page: BTreeSet<(String, u64)> = rows.iter().map(place).collect();
+    older.sort_by_key(|row| Reverse(row.record.at));
+    rows.append(&mut older);
+    remove_copies(rows);
+    rows.retain(|row| on_page.contains(&place(row)));
+}
+
 /// With `by_case`, a case stands where its first row is.
 pub fn sections(rows: Vec<Row>, zone: &str, by_case: bool) -> Vec<Section> {
     let mut sections: Vec<Section> = Vec::new();
@@ -113,6 +124,19 @@ mod tests {
             "previous": "", "hash": "", "context": { "site": null, "case": case, "question": null },
         });
         Row { record: AuditRecord::deserialize(record).unwrap(), trail: "mesh".into() }
+    }
+
+    #[test]
+    fn a_passage_is_shown_once_wherever_a_page_ends() {
+        let passage = |seq: u64| row(seq, "access.granted", json!({ "presentedAt": format!("passage {}", seq % 3) }), None);
+        for end in 0..=6 {
+            let mut first = Vec::from_iter((1..=6).rev().map(passage));
+            let older = first.split_off(end);
+            let mut second = Vec::from_iter(older.iter().map(|row| passage(row.record.seq)));
+            remove_copies_from_page(&mut first, older);
+            remove_copies_from_page(&mut second, Vec::new());
+            assert_eq!(Vec::from_iter(first.iter().chain(&second).map(|row| row.record.seq)), [3, 2, 1], "{end}");
+        }
     }
 
     #[test]
