@@ -110,7 +110,8 @@ test("the report counts each passage and refusal, and the records find one perso
   await otto.open("/reports");
   const figure = (label) => otto.locator(".tile", { has: otto.getByText(label, { exact: true }) }).locator("strong").innerText();
   await until("the report has all cards", async () => (await otto.reload(), (await figure("Refusals")) === String(STRANGERS)));
-  assert.equal(await figure("Passages"), String(PRESENT));
+  // A passage counts when its door has opened, which is after the decision.
+  await until("the report has all passages", async () => (await otto.reload(), (await figure("Passages")) === String(PRESENT)));
   await otto.save("report");
   await otto.open(`/audit?search=${nameOf(present[0])}`);
   await otto.save("records");

@@ -1,7 +1,7 @@
 //! Visitors, passages, refusals and alarms of a period, counted in the audit trail.
 
 use crate::Access::Needs;
-use crate::{Data, Scope, endpoints};
+use crate::{Data, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
 use spalla_shared::verb::Verb;
 use utoipa::{IntoParams, ToSchema};
@@ -34,6 +34,9 @@ pub struct ActivityReport {
     pub until: String,
     /// Of the days and hours: that of the building, or of this gateway's.
     pub time_zone: String,
+    /// Records of the period up to this time have been deleted, so the figures lack them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_until: Option<Time>,
     pub totals: ActivityLine,
     /// Each day of the period.
     pub days: Vec<ActivityLine>,

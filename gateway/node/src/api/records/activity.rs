@@ -8,12 +8,12 @@ use jiff::tz::TimeZone;
 use spalla_api::records::activity::{ActivityCount, ActivityLine, ActivityReport, ShowActivityReport};
 use spalla_api::records::figures::{COUNTED, Figure, Recorded};
 use spalla_api::records::names::id_in;
-use spalla_api::{ApiError, Data};
+use spalla_api::{ApiError, Data, Time};
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
 use spalla_history::{AuditRow, PeriodMark};
 use spalla_shared::audit::{AuditAction, AuditCategory};
-use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::id::{DeviceId, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -90,6 +90,7 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     let (from, until) = period(query.from.as_deref(), query.until.as_deref(), today)?;
     let start = |day: Date| Timestamp(day.to_zoned(zone.clone()).map_or(0, |start| start.timestamp().as_millisecond()));
     let records = (start(from), start(until.saturating_add(1.day())).plus(LATE_MS));
+    let deleted_until = find_newest_deleted(&app, &sites).await?.filter(|at| *at >= start(from));
     let _permit = RUNNING.acquire().await.ok();
     let without_trail: BTreeSet<SiteId> =
         app.sites_elsewhere(|site| sites.contains(site.as_str())).into_iter().map(|site| site.name).collect();
@@ -111,6 +112,7 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
         from: from.to_string(),
         until: until.to_string(),
         time_zone,
+        deleted_until: deleted_until.map(Time),
         totals: tally.totals.clone(),
         days: tally.days.values().cloned().collect(),
         hours: tally.hours.clone(),
@@ -121,6 +123,16 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     };
     app.report_cache.keep(selection, mark, tally);
     Ok(Data { data })
+}
+
+/// The time of the newest record that the trails of the mesh and of `sites` have lost to their retention.
+async fn find_newest_deleted(app: &App, sites: &BTreeSet<String>) -> Result<Option<Timestamp>, ApiError> {
+    let mut newest = None;
+    for group in sites.iter().map(|site| GroupId::of_site(&SiteId::new(site))).chain([GroupId::mesh()]) {
+        let deleted = app.history.deleted(group).await.map_err(|error| ApiError::internal(error.to_string()))?.audit;
+        newest = newest.max((deleted.to > 0).then_some(deleted.at));
+    }
+    Ok(newest)
 }
 
 fn period(from: Option<&str>, until: Option<&str>, today: Date) -> Result<(Date, Date), ApiError> {

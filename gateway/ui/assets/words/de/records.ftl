@@ -180,6 +180,7 @@ audit-file-how = Jeder Eintrag enthält den Fingerabdruck des vorigen, und das G
 
 # Reports
 activity-help = { $from } bis { $until }, gezählt im Protokoll. Zeiten: { $zone }
+activity-deleted = Einträge bis { $day } wurden gelöscht. Die Zahlen enthalten nur spätere.
 activity-period = Zeitraum
 activity-days = { $days ->
     [one] Heute

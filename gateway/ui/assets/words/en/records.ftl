@@ -180,6 +180,7 @@ audit-file-how = Each record contains the fingerprint of the one before it, and 
 
 # Reports
 activity-help = { $from } to { $until }, counted in the records. Times: { $zone }
+activity-deleted = Records up to { $day } have been deleted. The figures count only later ones.
 activity-period = Period
 activity-days = { $days ->
     [one] Today
