@@ -175,7 +175,8 @@ impl Activity<'_> {
         }
         let confirm = async || -> Result<(), String> {
             tokio::time::sleep(LEAVER_POLL_INTERVAL).await;
-            let found = campus.get(site, &format!("/people/{id}/revocations")).await?;
+            // In a large mesh, only the gateways near the controller know its records.
+            let found = campus.get(0, &format!("/people/{id}/revocations")).await?;
             let dismissal = found["data"].as_array().into_iter().flatten().find(|row| row["cause"] == "deactivated");
             require(dismissal.and_then(|row| row["confirmed"].as_array()).is_some_and(|sites| sites.len() == SITES.len()), &found)
         };

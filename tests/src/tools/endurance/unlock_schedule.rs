@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use spalla_broker::clock::wall_now;
 use std::time::Duration;
 
-/// This building has the time zone UTC.
 const SITE: usize = 1;
+/// The only one that the company declares, so all its buildings have it.
+const TIME_ZONE: &str = "Europe/Berlin";
 const MARGIN_MINUTES: i64 = 2;
 
 /// The door stays locked for `length` from now.
@@ -41,5 +42,6 @@ async fn declare_hours(campus: &Campus, from: &str, until: &str) {
 }
 
 fn clock_time(minutes_since_1970: i64) -> String {
-    format!("{:02}:{:02}", minutes_since_1970 / 60 % 24, minutes_since_1970 % 60)
+    let time = jiff::Timestamp::from_second(60 * minutes_since_1970).expect("a time of today");
+    time.in_tz(TIME_ZONE).expect("a known time zone").strftime("%H:%M").to_string()
 }
