@@ -32,6 +32,9 @@ async fn a_spare_is_never_needed_and_takes_over_only_when_it_is_promoted() {
 
     mesh.nodes[0].kill();
     wait_for_doors(&mesh.nodes[spare], false).await;
+    until("the spare is cut off", async || mesh.nodes[spare].api.try_get("/status").await?.is_stale().then_some(())).await;
+    let problems = mesh.nodes[spare].api.get("/problems").await.text;
+    assert!(problems.contains("no-decider"), "pages would say that doors work: {problems}");
     let preview = until("the spare misses the voter", async || {
         let output = mesh.nodes[spare].cli_async(&["mesh", "promote", "--json"]).await;
         output.status.success().then(|| json_output(&output))

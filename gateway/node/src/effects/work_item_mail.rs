@@ -81,17 +81,19 @@ impl WorkItemMail {
     }
 
     /// For problems that no log can take. The operators get the mail that the work item would have, with a link to the list.
-    pub async fn mail_problems(&self, problems: &[&Problem]) {
-        let Some(mailer) = self.mail.mailer(&self.secrets) else { return };
-        let link = format!("{}/buildings", self.public_url);
-        let mut letters = Vec::new();
-        for problem in problems {
-            let id = WorkItemId::new(format!("{:032x}", rand::random::<u128>()));
-            let kind = WorkItemKind::task(problem.text.as_str().into());
-            let item = WorkItem::new(id, Owner::Detached, "role:operator".into(), kind, Value::Null, problem.since);
-            letters.extend(self.write_letters(&item, problem.site.as_ref(), Some(problem), &link, None));
-        }
-        send(&mailer, letters).await;
+    /// Returns false if the server has taken none of the letters. They are not queued: when it answers again, the problem may be over.
+    pub async fn mail_problem(&self, problem: &Problem) -> bool {
+        let Some(mailer) = self.mail.mailer(&self.secrets) else { return false };
+        let id = WorkItemId::new(format!("{:032x}", rand::random::<u128>()));
+        let kind = WorkItemKind::task(problem.text.as_str().into());
+        let item = WorkItem::new(id, Owner::Detached, "role:operator".into(), kind, Value::Null, problem.since);
+        let letters = self.write_letters(&item, problem.site.as_ref(), Some(problem), &format!("{}/buildings", self.public_url), None);
+        let until = Instant::now() + ROUND_TIME_MAX;
+        let mailer = &mailer;
+        let send_one =
+            |(id, address, letter): (String, Address, Letter)| async move { mailer.send_once(&id, address, &letter, until).await.is_ok() };
+        let results: Vec<bool> = futures::stream::iter(letters).map(send_one).buffer_unordered(SENDS_MAX).collect().await;
+        results.contains(&true)
     }
 
     fn letters(&self, group: &GroupRef, item: &WorkItem, site: Option<&SiteId>) -> Vec<(String, Address, Letter)> {

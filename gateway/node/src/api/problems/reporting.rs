@@ -45,6 +45,10 @@ impl Patience {
         }
         due
     }
+
+    fn start_anew(&mut self, problem: &Problem) {
+        self.0.remove(&problem.key());
+    }
 }
 
 impl Reporter {
@@ -91,11 +95,18 @@ impl Reporter {
                 continue;
             }
             log = None;
-            if self.mailed.insert(problem.key()) {
+            if !self.mailed.contains(&problem.key()) {
                 unreported.push(problem);
             }
         }
-        self.mail.mail_problems(&unreported).await;
+        let results = futures::future::join_all(unreported.iter().map(|problem| self.mail.mail_problem(problem))).await;
+        for (problem, is_sent) in unreported.into_iter().zip(results) {
+            if is_sent {
+                self.mailed.insert(problem.key());
+            } else {
+                self.patience.start_anew(problem);
+            }
+        }
     }
 }
 

@@ -45,7 +45,7 @@ problem-mail-overridden-step = Die Konfiguration von Gateway { $gateway } nennt 
 
 # The buildings
 problem-no-decider = Das Gateway von { $place } öffnet keine Türen und löst keine Alarme aus
-problem-no-decider-step = Es wartet auf ein Gateway, das nicht antwortet, vielleicht in einem anderen Gebäude. Starten Sie dieses. Ist es endgültig verloren, entfernen Sie es.
+problem-no-decider-step = Es wartet auf ein Gateway, das nicht antwortet, vielleicht in einem anderen Gebäude. Starten Sie dieses. Ist es endgültig verloren, entfernen Sie es, oder lassen Sie dieses übernehmen, wenn es kein drittes gibt.
 problem-doors-not-back = { $count ->
     [one] Eine Tür in { $place } hat die Rückkehr zum Normalbetrieb nicht bestätigt
    *[other] { $count } Türen in { $place } haben die Rückkehr zum Normalbetrieb nicht bestätigt

@@ -45,7 +45,7 @@ problem-mail-overridden-step = The configuration of gateway { $gateway } names o
 
 # The buildings
 problem-no-decider = The gateway of { $place } opens no doors and raises no alarms
-problem-no-decider-step = It waits for a gateway that does not answer, perhaps in another building. Start that one. If it is lost for good, remove it.
+problem-no-decider-step = It waits for a gateway that does not answer, perhaps in another building. Start that one. If it is lost for good, remove it, or promote this one if there is no third.
 problem-doors-not-back = { $count ->
     [one] A door at { $place } has not confirmed its return to normal
    *[other] { $count } doors at { $place } have not confirmed their return to normal

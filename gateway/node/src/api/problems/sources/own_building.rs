@@ -31,7 +31,7 @@ fn find(app: &App) -> Vec<Problem> {
         return problems;
     }
     let group = app.local_group(&GroupId::of_site(site)).ok().filter(|group| group.is_loaded());
-    if group.as_ref().is_none_or(|group| group.freshness().stale) {
+    if group.as_ref().is_none_or(|group| group.freshness().stale) || has_lost_only_voter(app) {
         problems.push(NO_DECIDER.at(site));
     }
     if let Some(group) = group {
@@ -44,4 +44,9 @@ fn find(app: &App) -> Vec<Problem> {
         }
     }
     problems
+}
+
+/// The only voter of a building sends rare heartbeats, so its spare misses it in the mesh group half a minute sooner.
+fn has_lost_only_voter(app: &App) -> bool {
+    app.group.freshness().stale && tokio::runtime::Handle::current().block_on(app.members.check_doors()).is_err()
 }
