@@ -172,6 +172,16 @@ class Building:
                 if set(re.findall(rf"{re.escape(PREFIX)}\d+", page)) != {SITE_ADDRESS} or "MqttKeepAlive 5" not in page:
                     raise RuntimeError(f"Add a door at gateway {gateway.node} lacks the address or the keep-alive: {page}")
 
+    def check_that_status_needs_keepalived(self) -> None:
+        def lacks_address() -> bool:
+            return "no address moves" in self.gateways[0].spalla("status")
+
+        until("the status says that the address moves", lambda: not lacks_address())
+        standby = next(gateway for gateway in self.gateways if gateway.site == "hq" and not gateway.has_address(SITE_ADDRESS))
+        standby.stop_keepalived()
+        until("the status misses the keepalived of the standby", lacks_address)
+        standby.start()
+
     def check_links_in_mails(self) -> None:
         links = {link for mail in self.mailbox.mails for link in re.findall(r"https?://[^/\s]+", mail.text)}
         if links != {f"https://{SITE_ADDRESS}:{API_PORT}"}:

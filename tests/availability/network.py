@@ -187,6 +187,9 @@ class Gateway(Machine):
     def crash(self) -> None:
         end(self.process, signal.SIGKILL)
 
+    def stop_keepalived(self) -> None:
+        end(self.keepalived, signal.SIGTERM)
+
     def lose_power(self) -> None:
         # First, so that nobody learns of it from a closed connection.
         self.pull_cable()

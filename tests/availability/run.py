@@ -75,6 +75,7 @@ def check_layout(selection: str, folder: Path, is_quick: bool) -> bool:
     building = Building(folder, sites, interval_s=1 if is_quick else 0.25)
     if building.has_spare:
         building.check_add_a_door()
+        building.check_that_status_needs_keepalived()
     are_kept = True
     for name in only.split(",") if only else promises:
         bound = promises[name]

@@ -190,6 +190,9 @@ pub struct JoinedMesh {
     /// The address that moves between the gateways of its site.
     #[serde(default)]
     pub site_address: Option<String>,
+    /// SHA-256 of the code of the first operator, until the mesh has an account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub setup_code: Option<String>,
     #[serde(default)]
     pub survival: Vec<SurvivalChange>,
 }

@@ -78,6 +78,9 @@ pub struct ReportedAddress {
     pub ip: String,
     /// Whether its machine has the address now.
     pub is_held: bool,
+    /// Whether the checks of keepalived reach the gateway. Without them, the address does not leave a gateway that has failed.
+    #[serde(default)]
+    pub is_checked: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

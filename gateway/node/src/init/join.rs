@@ -80,7 +80,8 @@ impl JoinOptions {
             ..self.as_init()
         };
         let (certificate, key) = signer.authority.node(gateway.node, &gateway.host)?;
-        let mut config_text = template::config(&options, &gateway, &joined.gateways, true, "");
+        let setup_code = joined.setup_code.as_deref().unwrap_or_default();
+        let mut config_text = template::config(&options, &gateway, &joined.gateways, true, setup_code);
         if let Some(ip) = joined.site_address {
             gateway.device_hosts.push(ip.to_string());
             config_text = format!("{config_text}\n{}", SiteAddress::section(ip));

@@ -88,7 +88,7 @@ async fn join(
     InvitationToken(token): InvitationToken,
     JoinMesh { body: JoinBody(request) }: JoinMesh,
 ) -> Result<Read<JoinedMesh>, ApiError> {
-    let JoinResponse { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival } =
+    let JoinResponse { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival, setup_code } =
         app.members.join(&token, &request).await?;
     let timing = match timing {
         Timing::Lan => MeshTiming::Lan,
@@ -97,7 +97,7 @@ async fn join(
     };
     let gateways = gateways.into_iter().map(|Gateway { node, site, address }| GatewayAddress { node, site, address }).collect();
     let site_address = site_address.map(|ip| ip.to_string());
-    Ok(app.read(JoinedMesh { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival }))
+    Ok(app.read(JoinedMesh { node, organisation, mesh, timing, gateways, cloud_url, site_address, survival, setup_code }))
 }
 
 /// An extractor, so that a missing invitation is reported before an invalid body.

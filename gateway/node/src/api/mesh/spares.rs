@@ -14,6 +14,7 @@ pub fn routes() -> Routes {
 }
 
 async fn check_doors(app: App, _: CheckDoorReadiness) -> Result<Raw, ApiError> {
+    app.members.note_address_check();
     app.members.check_doors().await?;
     Ok(Raw::new("ready\n"))
 }

@@ -53,6 +53,9 @@ pub struct JoinResponse {
     pub site_address: Option<std::net::Ipv4Addr>,
     #[serde(default)]
     pub survival: Vec<SurvivalChange>,
+    /// The hash of the first operator's code, until the mesh has an account. Their link may lead to any gateway of a pair.
+    #[serde(default)]
+    pub setup_code: Option<String>,
 }
 
 impl Members {
@@ -129,6 +132,7 @@ impl Members {
             cloud_url: self.config.cloud.as_ref().map(|cloud| cloud.url.clone()),
             site_address: layout.addresses.get(&site).and_then(|address| address.ip.parse().ok()),
             survival: layout.changes_with(node, &site),
+            setup_code: self.config.api.setup_code.clone().filter(|_| !self.group.state().read().has_any_account()),
         })
     }
 

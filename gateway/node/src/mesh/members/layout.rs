@@ -59,7 +59,7 @@ fn shared_address(reports: &[&NodeStatus]) -> Option<ReportedAddress> {
     let ip = known.first()?.ip.clone();
     let is_agreed = known.len() == reports.len() && known.iter().all(|address| address.ip == ip);
     let holders = known.iter().filter(|address| address.is_held).count();
-    Some(ReportedAddress { ip, is_held: is_agreed && holders == 1 })
+    Some(ReportedAddress { ip, is_held: is_agreed && holders == 1, is_checked: known.iter().all(|address| address.is_checked) })
 }
 
 /// `gateways`: those of the site, the oldest first.

@@ -92,6 +92,8 @@ pub struct Members {
     restart_turn: Arc<parking_lot::Mutex<restart::RestartTurn>>,
     /// As in the configuration file, which `spalla mesh address` changes while the gateway runs.
     site_address: Arc<parking_lot::Mutex<Option<std::net::Ipv4Addr>>>,
+    /// When keepalived has last asked whether this gateway can open doors.
+    address_checked_at: Arc<parking_lot::Mutex<Option<Instant>>>,
     /// Set while this gateway is being drained before its removal: the time at which the drain started.
     draining_since: Arc<watch::Sender<Option<tokio::time::Instant>>>,
 }
@@ -159,6 +161,7 @@ impl Members {
     pub fn new(config: Arc<Config>, mesh: &Arc<Mesh>, group: GroupRef, history: Reader, mail: MailSettings) -> Self {
         Self {
             site_address: Arc::new(parking_lot::Mutex::new(config.site_address.as_ref().map(|address| address.ip))),
+            address_checked_at: Arc::default(),
             config,
             group,
             mesh: Arc::downgrade(mesh),

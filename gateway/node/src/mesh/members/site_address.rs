@@ -17,6 +17,8 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Keepalived asks every second, and waits up to three for an answer.
+const CHECK_SILENCE_MAX: Duration = Duration::from_secs(10);
 /// Shorter than the time that another gateway needs to take the address.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Time for keepalived to give the address up.
@@ -64,7 +66,12 @@ impl Members {
 
     pub(super) fn report_site_address(&self) -> Option<ReportedAddress> {
         let ip = (*self.site_address.lock())?;
-        Some(ReportedAddress { ip: ip.to_string(), is_held: is_local(ip) })
+        let is_checked = self.address_checked_at.lock().is_some_and(|at| at.elapsed() < CHECK_SILENCE_MAX);
+        Some(ReportedAddress { ip: ip.to_string(), is_held: is_local(ip), is_checked })
+    }
+
+    pub fn note_address_check(&self) {
+        *self.address_checked_at.lock() = Some(std::time::Instant::now());
     }
 
     /// Has keepalived pass the address to another gateway now. Its checks would take up to two seconds to do that.

@@ -14,7 +14,7 @@ pub struct Layout {
     pub voters: BTreeMap<SiteId, BTreeSet<NodeId>>,
     /// Gateways that have failed already.
     pub down: BTreeSet<NodeId>,
-    /// `is_held`: exactly one gateway has it, and all that answer know it.
+    /// `is_held`: exactly one gateway has it, and all that answer know it. `is_checked`: at all of these.
     pub addresses: BTreeMap<SiteId, ReportedAddress>,
     pub serial_ports: BTreeSet<SerialPort>,
     /// It has no doors.
@@ -51,7 +51,7 @@ impl Layout {
             gateways: own.iter().map(|node| GatewayLoss { node: *node, outcome: outcome_without(&[*node]) }).collect(),
             // No one may take over from a voter that is only cut off.
             line: (!elsewhere.is_empty()).then(|| outcome_without(&elsewhere) == LossOutcome::Yes),
-            lacks_address: own.len() > 1 && !self.addresses.get(site).is_some_and(|address| address.is_held),
+            lacks_address: own.len() > 1 && !self.addresses.get(site).is_some_and(|address| address.is_held && address.is_checked),
             serial_ports: self.serial_ports.iter().filter(|port| own.contains(&port.gateway)).cloned().collect(),
         })
     }
@@ -106,7 +106,7 @@ mod tests {
         Layout {
             roster: Roster { members: (1..).map(NodeId).zip(sites.iter().map(member)).collect(), ..Roster::default() },
             down: down.iter().copied().map(NodeId).collect(),
-            addresses: [(hq(), ReportedAddress { ip: "10.0.0.10".into(), is_held: true })].into(),
+            addresses: [(hq(), ReportedAddress { ip: "10.0.0.10".into(), is_held: true, is_checked: true })].into(),
             witness: Some(SiteId::new("witness")),
             ..Layout::default()
         }
