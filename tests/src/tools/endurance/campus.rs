@@ -19,6 +19,8 @@ use std::time::{Duration, Instant};
 
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(400);
 const DOOR_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Half the pulse of a turnstile. A card that is presented again within it gets no second command.
+const SHARED_OPENING_TIME: Duration = Duration::from_millis(2_500);
 /// Of each check.
 const LOGGED_VIOLATIONS_MAX: usize = 20;
 pub const DEPLOY_LEN: usize = 250;
@@ -176,11 +178,12 @@ impl Campus {
             event["time"] = json!(wall_now().to_rfc3339());
         }
         let mut shown = Presentation { holder: badge.holder.clone(), is_entitled, has_time, at: Instant::now(), acknowledged_at: None };
-        let (index, openings) = {
+        let (index, openings, is_still_open) = {
             let mut state = self.state();
             let uses = state.model.uses.entry(key.clone()).or_default();
             uses.presentations.push(shown.clone());
-            (uses.presentations.len() - 1, uses.openings.len())
+            let is_still_open = uses.openings.last().is_some_and(|opened| opened.elapsed() < SHARED_OPENING_TIME);
+            (uses.presentations.len() - 1, uses.openings.len(), is_still_open)
         };
         let reader = &self.readers[door];
         shown.acknowledged_at = self.retry(door, async || reader.publish("presented", &event).await).await.map(|()| Instant::now());
@@ -194,7 +197,7 @@ impl Campus {
             tokio::time::sleep(DOOR_POLL_INTERVAL).await;
         }
         self.count(if has_opened() { "doors_opened" } else { "doors_stayed_shut" });
-        if shown.at.elapsed() >= OPENING_DELAY_MAX {
+        if shown.at.elapsed() >= OPENING_DELAY_MAX && !is_still_open {
             self.state().outages.kept_out.push((door.to_owned(), shown.at));
         }
         Some(has_opened())
