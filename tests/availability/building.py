@@ -134,7 +134,7 @@ class Building:
         for gateway in self.gateways:
             gateway.start()
         for gateway in self.gateways:
-            until(f"gateway {gateway.node} can open doors", lambda gateway=gateway: gateway.api.read("/readyz/doors"))
+            until(f"gateway {gateway.node} can open doors", gateway.start_and_check_doors)
         until("all voters vote", self.has_voters)
         self.guard = self.log_in("gus")
         until("no emergency is left", self.end_emergencies)

@@ -167,6 +167,11 @@ class Gateway(Machine):
             script = ROOT / "gateway/packaging/spalla-address"
             self.keepalived = self.launch("keepalived.log", "nice", "--adjustment=-10", script, self.config, self.folder)
 
+    def start_and_check_doors(self) -> str:
+        """A gateway may still have been stopping because of a fault. Systemd then starts it again."""
+        self.start()
+        return self.api.read("/readyz/doors")
+
     def has_address(self, ip: str) -> bool:
         return f" {ip}/" in self.run("ip", "-4", "address")
 
