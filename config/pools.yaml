@@ -1,5 +1,5 @@
 # Exclusive resources: each unit has at most one holder at a time. Flows can prefer units by their `attributes`.
-# A building leases the units of a pool with its `site` also while it is cut off.
+# With `site: plant`, that building leases the units of a pool, also while it is cut off.
 kind: pool
 name: visitor-parking
 units:
@@ -14,7 +14,6 @@ units:
 ---
 kind: pool
 name: goods-docks
-site: plant
 units:
   - { name: D1, attributes: { covered: true } }
   - { name: D2, attributes: { covered: true } }

@@ -41,9 +41,11 @@ impl Deployable for Pool {
 
     fn check(&self, after: &AfterDeploy) -> Result<(), String> {
         let Some(name) = &self.site else { return Ok(()) };
-        // A scenario knows its buildings only by their devices.
-        let has_device = || after.all::<Device>().any(|device| device.id.site() == *name);
-        site::check_exists(after, "site", name.as_str()).or_else(|problem| if has_device() { Ok(()) } else { Err(problem) })
+        // A gateway may not have started yet, and a scenario knows its buildings only by their devices.
+        if after.state.has_site(name) || after.all::<Device>().any(|device| device.id.site() == *name) {
+            return Ok(());
+        }
+        site::check_exists(after, "site", name.as_str())
     }
 
     fn conflict(&self, state: &State) -> Option<String> {
