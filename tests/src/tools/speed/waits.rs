@@ -100,12 +100,12 @@ async fn start_company(program: &str, people: usize) -> (Mesh, Entrance) {
     let api = &mesh.nodes[0].api;
     wait_for_ready_flows(api).await;
     let logins = declare_entrances(&mesh, &[0]).await;
+    let entrance = Entrance::connect(api, &logins[0]).await;
     api.declare(&profile("card-reader")).await;
     let doors = people * 3 / 50;
     let company = Company::new(people, doors, doors, people.div_ceil(40));
     declare_all(api, company.resources(spalla_broker::clock::wall_now()), 5_000).await;
     wait_mirrored(&mesh.nodes, 1).await;
-    let entrance = Entrance::connect(api, &logins[0]).await;
     tokio::time::sleep(SETTLE_TIME).await;
     (mesh, entrance)
 }
