@@ -1,8 +1,12 @@
 //! The words of problems.
 
-use super::translations::WORDS;
+use super::translations::Words;
 use fluent_bundle::{FluentArgs, FluentValue};
 use spalla_shared::health::Problem;
+use std::sync::LazyLock;
+
+/// Every gateway writes problems, also one whose pages no one opens.
+static WORDS: LazyLock<Words> = LazyLock::new(|| Words::about("problems.ftl"));
 
 /// What is wrong, and the next step. A kind of a later release keeps the English texts that it came with.
 pub fn write(language: &str, problem: &Problem) -> (String, String) {

@@ -6,7 +6,7 @@ use fluent_bundle::{FluentArgs, FluentResource};
 use spalla_api::ApiError;
 use spalla_api::ErrorCode;
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 /// Languages with a catalogue, best known first. English is complete; the others fall back to it.
 pub const LANGUAGES: [(&str, &str); 2] = [("en", "English"), ("de", "Deutsch")];
@@ -42,30 +42,44 @@ const LINES: [(&str, &str); 25] = [
 
 /// All files of a language, as one text.
 pub fn catalogue(language: &str) -> String {
-    assets::list(&format!("words/{language}/")).filter_map(|path| assets::text(&path)).collect::<Vec<_>>().join("\n")
+    read_files(&format!("words/{language}/"))
 }
 
-pub struct Words(BTreeMap<&'static str, FluentBundle<FluentResource>>);
+fn read_files(prefix: &str) -> String {
+    assets::list(prefix).filter_map(|path| assets::text(&path)).collect::<Vec<_>>().join("\n")
+}
+
+/// A language is read when it is first needed, because its messages take megabytes.
+pub struct Words {
+    /// The beginning of the names of its files.
+    subject: &'static str,
+    bundles: BTreeMap<&'static str, OnceLock<FluentBundle<FluentResource>>>,
+}
 
 impl Words {
-    /// Messages with mistakes are left out; a test finds them.
     pub fn load() -> Self {
-        let bundle = |(code, _): (&'static str, &str)| {
-            let text = catalogue(code);
-            // Messages that can be read are used even if others have mistakes.
-            let resource = FluentResource::try_new(text).unwrap_or_else(|(resource, _)| resource);
-            let mut bundle = FluentBundle::new_concurrent(code.parse().into_iter().collect());
-            // The marks around values would appear in copied texts.
-            bundle.set_use_isolating(false);
-            bundle.add_resource_overriding(resource);
-            (code, bundle)
-        };
-        Self(LANGUAGES.into_iter().map(bundle).collect())
+        Self::about("")
+    }
+
+    /// Only the messages of one file.
+    pub fn about(subject: &'static str) -> Self {
+        Self { subject, bundles: LANGUAGES.into_iter().map(|(code, _)| (code, OnceLock::new())).collect() }
+    }
+
+    /// Messages with mistakes are left out; a test finds them.
+    fn read_bundle(&self, language: &str) -> FluentBundle<FluentResource> {
+        let text = read_files(&format!("words/{language}/{}", self.subject));
+        let resource = FluentResource::try_new(text).unwrap_or_else(|(resource, _)| resource);
+        let mut bundle = FluentBundle::new_concurrent(language.parse().into_iter().collect());
+        // The marks around values would appear in copied texts.
+        bundle.set_use_isolating(false);
+        bundle.add_resource_overriding(resource);
+        bundle
     }
 
     /// The message `key`, or the key itself if no catalogue has it.
     pub fn get(&self, language: &str, key: &str, arguments: &FluentArgs) -> String {
-        let known = [language, "en"].into_iter().filter_map(|code| self.0.get(code));
+        let known = [language, "en"].into_iter().filter_map(|code| Some(self.bundles.get(code)?.get_or_init(|| self.read_bundle(code))));
         let mut texts = known.filter_map(|bundle| {
             let pattern = bundle.get_message(key)?.value()?;
             Some(bundle.format_pattern(pattern, Some(arguments), &mut Vec::new()).into_owned())

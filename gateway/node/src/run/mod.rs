@@ -4,6 +4,7 @@
 mod default_flows;
 mod gauges;
 mod groups;
+mod idle_memory;
 mod summaries;
 mod time_zones;
 
@@ -243,6 +244,7 @@ async fn serve(
     tasks.spawn_finite("signing key", register_signing_key(group.clone(), config.node, signing_key.public()));
     tasks.spawn_finite("own site", time_zones::declare_own_site(group.clone(), config.site.clone()));
     tasks.spawn_finite("default flows", default_flows::deploy_default_flows(group.clone()));
+    tasks.spawn("idle memory", idle_memory::return_freed_memory());
     tasks.spawn("time zones", time_zones::renew_time_zones(group.clone()));
     tasks.spawn("connections of devices", hub.clone().report_connections());
     tasks.spawn("audit of clients", ingress.clone().commit_client_audit());
