@@ -184,5 +184,7 @@ class Building:
 
     def check_links_in_mails(self) -> None:
         links = {link for mail in self.mailbox.mails for link in re.findall(r"https?://[^/\s]+", mail.text)}
-        if links != {f"https://{SITE_ADDRESS}:{API_PORT}"}:
+        # A gateway of another site links to its own pages.
+        hosts = [SITE_ADDRESS, *(gateway.ip for gateway in self.elsewhere())]
+        if not links or not links <= {f"https://{host}:{API_PORT}" for host in hosts}:
             raise RuntimeError(f"the links in mails lead to {links}")

@@ -94,9 +94,12 @@ async fn exported_audit_records_can_be_deleted_and_the_rest_verifies() {
         groups.iter().any(|group| group["group"] == "mesh" && group["exported_to"] == trail["last"]).then_some(())
     })
     .await;
+    let is_report_incomplete = async || plant.api.get("/audit/report").await.data()["deleted_until"].is_string();
+    assert!(!is_report_incomplete().await);
     // Later records are kept although they were selected.
     let pruned = json_output(&plant.cli(&["history", "prune", "--kind", "audit", "--before", "2100-01-01T00:00:00Z", "--json"]));
     assert!(pruned["deleted"].as_u64() >= trail["last"].as_u64(), "{pruned}");
+    assert!(is_report_incomplete().await);
     let verified = json_output(&plant.cli(&["audit", "verify", "--json"]));
     assert_eq!((&verified["checkpoint"]["seq"], &verified["signed"]), (&trail["last"], &json!(true)), "{verified}");
     let printed = plant.cli(&["audit", "verify"]);

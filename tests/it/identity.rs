@@ -159,8 +159,12 @@ async fn the_secrets_of_one_gateway_are_useless_at_the_others() {
 
 #[tokio::test]
 async fn the_setup_code_creates_the_first_operator_only() {
-    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
-    let api = Api::new(mesh.nodes[0].api.base.clone(), "");
+    let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    // The address of a pair can lead to either gateway.
+    let spare = mesh.add_gateway(0, "hq", &[]).await;
+    mesh.nodes[spare].start();
+    mesh.nodes[spare].wait_ready().await;
+    let api = Api::new(mesh.nodes[spare].api.base.clone(), "");
     let log_in = async |code: &str, person: &str| {
         api.post_with_retry("/login", &json!({ "code": code, "person": person, "password": "correct horse battery" })).await
     };
