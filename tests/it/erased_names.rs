@@ -49,7 +49,7 @@ async fn records_of(api: &Api, visit: &Visit) -> String {
     for path in [
         format!("/instances/{instance}"),
         format!("/instances/{instance}/trace?limit=1000"),
-        format!("/audit?group=site:hq&instance={instance}"),
+        format!("/audit?group=site:hq&case={}&limit=1000", visit.id),
         format!("/audit?group=site:hq&subject={}", visit.id),
         format!("/audit?group=mesh&subject={}", visit.id),
     ] {
