@@ -180,6 +180,8 @@ class Building:
         standby = next(gateway for gateway in self.gateways if gateway.site == "hq" and not gateway.has_address(SITE_ADDRESS))
         standby.stop_keepalived()
         until("the status misses the keepalived of the standby", lacks_address)
+        problem = f"Gateway {standby.node} cannot take over the address"
+        until("the list of problems names the standby", lambda: problem in self.gateways[0].spalla("status"))
         standby.start()
 
     def check_links_in_mails(self) -> None:

@@ -130,7 +130,7 @@ impl Members {
             timing: self.config.peers.timing,
             gateways: members.into_iter().map(gateway).collect(),
             cloud_url: self.config.cloud.as_ref().map(|cloud| cloud.url.clone()),
-            site_address: layout.addresses.get(&site).and_then(|address| address.ip.parse().ok()),
+            site_address: layout.addresses.get(&site).and_then(|ip| ip.parse().ok()),
             survival: layout.changes_with(node, &site),
             setup_code: self.config.api.setup_code.clone().filter(|_| !self.group.state().read().has_any_account()),
         })

@@ -38,8 +38,15 @@ impl Members {
             if let Some(report) = reports.iter().find(|report| !report.lacks_site_leader && !report.site_voters.is_empty()) {
                 layout.voters.insert(site.clone(), report.site_voters.iter().copied().collect());
             }
-            if let Some(address) = shared_address(&reports) {
-                layout.addresses.insert(site.clone(), address);
+            let addresses: Vec<&ReportedAddress> = reports.iter().filter_map(|report| report.site_address.as_ref()).collect();
+            if let Some(ReportedAddress { ip, .. }) = addresses.first() {
+                // Two holders mean that their keepalived processes do not reach each other.
+                let has_one_holder = addresses.iter().filter(|address| address.is_held).count() == 1;
+                let would_move_to = |report: &NodeStatus| {
+                    has_one_holder && report.site_address.as_ref().is_some_and(|address| address.ip == *ip && address.is_checked)
+                };
+                layout.without_address.extend(gateways.iter().filter(|node| report_of(node).is_some_and(|report| !would_move_to(report))));
+                layout.addresses.insert(site.clone(), ip.clone());
             }
             layout.serial_ports.extend(find_serial_ports(&self.group.state().read(), &site, &gateways));
         }
@@ -51,15 +58,6 @@ impl Members {
         let group = self.mesh.upgrade().and_then(|mesh| mesh.group(&GroupId::of_site(&self.config.site)));
         group.filter(|group| group.is_loaded()).into_iter().flat_map(|group| current_voters(&group.members())).collect()
     }
-}
-
-/// Two holders mean that their keepalived processes do not reach each other.
-fn shared_address(reports: &[&NodeStatus]) -> Option<ReportedAddress> {
-    let known: Vec<&ReportedAddress> = reports.iter().filter_map(|report| report.site_address.as_ref()).collect();
-    let ip = known.first()?.ip.clone();
-    let is_agreed = known.len() == reports.len() && known.iter().all(|address| address.ip == ip);
-    let holders = known.iter().filter(|address| address.is_held).count();
-    Some(ReportedAddress { ip, is_held: is_agreed && holders == 1, is_checked: known.iter().all(|address| address.is_checked) })
 }
 
 /// `gateways`: those of the site, the oldest first.

@@ -70,6 +70,12 @@ impl Members {
         Some(ReportedAddress { ip: ip.to_string(), is_held: is_local(ip), is_checked })
     }
 
+    /// Whether this gateway has the address of its site in its settings, and no keepalived that would take it.
+    pub fn lacks_keepalived(&self) -> bool {
+        let has_spare = gateways_at(&self.config.site, self.group.state().read().membership()).len() > 1;
+        has_spare && self.report_site_address().is_some_and(|address| !address.is_checked)
+    }
+
     pub fn note_address_check(&self) {
         *self.address_checked_at.lock() = Some(std::time::Instant::now());
     }

@@ -1,7 +1,7 @@
 //! Which failures each building survives. [`Layout::survival_of`] is the only place that says so, and it reads nothing but its layout.
 
 use super::reconcile::{gateways_at, planned_site_voters};
-use spalla_api::mesh::spares::{GatewayLoss, LossOutcome, ReportedAddress, SerialPort, Survival, SurvivalChange};
+use spalla_api::mesh::spares::{GatewayLoss, LossOutcome, SerialPort, Survival, SurvivalChange};
 use spalla_engine::state::roster::{Member, Roster, VotingPolicy};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -14,8 +14,9 @@ pub struct Layout {
     pub voters: BTreeMap<SiteId, BTreeSet<NodeId>>,
     /// Gateways that have failed already.
     pub down: BTreeSet<NodeId>,
-    /// `is_held`: exactly one gateway has it, and all that answer know it. `is_checked`: at all of these.
-    pub addresses: BTreeMap<SiteId, ReportedAddress>,
+    pub addresses: BTreeMap<SiteId, String>,
+    /// Running gateways to which the address of their site would not move.
+    pub without_address: BTreeSet<NodeId>,
     pub serial_ports: BTreeSet<SerialPort>,
     /// It has no doors.
     pub witness: Option<SiteId>,
@@ -45,13 +46,19 @@ impl Layout {
                 LossOutcome::ByHand
             }
         };
+        let loss_of = |lost: &NodeId| {
+            let takes_devices = |node: &NodeId| node != lost && !self.down.contains(node) && !self.without_address.contains(node);
+            let outcome = if own.iter().any(takes_devices) { outcome_without(&[*lost]) } else { LossOutcome::No };
+            GatewayLoss { node: *lost, outcome }
+        };
+        let has_address = self.addresses.contains_key(site) && !own.iter().any(|node| self.without_address.contains(node));
         let elsewhere: Vec<NodeId> = self.roster.members.keys().copied().filter(|node| !own.contains(node)).collect();
         Some(Survival {
             site: site.clone(),
-            gateways: own.iter().map(|node| GatewayLoss { node: *node, outcome: outcome_without(&[*node]) }).collect(),
+            gateways: own.iter().map(loss_of).collect(),
             // No one may take over from a voter that is only cut off.
             line: (!elsewhere.is_empty()).then(|| outcome_without(&elsewhere) == LossOutcome::Yes),
-            lacks_address: own.len() > 1 && !self.addresses.get(site).is_some_and(|address| address.is_held && address.is_checked),
+            lacks_address: own.len() > 1 && !has_address,
             serial_ports: self.serial_ports.iter().filter(|port| own.contains(&port.gateway)).cloned().collect(),
         })
     }
@@ -106,7 +113,7 @@ mod tests {
         Layout {
             roster: Roster { members: (1..).map(NodeId).zip(sites.iter().map(member)).collect(), ..Roster::default() },
             down: down.iter().copied().map(NodeId).collect(),
-            addresses: [(hq(), ReportedAddress { ip: "10.0.0.10".into(), is_held: true, is_checked: true })].into(),
+            addresses: [(hq(), "10.0.0.10".into())].into(),
             witness: Some(SiteId::new("witness")),
             ..Layout::default()
         }
@@ -152,6 +159,20 @@ mod tests {
             "gateway 1 by hand, gateway 2 by hand; no address moves between its gateways, so devices with one address stay with theirs; \
              single point of failure: /dev/ttyUSB0 at gateway 1"
         );
+    }
+
+    #[test]
+    fn a_gateway_to_which_the_address_would_not_move_is_no_spare() {
+        let table: [(&[&str], &[u64], &str); 4] = [
+            (&["hq", "hq", "witness"], &[1], "gateway 1 yes, gateway 2 no, the line yes"),
+            (&["hq", "hq", "witness"], &[1, 2], "gateway 1 no, gateway 2 no, the line yes"),
+            (&["hq", "hq"], &[2], "gateway 1 no, gateway 2 yes"),
+            (&["hq", "hq", "hq"], &[3], "gateway 1 yes, gateway 2 yes, gateway 3 yes"),
+        ];
+        for (sites, without_address, expected) in table {
+            let layout = Layout { without_address: without_address.iter().copied().map(NodeId).collect(), ..layout(sites, &[]) };
+            assert!(line(&layout).starts_with(&format!("{expected}; no address moves")), "{sites:?}: {}", line(&layout));
+        }
     }
 
     #[test]

@@ -32,6 +32,7 @@ pub const SOURCES: &[Source] = &[
     connections::SOURCE,
     gateways::SOURCE,
     spares::SOURCE,
+    spares::ADDRESS_SOURCE,
     // What is declared.
     library::SOURCE,
     passback::SOURCE,

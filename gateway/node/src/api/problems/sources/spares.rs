@@ -1,5 +1,6 @@
 //! Layouts in which one more failure stops more than it has to.
 
+use crate::api::App;
 use crate::api::problems::source::{Answer, Find, Source, Survey};
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::verb::Verb;
@@ -7,8 +8,14 @@ use spalla_shared::verb::Verb;
 const TWO_VOTERS: ProblemKind = ProblemKind::warning("two-voters", Verb::Mesh, "/help/operations#quorum");
 /// The gateway that has failed is reported sooner. This reminds of it after a reboot would be over.
 const NO_SPARE: ProblemKind = ProblemKind::serious("no-spare", Verb::Mesh, "/help/second-gateway#when-a-gateway-has-failed", 600);
+const ADDRESS_STUCK: ProblemKind = ProblemKind::serious("address-stuck", Verb::Mesh, "/help/second-gateway#check-it", 30);
 
 pub const SOURCE: Source = Source { kinds: &[TWO_VOTERS, NO_SPARE], find: Find::InMesh(find) };
+pub const ADDRESS_SOURCE: Source = Source { kinds: &[ADDRESS_STUCK], find: Find::AtEachGateway(find_stuck_address) };
+
+fn find_stuck_address(app: &App) -> Vec<Problem> {
+    app.members.lacks_keepalived().then(|| ADDRESS_STUCK.at(&app.config.site).on_gateway(app.config.node)).into_iter().collect()
+}
 
 fn find(survey: &Survey) -> Vec<Problem> {
     let members = &survey.app.members;
