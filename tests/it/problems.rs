@@ -127,6 +127,9 @@ async fn kill_the_voter_of_a_pair() {
     let has_mail = async || tokio::time::timeout(STEP_TIMEOUT / 2, mail.message_to("olga@example.com")).await.ok();
     let message = until_within(2 * STEP_TIMEOUT, "the spare sends a mail", has_mail).await;
     assert!(message.contains("does not answer") || message.contains("opens no doors"), "{message}");
+    mesh.nodes[0].start();
+    let is_over = async || mail.message_to("olga@example.com").await.contains("Subject: Over: ").then_some(());
+    until_within(2 * STEP_TIMEOUT, "the spare mails the end", is_over).await;
 }
 
 async fn declare_operator(api: &Api) {

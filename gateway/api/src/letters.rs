@@ -79,6 +79,8 @@ pub struct WorkDraft<'a> {
     pub is_change: bool,
     /// It is about this problem, which has texts in each language.
     pub problem: Option<&'a spalla_shared::health::Problem>,
+    /// That problem has ended.
+    pub is_over: bool,
     /// It is an alarm that was reported so much later than it happened.
     pub late_minutes: Option<u64>,
     pub link: &'a str,

@@ -204,6 +204,12 @@ impl Mailer {
         self.attempt(id, &to, letter, until).await.map_err(|failure| failure.problem)
     }
 
+    /// As [`Self::send_once`], for a gateway that may be cut off. A failure is no outage of the server: no later attempt would end it.
+    pub async fn send_if_connected(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> bool {
+        let Ok(transport) = self.transport().await else { return false };
+        transport.attempt(id, std::slice::from_ref(&to), letter, until).await.is_ok()
+    }
+
     /// As [`Self::send_once`]. After a temporary error, the letter is queued.
     pub async fn send_or_queue(&self, id: &str, to: Address, letter: &Letter, until: Instant) -> Result<String, NotSent> {
         self.attempt(id, &to, letter, until).await.map_err(|failure| match failure.is_temporary() {

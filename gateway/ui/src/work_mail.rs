@@ -13,6 +13,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let WorkDraft { language, organisation, building, link, .. } = *draft;
     let say = |key: &str| words(language, key, &[]);
     let (title, hint, open) = match draft.problem.map(|problem| problems::write(language, problem)) {
+        Some((text, _)) if draft.is_over => (text, say("work-mail-over-hint"), say("need-show")),
         Some((text, next_step)) => (text, next_step, say("need-show")),
         None if draft.is_change => (say("work-mail-change"), say("work-mail-hint"), say("work-mail-link")),
         None => (work_titles::translate(language, draft.title), say("work-mail-hint"), say("work-mail-link")),
@@ -21,12 +22,14 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         Some(minutes) => format!("{title} ({})", words(language, "alarm-late-by", &[("minutes", minutes.to_string())])),
         None => title,
     };
-    let subject = words(language, "work-mail-subject", &[("title", shortened(&title))]);
+    let (subject, heading) =
+        if draft.is_over { ("work-mail-over-subject", "work-mail-over-heading") } else { ("work-mail-subject", "work-mail-heading") };
+    let subject = words(language, subject, &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();
     let text = format!("{open}:\n{link}\n\n{title}\n\n{place}{hint}\n");
     let values = json!({
-        "language": language, "subject": say("work-mail-heading"), "organisation": organisation, "paragraphs": [title], "facts": facts,
+        "language": language, "subject": say(heading), "organisation": organisation, "paragraphs": [title], "facts": facts,
         "hints": [hint], "link": { "url": link, "title": open }, "picture": null,
     });
     let html = templates::render("parts/mail.html", minijinja::Value::from(Serde(values))).unwrap_or_else(|error| {

@@ -48,6 +48,20 @@ pub struct WorkItemMail {
     pub write: WorkLetter,
 }
 
+/// A problem that a mail is about.
+#[derive(Clone, Copy)]
+pub enum News<'a> {
+    Lasts(&'a Problem),
+    IsOver(&'a Problem),
+}
+
+impl<'a> News<'a> {
+    fn problem(self) -> &'a Problem {
+        let (Self::Lasts(problem) | Self::IsOver(problem)) = self;
+        problem
+    }
+}
+
 /// What this gateway has handled since it leads a group.
 struct Term {
     since: Timestamp,
@@ -82,16 +96,17 @@ impl WorkItemMail {
 
     /// For problems that no log can take. The operators get the mail that the work item would have, with a link to the list.
     /// Returns false if the server has taken none of the letters. They are not queued: when it answers again, the problem may be over.
-    pub async fn mail_problem(&self, problem: &Problem) -> bool {
+    pub async fn mail_problem(&self, news: News<'_>) -> bool {
+        let problem = news.problem();
         let Some(mailer) = self.mail.mailer(&self.secrets) else { return false };
         let id = WorkItemId::new(format!("{:032x}", rand::random::<u128>()));
         let kind = WorkItemKind::task(problem.text.as_str().into());
         let item = WorkItem::new(id, Owner::Detached, "role:operator".into(), kind, Value::Null, problem.since);
-        let letters = self.write_letters(&item, problem.site.as_ref(), Some(problem), &format!("{}/buildings", self.public_url), None);
+        let letters = self.write_letters(&item, problem.site.as_ref(), Some(news), &format!("{}/buildings", self.public_url), None);
         let until = Instant::now() + ROUND_TIME_MAX;
         let mailer = &mailer;
         let send_one =
-            |(id, address, letter): (String, Address, Letter)| async move { mailer.send_once(&id, address, &letter, until).await.is_ok() };
+            |(id, address, letter): (String, Address, Letter)| async move { mailer.send_if_connected(&id, address, &letter, until).await };
         let results: Vec<bool> = futures::stream::iter(letters).map(send_one).buffer_unordered(SENDS_MAX).collect().await;
         results.contains(&true)
     }
@@ -101,14 +116,20 @@ impl WorkItemMail {
         let index = group.applied_index();
         let work_item = Some(item.id.clone());
         let occasion = Occasion { group: group.id().clone(), index, work_item, visit: None, pass: None, step: None };
-        self.write_letters(item, site, problem.as_ref(), &format!("{}/my-work/{}", self.public_url, item.id), Some(&occasion))
+        self.write_letters(
+            item,
+            site,
+            problem.as_ref().map(News::Lasts),
+            &format!("{}/my-work/{}", self.public_url, item.id),
+            Some(&occasion),
+        )
     }
 
     fn write_letters(
         &self,
         item: &WorkItem,
         site: Option<&SiteId>,
-        problem: Option<&Problem>,
+        news: Option<News<'_>>,
         link: &str,
         occasion: Option<&Occasion>,
     ) -> Vec<(String, Address, Letter)> {
@@ -138,7 +159,8 @@ impl WorkItemMail {
             building: building.as_deref(),
             title: &title,
             is_change,
-            problem,
+            problem: news.map(News::problem),
+            is_over: matches!(news, Some(News::IsOver(_))),
             late_minutes: crate::open_alarms::happened_at(item).map(|at| item.created_at.since(at).div_ceil(60_000)),
             link,
         });

@@ -8,7 +8,7 @@
 
 use super::sources::connections;
 use crate::api::App;
-use crate::effects::work_item_mail::WorkItemMail;
+use crate::effects::work_item_mail::{News, WorkItemMail};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_shared::health::{Problem, Severity};
@@ -22,8 +22,8 @@ const RAISED_PER_ROUND_MAX: usize = 10;
 pub struct Reporter {
     mail: WorkItemMail,
     patience: Patience,
-    /// Keys of the problems that were mailed without a work item.
-    mailed: BTreeSet<String>,
+    /// The problems that were mailed without a work item, by key.
+    mailed: BTreeMap<String, Problem>,
 }
 
 /// Since when this gateway has seen each serious problem, by key. No wall clock counts here: a wrong one is a problem too.
@@ -53,13 +53,13 @@ impl Patience {
 
 impl Reporter {
     pub fn new(mail: WorkItemMail) -> Self {
-        Self { mail, patience: Patience::default(), mailed: BTreeSet::new() }
+        Self { mail, patience: Patience::default(), mailed: BTreeMap::new() }
     }
 
     /// `problems`: the whole current list.
     pub async fn report(&mut self, app: &App, problems: &[Problem]) {
         let listed: BTreeSet<String> = problems.iter().map(Problem::key).collect();
-        self.mailed.retain(|key| listed.contains(key));
+        self.mail_ends(&listed).await;
         let mut due = self.patience.select_due(problems, Instant::now());
         let site_group = app.local_group(&GroupId::of_site(&app.config.site)).ok();
         for group in site_group.iter().chain([&app.group]) {
@@ -84,9 +84,16 @@ impl Reporter {
         self.raise(log, due).await;
     }
 
+    /// No withdrawn work item shows these ends. And the mails of a gateway whose cable was pulled can leave when it is back.
+    async fn mail_ends(&mut self, listed: &BTreeSet<String>) {
+        let (lasting, ended) = std::mem::take(&mut self.mailed).into_iter().partition(|(key, _)| listed.contains(key));
+        self.mailed = lasting;
+        futures::future::join_all(ended.values().map(|problem| self.mail.mail_problem(News::IsOver(problem)))).await;
+    }
+
     async fn raise(&mut self, mut log: Option<&GroupRef>, mut due: Vec<&Problem>) {
         // Those that were mailed come last, so that they do not use up every round.
-        due.sort_by_key(|problem| self.mailed.contains(&problem.key()));
+        due.sort_by_key(|problem| self.mailed.contains_key(&problem.key()));
         let mut unreported = Vec::new();
         for problem in due.into_iter().take(RAISED_PER_ROUND_MAX) {
             if let Some(group) = log
@@ -95,14 +102,14 @@ impl Reporter {
                 continue;
             }
             log = None;
-            if !self.mailed.contains(&problem.key()) {
+            if !self.mailed.contains_key(&problem.key()) {
                 unreported.push(problem);
             }
         }
-        let results = futures::future::join_all(unreported.iter().map(|problem| self.mail.mail_problem(problem))).await;
+        let results = futures::future::join_all(unreported.iter().map(|problem| self.mail.mail_problem(News::Lasts(problem)))).await;
         for (problem, is_sent) in unreported.into_iter().zip(results) {
             if is_sent {
-                self.mailed.insert(problem.key());
+                self.mailed.insert(problem.key(), problem.clone());
             } else {
                 self.patience.start_anew(problem);
             }
